@@ -205,11 +205,12 @@ def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
     """mode("overwrite") needs allow_truncate, and then replaces the rows; columns are in the frame's order."""
     options = base(server, "replaced")
 
-    def write(first: int, mode: str, **more: str) -> None:
+    def write(first: int, mode: str, **more: str | None) -> None:
         frame = spark.range(first, first + 3).selectExpr(
             "id", "timestamp_micros(id) AS ts", "'n' AS name"
         )
-        frame.write.format("questdb").mode(mode).options(**options, **more).save()
+        given = {k: v for k, v in {**options, **more}.items() if v is not None}
+        frame.write.format("questdb").mode(mode).options(**given).save()
 
     write(0, "append")
     assert [column[0] for column in server.sql("SHOW COLUMNS FROM replaced")] == [
@@ -217,16 +218,35 @@ def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
         "ts",
         "name",
     ]
-    for more, word in (
+    on = {"allow_truncate": "on"}
+    slots = {"commit_on": "ack", "sf_dir": str(tmp_path), "sender_id": "replaced"}
+    many = {"table": None, "table_column": "name"}
+    for more, words in (
         ({}, "allow_truncate=on"),
-        ({"allow_truncate": "on", "commit_on": "ack", "sf_dir": str(tmp_path)}, "sf_dir"),
+        ({**on, **slots}, "with sf_dir is refused"),
+        ({**on, **many}, "with table_column is refused"),
     ):
-        with pytest.raises(Exception, match=word):
+        with pytest.raises(Exception, match=words):
             write(10, "overwrite", **more)
     assert server.await_count("replaced", 3) == 3
     write(20, "overwrite", allow_truncate="on")
     server.await_applied("replaced")
     assert server.sql("SELECT id FROM replaced") == [[20], [21], [22]]
+
+
+@pytest.mark.spark
+def test_overwrite_forgets_what_a_ttl_kept(spark: Any, server: ServerProcess) -> None:
+    """The old newest row is gone, and with it the reason to refuse rows that are older by more than the TTL."""
+    server.sql(
+        "CREATE TABLE replaced_ttl (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY TTL 1 DAY WAL"
+    )
+    options = base(server, "replaced_ttl")
+    for mode, day in (("append", 20), ("overwrite", 10)):
+        frame = spark.sql(f"SELECT 1L AS id, TIMESTAMP '2026-01-{day} 00:00:00' AS ts")
+        writer = frame.write.format("questdb-sf").mode(mode).options(**options)
+        writer.option("allow_truncate", "on").save()
+    server.await_applied("replaced_ttl")
+    assert server.sql("SELECT day(ts) FROM replaced_ttl") == [[10]]
 
 
 @pytest.mark.spark

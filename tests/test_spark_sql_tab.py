@@ -61,14 +61,15 @@ def test_of_a_batch_write(spark: Any, server: ServerProcess) -> None:
         ended = eventually("its end", lambda: [e for e in events if e.kind == "ended"])[0]
         eventually("its row", lambda: len(kept) == 1)
         assert [e.kind for e in events] == ["started", "ended"]
+        shown = totals(spark, before)
         failing = frame.selectExpr("id", "CAST(IF(id = 7, NULL, ts) AS TIMESTAMP) ts")
         with pytest.raises(Exception, match="VALUE_INVALID"):
             failing.write.format("questdb-sf").mode("append").options(
                 **options(server, "tab_batch")
             ).save()
         failed = eventually("its failure", lambda: [e for e in events if e.kind == "failed"])[0]
-    shown = totals(spark, before)
-    assert shown["rows written"] >= SIZE
+    assert shown["rows written"] == SIZE
+    assert shown["frames acknowledged"] == shown["frames sent"] == shown["frames written"] > 0
     executions = sql_tab(spark, after=before)
     nodes = [node for execution in executions for node in execution["nodes"]]
     (node, *_) = [n for n in nodes if any(m["name"] == LABELS[0] for m in n["metrics"])]

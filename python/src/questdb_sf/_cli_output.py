@@ -1,4 +1,4 @@
-"""What the command line prints: tables, findings, values."""
+"""What the command line prints: tables and findings."""
 
 from __future__ import annotations
 

@@ -80,7 +80,7 @@ def _state(now: Counters) -> tuple[str, str, str]:
     """The state in a word or two, its colour, and since when and why."""
     state, _, cause = now.health.partition(" ")
     if state == "ok":
-        return ("ok", "good", "") if now.frames_acked else ("nothing sent yet", "warning", "")
+        return ("ok", "good", "") if now.frames_sent else ("nothing sent yet", "warning", "")
     return state, "bad" if state == "failed" else "warning", _readable(cause, now.at)
 
 

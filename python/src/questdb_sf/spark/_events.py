@@ -208,8 +208,8 @@ def on_error(
 def on_event(
     spark: SparkSession, handler: Callable[[SinkEvent], object], *, queue: int = 256
 ) -> Registration:
-    """As :func:`on_error`, for all events: queries and batch writes that start, end and fail, changes of health, and
-    errors.
+    """As :func:`on_error`, for all events: queries and batch writes that start, end and fail, changes of health,
+    suspended tables, rows in dead letters, and errors.
     """
     check_handler("on_event", handler, "a SinkEvent")
     return register(spark, "on_event", lambda event: handler(_event(event)), False, queue)

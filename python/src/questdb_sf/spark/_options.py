@@ -49,7 +49,7 @@ class SinkOptions(OptionFields):
     :class:`~questdb_sf.errors.ConfigError` with the code and the words that the JVM has for it. What only a server or a
     query can tell (a schema that does not fit, a mode) is checked when the query starts. Equal and hashable by value;
     ``dataclasses.replace`` makes variants. Its ``repr`` shows no secret; references such as ``${env:NAME}`` are shown,
-    and are resolved on the executors, at each connect.
+    and are resolved by the driver at the start, and by executors at each connect.
     """
 
     def __new__(cls, **options: Any) -> SinkOptions:

@@ -61,6 +61,19 @@ public record ConnectSettings(
         clientId);
   }
 
+  /** The same with TLS to whatever certificate, and so without the credentials: for a probe. */
+  public ConnectSettings toAnyTls() {
+    return new ConnectSettings(
+        endpoints,
+        true,
+        new TlsSettings(false, null, () -> null),
+        Credentials.NONE,
+        connectTimeoutMillis,
+        authTimeoutMillis,
+        requestDurableAck,
+        clientId);
+  }
+
   /** Without the credentials. */
   @Override
   public String toString() {

@@ -7,12 +7,18 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.net.sql.SqlResult;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Empties a table. Rows that are sent afterwards stay: the server keeps the order of the two. */
 public final class TableTruncation {
   private static final Logger LOG = LoggerFactory.getLogger(TableTruncation.class);
+
+  /** Looks at whether the table is empty yet, and the pause between two of them. */
+  private static final int LOOKS = 200;
+
+  private static final long PAUSE_MILLIS = 50;
 
   private TableTruncation() {}
 
@@ -33,6 +39,7 @@ public final class TableTruncation {
       try {
         sql.query(host, statement);
         LOG.info("Table '{}' was emptied on {}: {}", table, host, statement);
+        awaitApplied(sql, host, table);
         return;
       } catch (SqlFailure e) {
         failures.add(host + ": " + SqlErrors.of(e));
@@ -48,5 +55,34 @@ public final class TableTruncation {
             + ": "
             + String.join("; ", failures)
             + ". No row was written; use mode(\"append\"), or run the statement yourself.");
+  }
+
+  /**
+   * Until the server has applied what it took, within bounds: before that, a look at the table
+   * still finds the old newest row, and by it rows would be refused that the TTL keeps.
+   */
+  private static void awaitApplied(SqlOverHttp sql, Endpoint host, String table)
+      throws InterruptedException {
+    String query =
+        "SELECT writerTxn, sequencerTxn FROM wal_tables() WHERE name = " + CreateTable.text(table);
+    Long emptied = null;
+    for (int look = 0; look < LOOKS; look++) {
+      try {
+        SqlResult found = sql.query(host, query);
+        if (found.rows().isEmpty()) {
+          return; // not by WAL: it was applied at once
+        }
+        long applied = ((Number) found.value(0, "writerTxn")).longValue();
+        emptied = emptied == null ? ((Number) found.value(0, "sequencerTxn")).longValue() : emptied;
+        if (applied >= emptied) {
+          return;
+        }
+      } catch (SqlFailure e) {
+        LOG.warn("Whether table '{}' is empty yet cannot be seen: {}", table, e.getMessage());
+        return;
+      }
+      Thread.sleep(PAUSE_MILLIS);
+    }
+    LOG.warn("Table '{}' is not empty yet; is it suspended? Its rows follow all the same.", table);
   }
 }

@@ -7,10 +7,15 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.spark.driver.BatchRun;
 import org.questdbsf.spark.driver.Overwrite;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** One batch write on the driver. */
 final class SfBatchWrite implements BatchWrite {
+  private static final Logger LOG = LoggerFactory.getLogger(SfBatchWrite.class);
+
   private final SfTable table;
   private final LaneSettings settings;
   private final StructType schema;
@@ -32,12 +37,15 @@ final class SfBatchWrite implements BatchWrite {
       return new SfWriterFactory(settings, schema);
     }
     try {
-      Overwrite.empty(settings);
+      return SinkException.raised(
+          () -> {
+            Overwrite.empty(settings);
+            return new SfWriterFactory(settings, schema);
+          });
     } catch (RuntimeException e) {
       run.failed(e);
       throw e;
     }
-    return new SfWriterFactory(settings.emptied(), schema);
   }
 
   /** At least once needs none, and with it a slow commit under speculation kills the job. */
@@ -54,7 +62,11 @@ final class SfBatchWrite implements BatchWrite {
   /** Never throws. What tasks have written stays: a batch write is not undone. */
   @Override
   public void abort(WriterCommitMessage[] messages) {
-    run.aborted(SfCommitMessage.reports(messages));
+    try {
+      run.aborted(SfCommitMessage.reports(messages));
+    } catch (RuntimeException e) { // thrown on, it would hide why the job failed
+      LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
+    }
   }
 
   @Override

@@ -42,7 +42,11 @@ final class SfStreamingWrite implements StreamingWrite {
   /** Never throws. What tasks committed stays, and comes again when the query starts again. */
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
-    table.ledger().commit(SfCommitMessage.reports(messages));
+    try {
+      table.ledger().commit(SfCommitMessage.reports(messages));
+    } catch (RuntimeException e) { // thrown on, it would hide why the batch failed
+      LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
+    }
     LOG.info(
         "Batch {} to {} was given up; rows of its finished tasks stay, and are sent again when the"
             + " query starts again.",

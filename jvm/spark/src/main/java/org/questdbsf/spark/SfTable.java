@@ -76,8 +76,12 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
     return new SfWriteBuilder(this, info);
   }
 
-  /** Checks everything at the first call; later micro-batches use what was found then. */
-  synchronized LaneSettings start(LogicalWriteInfo info, boolean streaming) {
+  /**
+   * Checks everything at the first call; later micro-batches use what was found then.
+   *
+   * @param overwrite whether the table will be emptied before the first task writes
+   */
+  synchronized LaneSettings start(LogicalWriteInfo info, boolean streaming, boolean overwrite) {
     if (started == null) {
       StartCheck check = new StartCheck(options, info.schema(), streaming, info.queryId());
       try {
@@ -85,16 +89,18 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
         if (session.sparkContext().isLocal()) {
           LanePools.prepareDisk(options);
         }
-        started = checked;
+        started = overwrite ? checked.forEmptied() : checked;
       } catch (InterruptedException e) {
         throw Overwrite.interrupted(e, "stopped while it started");
       }
       run.ledger().isOf(info.queryId());
       TelemetryPublisher.connect(QueryRegistry::receive); // in local mode, lanes of this JVM use it
-      check.waitsFor().ifPresent(run.ledger()::waitsFor);
       GoneExecutors.listen(session.sparkContext());
       if (streaming) {
         QueryRegistry.begin(info.queryId(), run);
+      }
+      check.waitsFor().ifPresent(run.ledger()::waitsFor);
+      if (streaming) {
         new QueryEndListener(session, info.queryId(), run.ledger()).listen();
       }
     }

@@ -48,14 +48,14 @@ final class SfWrite implements Write {
     if (overwrite) {
       OptionRules.checkOverwrite(table.options());
     }
-    return table.start(info, false);
+    return table.start(info, false, overwrite);
   }
 
   private LaneSettings startStream() {
     if (overwrite) {
       throw StreamRules.complete(table.options());
     }
-    return table.start(info, true);
+    return table.start(info, true, false);
   }
 
   @Override

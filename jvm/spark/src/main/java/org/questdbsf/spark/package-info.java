@@ -4,11 +4,12 @@
  * interfaces: no class of Scala's library is referred to, so one jar serves Scala 2.12 and 2.13 (a
  * test reads every class file for it).
  *
- * <p>Reading order. On the driver: {@link org.questdbsf.spark.QuestDbSfProvider}, {@link
- * org.questdbsf.spark.SfTable} (one run of a query), {@code SfWriteBuilder}, {@code SfWrite},
- * {@code SfStreamingWrite} and {@code SfBatchWrite}. On the executors: {@code SfWriterFactory},
- * {@code SfDataWriter} (one task). Back to the driver: {@code SfCommitMessage}; between commits
- * {@link org.questdbsf.spark.SfPlugin}, where it is on.
+ * <p>Reading order. On the driver: {@link org.questdbsf.spark.QuestDbSfProvider} (and {@link
+ * org.questdbsf.spark.QuestDbProvider}, its other name), {@link org.questdbsf.spark.SfTable} (one
+ * run of a query), {@code SfWriteBuilder}, {@code SfWrite}, {@code SfStreamingWrite} and {@code
+ * SfBatchWrite}. On the executors: {@code SfWriterFactory}, {@code SfDataWriter} (one task). Back
+ * to the driver: {@code SfCommitMessage}; between commits {@link org.questdbsf.spark.SfPlugin},
+ * where it is on.
  *
  * <p>The rooms, each of which knows only those before it:
  *

@@ -89,7 +89,14 @@ class LanePoolTest {
     SfOptions options = SfOptions.of(map);
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
     return new LaneSettings(
-        options, plan, streaming, "query", "pooled", OnMissingTable.FAIL, RetentionFloor.NONE);
+        options,
+        plan,
+        streaming,
+        "query",
+        "pooled",
+        OnMissingTable.FAIL,
+        RetentionFloor.NONE,
+        false);
   }
 
   private static void await(BooleanSupplier holds) throws InterruptedException {

@@ -75,7 +75,8 @@ class LaneStressTest {
         "stress" + query,
         "stress" + query,
         OnMissingTable.CREATE,
-        RetentionFloor.NONE);
+        RetentionFloor.NONE,
+        false);
   }
 
   private static List<String> lanes() {

@@ -45,7 +45,7 @@ class LeakTest {
                 "max_lanes", "2"));
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
     return new LaneSettings(
-        options, plan, true, "leak", "leak", OnMissingTable.FAIL, RetentionFloor.NONE);
+        options, plan, true, "leak", "leak", OnMissingTable.FAIL, RetentionFloor.NONE, false);
   }
 
   private static void write(SfDataWriter writer, long id) throws Exception {

@@ -192,7 +192,10 @@ class SchemaDriftTest {
         assertThrows(Exception.class, () -> TestSpark.batch(rows, SERVER.port(), table).save()));
   }
 
-  /** Append is the one mode of a batch write; each other says so, before anything is sent. */
+  /**
+   * Without allow_truncate append is the one mode of a batch write; each other says so, before
+   * anything is sent.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"overwrite", "ignore", "errorifexists"})
   void otherSaveModesAreRefused(String mode) {

@@ -43,7 +43,7 @@ class SuspendedTablesTest {
                 "2"));
     RowPlan plan = SchemaCheck.plan(options, StructType.fromDDL("id long, ts timestamp"), null);
     return new LaneSettings(
-        options, plan, true, table, table, OnMissingTable.FAIL, RetentionFloor.NONE);
+        options, plan, true, table, table, OnMissingTable.FAIL, RetentionFloor.NONE, false);
   }
 
   private static void publish(Lane lane, String table) throws InterruptedException {

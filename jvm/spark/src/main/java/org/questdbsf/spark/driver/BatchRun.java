@@ -72,7 +72,8 @@ public final class BatchRun {
         this,
         summary.rows(),
         run.isOnDisk() ? "in slots or in the table" : "in the table");
-    failure.cause().thenAccept(cause -> failed(cause, summary));
+    // Not on the listener bus, which cannot be asked there to drop a listener while Spark stops.
+    failure.cause().thenAcceptAsync(cause -> failed(cause, summary));
   }
 
   /** It failed before its job began, on this thread. */

@@ -31,7 +31,7 @@ final class DriverJvm {
   final Map<String, QueryRun> runs = new LinkedHashMap<>();
   final Set<String> ended = new LinkedHashSet<>();
   final long[] countedByForgottenRuns = new long[SfMetric.values().length];
-  private final Map<String, long[]> countedByStream = new LinkedHashMap<>();
+  private final Map<String, long[]> countedByStream = new LinkedHashMap<>(16, 0.75f, true);
 
   // SfHandlers
   final List<SfRegistration> handlers = new CopyOnWriteArrayList<>();
@@ -45,14 +45,20 @@ final class DriverJvm {
 
   private DriverJvm() {}
 
-  /** Counters of forgotten runs of a streaming query; of the last ones only. */
+  /** Counters of forgotten runs of a streaming query, to be added to; those of the last streams. */
   long[] forgottenRunsOf(String streamId) {
     long[] counted =
         countedByStream.computeIfAbsent(streamId, id -> new long[SfMetric.values().length]);
     if (countedByStream.size() > MAX_STREAMS) {
-      countedByStream.remove(countedByStream.keySet().iterator().next());
+      countedByStream.remove(countedByStream.keySet().iterator().next()); // longest not used
     }
     return counted;
+  }
+
+  /** One of these counters; changes nothing. */
+  long forgottenOf(String streamId, int metric) {
+    long[] counted = countedByStream.get(streamId);
+    return counted == null ? 0 : counted[metric];
   }
 
   /** That of this JVM. */

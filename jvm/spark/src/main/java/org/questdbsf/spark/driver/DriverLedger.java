@@ -40,8 +40,12 @@ public final class DriverLedger {
   private static final class ExecutorState {
     final long[] counters = new long[SfMetric.values().length];
     long[] gauges = new long[SfMetric.values().length];
-    String health = OK;
+    String health;
     long at;
+
+    ExecutorState(String health) {
+      this.health = health;
+    }
 
     long value(SfMetric metric, long now) {
       if (metric == SfMetric.SUSPENDED_TABLES && now - at > SEEN_NANOS) {
@@ -121,13 +125,16 @@ public final class DriverLedger {
   /** Takes over what a task or an executor said. */
   public synchronized void take(TaskReport report) {
     ExecutorId executor = new ExecutorId(report.host(), report.executorId());
-    ExecutorState state = executors.computeIfAbsent(executor, key -> new ExecutorState());
+    ExecutorState state =
+        executors.computeIfAbsent(executor, key -> new ExecutorState(healthAtStart));
     count(counters, report);
     count(state.counters, report);
     if (!gone.contains(executor.id())) {
       state.gauges = report.gauges();
       state.at = clock.nanoTime();
-      changeHealth(executor, state, report.health());
+      if (!isUntried(state, report.health())) {
+        changeHealth(executor, state, report.health());
+      }
     }
     if (onDisk) {
       report.parts().forEach(part -> await(report.host(), part));
@@ -163,6 +170,13 @@ public final class DriverLedger {
     counters[SfMetric.ROWS_WRITTEN.ordinal()] += report.rows();
     counters[SfMetric.BYTES_WRITTEN.ordinal()] += report.bytes();
     counters[SfMetric.ROWS_DROPPED.ordinal()] += report.rowsDropped();
+  }
+
+  /** An executor that has sent nothing yet knows less than the driver, which reached no server. */
+  private boolean isUntried(ExecutorState state, String health) {
+    return health.equals(OK)
+        && state.health.equals(healthAtStart)
+        && state.counters[SfMetric.FRAMES_SENT.ordinal()] == 0;
   }
 
   private void changeHealth(ExecutorId executor, ExecutorState state, String health) {

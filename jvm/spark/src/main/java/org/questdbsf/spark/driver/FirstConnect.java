@@ -11,13 +11,9 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.TlsSettings;
-import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
-import org.questdbsf.net.ws.ServerReply;
 
 /**
  * The driver's first connect of a run: one attempt at each server within a few seconds. Tells a
@@ -54,40 +50,16 @@ final class FirstConnect {
 
   private static void open(Endpoint endpoint, ConnectSettings bounded)
       throws ConnectFailure, InterruptedException {
-    try (QwpConnection connection = QwpConnection.open(endpoint, bounded, new NoEvents())) {
+    try (QwpConnection connection =
+        QwpConnection.open(endpoint, bounded, ConnectionEvents.IGNORED)) {
       connection.close(CLOSE_MILLIS);
     }
   }
 
   /** The settings with a share of the time that is left as time-outs. */
   ConnectSettings bounded(int shares) {
-    long left =
-        Math.max(
-            1,
-            TimeUnit.NANOSECONDS.toMillis(deadline - DriverJvm.ENGINE.clock().nanoTime()) / shares);
-    return with(
-        settings.tls(),
-        settings.tlsSettings(),
-        settings.credentials(),
-        (int) Math.min(left, settings.connectTimeoutMillis()),
-        (int) Math.min(left, settings.authTimeoutMillis()));
-  }
-
-  private ConnectSettings with(
-      boolean tls,
-      TlsSettings tlsSettings,
-      Credentials credentials,
-      int connectTimeoutMillis,
-      int authTimeoutMillis) {
-    return new ConnectSettings(
-        settings.endpoints(),
-        tls,
-        tlsSettings,
-        credentials,
-        connectTimeoutMillis,
-        authTimeoutMillis,
-        settings.requestDurableAck(),
-        settings.clientId());
+    long left = TimeUnit.NANOSECONDS.toMillis(deadline - DriverJvm.ENGINE.clock().nanoTime());
+    return settings.within(Math.max(1, left / shares));
   }
 
   /**
@@ -102,17 +74,8 @@ final class FirstConnect {
     if (settings.tls() || !ended) {
       return false;
     }
-    ConnectSettings bounded = bounded(shares);
-    TlsSettings any = new TlsSettings(false, null, () -> null);
     try {
-      open(
-          failure.endpoint(),
-          with(
-              true,
-              any,
-              Credentials.NONE,
-              bounded.connectTimeoutMillis(),
-              bounded.authTimeoutMillis()));
+      open(failure.endpoint(), bounded(shares).toAnyTls());
       return true;
     } catch (ConnectFailure e) {
       return e.httpStatus() > 0;
@@ -165,17 +128,5 @@ final class FirstConnect {
     return fault.replaceFirst("\\.$", "")
         + ". To start all the same, and wait until a server can be reached, set"
         + " initial_connect=wait.";
-  }
-
-  /** Nothing is sent, so nothing is to be heard. */
-  private static final class NoEvents implements ConnectionEvents {
-    @Override
-    public void onReply(ServerReply reply, int bytes) {}
-
-    @Override
-    public void onClosed(CloseInfo info) {}
-
-    @Override
-    public void onWritable() {}
   }
 }

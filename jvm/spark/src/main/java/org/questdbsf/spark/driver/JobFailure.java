@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.spark.scheduler.JobFailed;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerJobEnd;
@@ -12,6 +13,7 @@ final class JobFailure extends SparkListener {
   static final String PROPERTY = "questdb-sf.write";
 
   private static final int NONE = -1;
+  private static final long PATIENCE_SECONDS = 30;
 
   private final String queryId;
   private final CompletableFuture<String> cause = new CompletableFuture<>();
@@ -21,9 +23,15 @@ final class JobFailure extends SparkListener {
     this.queryId = queryId;
   }
 
-  /** One sentence, as soon as Spark has told of the failure: perhaps after the write's abort. */
+  /**
+   * One sentence, as soon as Spark has told of the failure: perhaps after the write's abort. Also
+   * where it never does: the job never began, or Spark lost the event.
+   */
   CompletableFuture<String> cause() {
-    return cause;
+    return cause.completeOnTimeout(
+        "failed for a reason that Spark did not tell; its own error has it",
+        PATIENCE_SECONDS,
+        TimeUnit.SECONDS);
   }
 
   @Override
@@ -35,8 +43,13 @@ final class JobFailure extends SparkListener {
 
   @Override
   public void onJobEnd(SparkListenerJobEnd end) {
-    if (job != NONE && end.jobId() == job && end.jobResult() instanceof JobFailed failed) {
+    if (job == NONE || end.jobId() != job) {
+      return;
+    }
+    if (end.jobResult() instanceof JobFailed failed) {
       cause.complete(FailureCause.of(failed.exception().toString()));
+    } else {
+      cause.complete("all tasks committed, and the commit of the write failed on the driver");
     }
   }
 }

@@ -153,8 +153,7 @@ public final class QueryRegistry {
       }
     }
     if (last != null) {
-      long[] forgotten = DriverJvm.here().forgottenRunsOf(streamId);
-      Arrays.setAll(earlier, i -> earlier[i] + forgotten[i]);
+      Arrays.setAll(earlier, i -> earlier[i] + DriverJvm.here().forgottenOf(streamId, i));
     }
     return last;
   }

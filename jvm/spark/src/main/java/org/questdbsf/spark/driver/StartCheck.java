@@ -109,7 +109,8 @@ public final class StartCheck {
               + " not set: {}.",
           plan.numbersAsTimes());
     }
-    return new LaneSettings(options, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros);
+    return new LaneSettings(
+        options, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros, false);
   }
 
   /**

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
@@ -51,11 +53,25 @@ public final class LanePools {
    *
    * @throws SfException DISK_FULL, DISK_FAILED, SLOT_FILESYSTEM
    */
-  public static void prepareDisk(SfOptions options) {
-    if (options.commitOn().onDisk()) {
-      EngineContext engine = ExecutorJvm.ENGINE;
-      SlotDirectory.prepare(
-          Path.of(options.word(SfOption.SF_DIR)), engine.disk(), engine.warnOnce());
+  public static void prepareDisk(SfOptions options) throws InterruptedException {
+    if (!options.commitOn().onDisk()) {
+      return;
+    }
+    Path dir = Path.of(options.word(SfOption.SF_DIR));
+    EngineContext engine = ExecutorJvm.ENGINE;
+    try {
+      Housekeeper.call(
+              () -> {
+                SlotDirectory.prepare(dir, engine.disk(), engine.warnOnce());
+                return null;
+              })
+          .get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof SfException refused) {
+        throw refused;
+      }
+      throw new SfException(
+          ErrorCode.DISK_FAILED, "sf_dir=" + dir + " cannot be used: " + e.getCause(), e);
     }
   }
 

@@ -126,6 +126,17 @@ public final class RowDeadLetters {
     }
   }
 
+  /** Deletes also where the stream cannot be closed, as on a full disk. */
+  private void closeAndDelete(Path file) throws IOException {
+    try {
+      if (out != null) {
+        out.close();
+      }
+    } finally {
+      files.delete(file, false);
+    }
+  }
+
   /**
    * Takes the file away; the rows come again with the next attempt.
    *
@@ -137,10 +148,7 @@ public final class RowDeadLetters {
     }
     Path file = shown == null ? hidden() : shown;
     try {
-      if (out != null) {
-        out.close();
-      }
-      files.delete(file, false);
+      closeAndDelete(file);
     } catch (IOException e) {
       throw new SfException(
           ErrorCode.DISK_FAILED, "cannot remove " + file + " of an aborted task: " + e, e);

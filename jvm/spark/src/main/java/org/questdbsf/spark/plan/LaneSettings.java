@@ -18,6 +18,7 @@ import org.questdbsf.table.TableSpec;
  * @param onMissing what lanes do where a table is not there
  * @param ttlFloorMicros oldest time that the table's TTL kept when the query started; {@code
  *     RetentionFloor.NONE} where there is none or it is not known
+ * @param emptied whether the table was emptied for this write
  */
 public record LaneSettings(
     SfOptions options,
@@ -26,17 +27,19 @@ public record LaneSettings(
     String queryId,
     String senderId,
     OnMissingTable onMissing,
-    long ttlFloorMicros)
+    long ttlFloorMicros,
+    boolean emptied)
     implements Serializable {
 
   /**
    * Lanes may be shared by tasks with equal identities: those of one streaming query, or of batch
-   * writes with the same options. Holds secrets: never shown.
+   * writes with the same options, unless the table was emptied: lanes of earlier writes know its
+   * old newest row, and with it what its TTL kept. Holds secrets: never shown.
    */
   public String identity() {
     return streaming
         + "|"
-        + (streaming ? queryId : options.commitOn().onDisk() ? senderId : "")
+        + (streaming || emptied ? queryId : options.commitOn().onDisk() ? senderId : "")
         + "|"
         + options.identity()
         + "|"
@@ -46,9 +49,9 @@ public record LaneSettings(
   }
 
   /** The same for a table that was emptied: what its TTL kept is of rows that are gone. */
-  public LaneSettings emptied() {
+  public LaneSettings forEmptied() {
     return new LaneSettings(
-        options, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE);
+        options, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE, true);
   }
 
   /** The engine's settings of one of so many lanes. */

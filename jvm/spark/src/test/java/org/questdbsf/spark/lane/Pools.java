@@ -40,7 +40,8 @@ final class Pools {
         "query-" + UUID.randomUUID(),
         "pool-" + UUID.randomUUID(),
         OnMissingTable.FAIL,
-        RetentionFloor.NONE);
+        RetentionFloor.NONE,
+        false);
   }
 
   /** Puts one row into a lane, as a frame. */
