@@ -239,7 +239,7 @@ def main() -> int:
     work = Path(tempfile.mkdtemp(prefix="questdb-sf-mistakes-"))
     try:
         spark = session("mistakes", work)
-        say(f"Spark {spark.version}, log in {work}/spark.log", sys.stderr)
+        say(f"Spark {spark.version}", sys.stderr)
         with TestServer(work / "root") as server, bench(spark, server, work) as made:
             shown = make(made)
         spark.stop()

@@ -5,6 +5,8 @@ from __future__ import annotations
 import fcntl
 import json
 import os
+import subprocess
+import sys
 import time
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -231,7 +233,7 @@ def test_doctor_says_why_frames_wait(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert about["Java"] == about["pyspark"] == about["jar of the engine"] == about["app-0"] == "ok"
 
 
-def test_a_sender_notes_an_outage_until_it_is_over(tmp_path: Path) -> None:
+def test_a_sender_notes_an_outage_and_leaves_the_note(tmp_path: Path) -> None:
     pytest.importorskip("jpype")
     from questdb_sf.sender import Sender
 
@@ -249,6 +251,21 @@ def test_a_sender_notes_an_outage_until_it_is_over(tmp_path: Path) -> None:
         assert "Connection refused" in told["cause"]
         assert run("doctor", tmp_path) == 1
     assert note.exists(), "the cause is there for whoever finds the slot"
+
+
+def test_a_shell_can_complete_commands() -> None:
+    """As argcomplete's function for bash calls the command; what it says comes by descriptor 8."""
+    line = "questdb-sf slots li"
+    asked = {"_ARGCOMPLETE": "1", "_ARGCOMPLETE_IFS": "\n", "COMP_LINE": line}
+    done = subprocess.run(
+        ["bash", "-c", '"$0" -m questdb_sf.cli 8>&1 9>/dev/null', sys.executable],
+        env={**os.environ, **asked, "COMP_POINT": str(len(line)), "COMP_TYPE": "9"},
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
+    assert done.stdout.split() == ["list"], done
 
 
 def test_mistakes_are_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

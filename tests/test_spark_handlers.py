@@ -395,6 +395,9 @@ def test_history_and_watch(spark: Any, server: ServerProcess, tmp_path: Path) ->
             "three micro-batches",
             lambda: sum(r["input_rows"] for r in kept.rows()) == 30,
         )
+    rate, lag = kept.plot().axes
+    assert [len(line.get_xdata()) for line in rate.lines] == [2], "between three micro-batches"
+    assert [len(line.get_xdata()) for line in lag.lines] == [3]
     frame = kept.frame()
     assert frame["rows_written"].max() == 30
     assert set(frame["query_id"]) == {query.id}

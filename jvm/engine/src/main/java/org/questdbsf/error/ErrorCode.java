@@ -43,8 +43,9 @@ public enum ErrorCode {
       "A limit of the wire format: columns, rows, dimensions, bytes of a name.",
       "Select fewer columns, or split the rows."),
   MESSAGE_MALFORMED(
-      "Bytes that are no QWP message.",
-      "Only tools that decode frames raise it. For a frame of a slot: `questdb-sf slots show`."),
+      "Bytes that are no QWP message, or a dead letter that is none.",
+      "Only tools that decode frames and dead letters raise it. For a frame of a slot: `questdb-sf"
+          + " slots show`."),
   SYMBOLS_EXHAUSTED(
       "The symbol dictionary of a connection or slot is full.",
       "Write columns of very many distinct values as VARCHAR: take them out of `symbols`."),
