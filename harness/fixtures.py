@@ -89,11 +89,18 @@ def start_server(new_server: NewServer) -> NewServer:
 @pytest.fixture(scope="session")
 def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     """One Spark for all tests that need no JVM of their own. ``spark_log`` is what it logs."""
-    pytest.importorskip("pyspark")
+    pyspark = pytest.importorskip("pyspark")
     from harness.spark import session
 
     work = tmp_path_factory.mktemp("spark")
-    running = session("tests", work)
+    # Spark's default manager forks `readlink` several times for each checkpoint file.
+    package = "org.apache.spark.sql.execution.streaming"
+    if pyspark.__version__ >= "4.1":
+        package += ".checkpointing"
+    manager = f"{package}.FileSystemBasedCheckpointFileManager"
+    running = session(
+        "tests", work, settings={"spark.sql.streaming.checkpointFileManagerClass": manager}
+    )
     running.work = work
     yield running
     running.stop()

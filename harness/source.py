@@ -10,6 +10,12 @@ from harness.server import REPOSITORY, SMALL_FILES, NotApplicable, ServerProcess
 
 _SETTING_OF = {"--user": "QDB_HTTP_USER", "--password": "QDB_HTTP_PASSWORD"}
 """Options of the test server that QuestDB has a setting for."""
+_IDLE_WORKERS = {
+    f"QDB_{pool}_WORKER_{step}_THRESHOLD": loops
+    for pool in ("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH", "VIEW_COMPILER", "EXPORT")
+    for step, loops in (("YIELD", "1"), ("NAP", "2"), ("SLEEP", "50"))
+}
+"""By default an idle worker spins after each job, which takes the cores from the tests."""
 
 
 class RealServer(ServerProcess):
@@ -17,7 +23,7 @@ class RealServer(ServerProcess):
 
     def _real_settings(self) -> dict[str, str]:
         """As ``QDB_...``, with those that the arguments stand for."""
-        settings = dict(SMALL_FILES)
+        settings = SMALL_FILES | _IDLE_WORKERS
         for name, value in self._options():
             if name not in _SETTING_OF:
                 raise NotApplicable(f"{name} needs a scriptable server: SERVER=testserver")

@@ -55,6 +55,8 @@ def session(
         .config("spark.ui.showConsoleProgress", "false")
         .config("spark.sql.session.timeZone", "UTC")
         .config("spark.sql.shuffle.partitions", "2")
+        # At the default of 10 ms an idle stream keeps a third of a core busy.
+        .config("spark.sql.streaming.pollingDelay", "100ms")
         .config("spark.sql.streaming.stopTimeout", "60s")
         .config("spark.sql.warehouse.dir", str(work / "warehouse"))
     )

@@ -28,7 +28,9 @@ class TestServer(ServerProcess):
     __test__ = False  # pytest takes the name for that of a class of tests
 
     def _command(self) -> list[str]:
-        java = ["java", "-Xmx1g", *class_archives.options("server"), "-jar", str(jar())]
+        # QuestDB asks for two full collections while it starts: a sixth of its start-up time.
+        memory = ["-Xmx1g", "-Xmn256m", "-XX:+DisableExplicitGC"]
+        java = ["java", *memory, *class_archives.options("server"), "-jar", str(jar())]
         return [*java, "--root", str(self.root), "--port", str(self.port), *self._arguments]
 
     def version(self) -> str:

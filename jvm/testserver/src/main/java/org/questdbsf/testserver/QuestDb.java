@@ -7,13 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** The real QuestDB in this JVM: HTTP and PostgreSQL on free ports of 127.0.0.1, nothing else. */
 final class QuestDb implements AutoCloseable {
   /**
    * A start should cost a second, not five, and leave nothing on standard output, which belongs to
-   * the ready line. Small pages, because tests make many small tables.
+   * the ready line.
    */
   private static final Map<String, String> SETTINGS =
       Map.ofEntries(
@@ -67,6 +68,12 @@ final class QuestDb implements AutoCloseable {
     LogFactory.configureRootDir(root.toString());
     Map<String, String> env = new HashMap<>(System.getenv());
     env.putAll(SETTINGS);
+    // By default an idle worker spins after each job, which takes the cores from the tests.
+    for (String pool : List.of("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH")) {
+      env.put("QDB_" + pool + "_WORKER_YIELD_THRESHOLD", "1");
+      env.put("QDB_" + pool + "_WORKER_NAP_THRESHOLD", "2");
+      env.put("QDB_" + pool + "_WORKER_SLEEP_THRESHOLD", "50");
+    }
     ServerMain server = ServerMain.create(root.toString(), env);
     try {
       server.start();
