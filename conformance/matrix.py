@@ -5,7 +5,7 @@ A line is one value in one column: wire type, value, column, status of the reply
 afterwards where the value was taken, otherwise the text of the refusal. Values and answers that SQL shows are JSON.
 
 ``python -m conformance.matrix PORT`` sends the same values to another server and prints what that one does. To try one
-more value, add a line that has it and record anew.
+more value, add a line that has it and record again.
 """
 
 from __future__ import annotations

@@ -163,7 +163,7 @@ def test_deferred_frames_go_with_their_connection(server: ServerProcess, name: s
 
 
 def test_symbols_belong_to_the_connection(server: ServerProcess, name: str) -> None:
-    """Ids go on from frame to frame, and begin anew with a connection."""
+    """Ids go on from frame to frame, and start over with a connection."""
 
     def symbols(ids: list[int | None], new: list[str], start: int, first: int) -> bytes:
         cells = [

@@ -1,4 +1,4 @@
-"""What servers refuse for real causes: it is told by code and table, nothing is written, and nobody waits for ever."""
+"""Real refusals by servers: each is reported with code and table, nothing is written, and nothing hangs."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ COLUMNS = {
     table_name(name): kind for name, kind in KINDS.items() if kind.spark is not None and kind.made
 }
 ROWS = 40
-"""More than any column has values: they begin anew, each column at another row."""
+"""More than any column has values: they start over, each column at another row."""
 
 
 def values(kind: Kind) -> list[Any]:

@@ -8,7 +8,7 @@ import org.apache.spark.sql.SparkSession;
 import org.questdbsf.spark.driver.SfHandlers;
 import org.questdbsf.spark.driver.SfRegistration;
 
-/** Java: a batch write, with a handler that is told of each error as it happens. */
+/** Java: a batch write, with a handler that receives each error as it happens. */
 public final class Batch {
   private static final String ADDR =
       System.getenv().getOrDefault("QUESTDB_ADDR", "localhost:9000");

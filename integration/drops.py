@@ -105,7 +105,7 @@ def running_lanes(questdb: QuestDb, sf_dir: Path) -> Iterator[list[Lane]]:
 
 
 def run_one(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> Counter[str]:
-    """One round, told of; its counts. Its tables are gone then, and a lane that has ended is replaced."""
+    """Runs and reports one round; returns its counts. Drops its tables and replaces a lane that has ended."""
     parts = drop_round.run(questdb, lanes, plan)
     verdict = judge(questdb, plan, parts)
     counts = verdict.counts

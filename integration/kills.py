@@ -81,7 +81,7 @@ def main(arguments: list[str] | None = None) -> int:
 
 
 def run_all(plans: list[Plan], again: bool, patience: float) -> int:
-    """Does what is not finished, and tells of all; the exit status."""
+    """Runs the unfinished work and reports all results; returns the exit status."""
     book = Book(STATE)
     todo = [plan for plan in plans if again or not book.has(plan)]
     say(f"{len(plans)} runs, {len(plans) - len(todo)} of them finished before on the same code")

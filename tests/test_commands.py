@@ -250,7 +250,7 @@ def test_a_sender_notes_an_outage_and_leaves_the_note(tmp_path: Path) -> None:
         assert told["state"] == "RECONNECTING"
         assert "Connection refused" in told["cause"]
         assert run("doctor", tmp_path) == 1
-    assert note.exists(), "the cause is there for whoever finds the slot"
+    assert note.exists(), "the cause is there for the operator who finds the slot"
 
 
 def test_a_shell_can_complete_commands() -> None:

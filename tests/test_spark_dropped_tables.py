@@ -40,7 +40,7 @@ def begun(
 
 
 def ends_with_table_missing(query: Any, source: Feed, server: ServerProcess) -> None:
-    """A task that begins after the lane has ended is told of the rows before it: the feed goes on until then."""
+    """A task that begins after the lane has ended learns of the rows before it: the feed goes on until then."""
     firsts = itertools.count(10_000, 50)
 
     def told() -> bool:
@@ -65,7 +65,7 @@ def test_table_dropped_in_an_outage(
     commit_on: str,
     on_missing_table: str,
 ) -> None:
-    """A table that is gone when the connection is back: fail says so and sends nothing, create makes it anew."""
+    """A table that is gone when the connection is back: fail says so and sends nothing, create recreates it."""
     server = start_server()
     source, query = begun(spark, server, tmp_path, commit_on, on_missing_table=on_missing_table)
     server.stop()
@@ -88,7 +88,7 @@ def test_table_dropped_in_an_outage(
 def test_table_dropped_between_micro_batches(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str, on_missing_table: str
 ) -> None:
-    """Connections stay open while the table goes: create makes it anew before rows are sent, fail sends none."""
+    """Connections stay open while the table goes: create recreates it before rows are sent, fail sends none."""
     server = start_server()
     source, query = begun(spark, server, tmp_path, commit_on, on_missing_table=on_missing_table)
     time.sleep(1)  # the pause is the scenario
@@ -112,7 +112,7 @@ def test_table_dropped_between_micro_batches(
 def test_table_dropped_under_rows_on_the_way(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """The server makes the table anew, without keys: they are enabled, and what is sent again is there once."""
+    """The server recreates the table without keys: they are enabled, and what is sent again is there once."""
     server = start_server()
     source, query = begun(spark, server, tmp_path, commit_on, frame_rows="10")
     total = 3000

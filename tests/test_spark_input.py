@@ -272,7 +272,7 @@ def test_a_plan_says_types_and_creates_nothing(spark: Any, server: ServerProcess
 
 @pytest.mark.spark
 def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProcess) -> None:
-    """Spark 3.5 would make a table that it could not read; a read with a schema would be told of an invalid source."""
+    """Spark 3.5 would make a table that it could not read; a read with a schema would report an invalid source."""
     for statement in (
         "CREATE TABLE zombie (id LONG) USING `questdb-sf`",
         "CREATE TABLE zombie USING questdb OPTIONS (table 'x') AS SELECT 1 AS id",

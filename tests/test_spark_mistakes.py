@@ -11,7 +11,7 @@ from harness.mistake_bench import bench
 from harness.mistakes import MISTAKES, ONE_LINERS, make, summary
 
 PATIENCE_SECONDS = 60
-"""`make mistakes` wants 10; here other tests share the cores, and what waits for a server waits for ever."""
+"""`make mistakes` wants 10; here other tests share the cores, and what waits for a server waits forever."""
 
 
 @pytest.mark.scripted

@@ -42,7 +42,7 @@ def copies(server: Any, table: str) -> dict[int, int]:
 
 
 def test_the_copy_of_a_slow_task_wins(start_server: Any, tmp_path: Path) -> None:
-    """A task waits for ever in the middle of its rows, what it read is on the way; its copy on another host ends the
+    """A task waits forever in the middle of its rows, what it read is on the way; its copy on another host ends the
     micro-batch. Nothing is missing or altered, rows of both are there twice only where no keys are, and the loser
     leaves nothing in a slot.
     """

@@ -159,7 +159,7 @@ def begun_anew(slot: Whole) -> Whole:
     """The slot as one of another client, which emptied ours, left its witness there, and began with FSN 0 again."""
     left = Witness(500, 400, 500, 500).encode()
     files = {**slot.files, slots.WITNESS: left}
-    return Whole(f"{slot.name}-anew", files, slot.frames, slot.acked, witnessed=False)
+    return Whole(f"{slot.name}-restarted", files, slot.frames, slot.acked, witnessed=False)
 
 
 def stale_witness(slot: Whole) -> Whole:

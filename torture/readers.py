@@ -84,7 +84,7 @@ class Engine:
         self._process.stdin.flush()
 
     def answers(self, count: int) -> Iterator[Reading]:
-        """So many answers. After one that does not come the reader is started anew, and the rest is not asked."""
+        """Reads the answers. If one does not come, restarts the reader and skips the rest."""
         for _ in range(count):
             line = self._line()
             if line is None:

@@ -1,7 +1,6 @@
-"""Arrow tables to the engine: each column's buffers are handed over as they are, and read there once.
+"""Passes Arrow tables to the engine, which reads each column's buffers in place.
 
-What Arrow has in another form than the engine reads is cast by Arrow first, column by column. No value becomes a Python
-object on the way.
+Arrow first casts any column whose layout the engine cannot read. No value becomes a Python object.
 """
 
 from __future__ import annotations
@@ -21,16 +20,15 @@ except ImportError as _error:
     raise missing("pyarrow", "arrow") from _error
 
 from questdb_sf._buffers import Buffers
-from questdb_sf._given import Wishes, as_table
+from questdb_sf._write_args import ColumnChoices, as_table
 
-__all__ = ["TablePlan", "Wishes", "as_table"]
+__all__ = ["ColumnChoices", "TablePlan", "as_table"]
 
 # A batch is handed over in one call; a Java buffer holds less than 2 GiB.
 _BATCH_ROWS = 1 << 20
 _BATCH_BYTES = 1 << 30
 
 _PER_SECOND = {"s": 1, "ms": 1_000, "us": 1_000_000, "ns": 1_000_000_000}
-_MILLIS_A_DAY = 86_400_000
 _INTEGER_TARGETS = ("BYTE", "SHORT", "INT", "LONG")
 
 # Extension types whose values are those of their storage.
@@ -41,7 +39,7 @@ HandOver = Callable[[Any, Any], None]
 
 @dataclass(frozen=True)
 class Column:
-    """How one column goes over: cast where needed, then handed to a batch of the engine."""
+    """How to transfer one column: an optional cast, then the hand-over to a batch of the engine."""
 
     index: int
     cast: Callable[[Any], Any] | None
@@ -49,12 +47,12 @@ class Column:
 
 
 class TablePlan:
-    """How the columns of one schema go over. Refuses what cannot, before anything is written."""
+    """How to transfer the columns of one schema. Refuses unsupported columns before anything is written."""
 
-    def __init__(self, machine: Jvm, table: str, schema: Any, wishes: Wishes) -> None:
+    def __init__(self, machine: Jvm, table: str, schema: Any, choices: ColumnChoices) -> None:
         self._machine = machine
         self._table = table
-        self._wishes = wishes
+        self._choices = choices
         self._buffers = Buffers(machine, table)
         self._check_names(schema)
         planned = (self._plan(i, schema.field(i)) for i in range(len(schema)))
@@ -64,11 +62,11 @@ class TablePlan:
 
     def _check_names(self, schema: Any) -> None:
         names = list(schema.names)
-        wishes = self._wishes
-        asked = [*([wishes.timestamp] if wishes.timestamp is not None else []), *wishes.types]
+        choices = self._choices
+        asked = [*([choices.timestamp] if choices.timestamp is not None else []), *choices.types]
         asked += [
-            *([] if isinstance(wishes.symbols, str) else wishes.symbols),
-            *wishes.zero_for_null,
+            *([] if isinstance(choices.symbols, str) else choices.symbols),
+            *choices.zero_for_null,
         ]
         for name in asked:
             if names.count(name) != 1:
@@ -100,7 +98,7 @@ class TablePlan:
             yield batch
 
     def hand_over(self, batch: Any, to: Any) -> list[Any]:
-        """Gives all columns to a batch of the engine; returns what must live until that was written."""
+        """Passes all columns to a batch of the engine. Keep the returned arrays alive until it is written."""
         alive = []
         for column in self.columns:
             array = batch.column(column.index)
@@ -122,11 +120,11 @@ class TablePlan:
     # What each type becomes.
 
     def _plan(self, index: int, field: Any) -> Column | None:
-        designated = field.name == self._wishes.timestamp
+        designated = field.name == self._choices.timestamp
         name = None if designated else field.name
         arrow = field.type
         casts: list[Callable[[Any], Any]] = []
-        wish = self._wishes.types.get(field.name, "").upper().strip()
+        requested = self._choices.types.get(field.name, "").upper().strip()
         if isinstance(arrow, pa.BaseExtensionType):
             if arrow.extension_name not in _EXTENSIONS:
                 raise self._refused(
@@ -136,7 +134,7 @@ class TablePlan:
                     "its storage",
                 )
             if arrow.extension_name == "arrow.uuid":
-                wish = wish or "UUID"
+                requested = requested or "UUID"
             arrow, casts = arrow.storage_type, [lambda array: array.storage]
         if pa.types.is_null(arrow) and not designated:
             return None
@@ -145,42 +143,42 @@ class TablePlan:
         if designated:
             if not pa.types.is_timestamp(arrow) and not pa.types.is_date(arrow):
                 raise self._refused(field.name, arrow, "it cannot be the designated timestamp")
-            found = self._time(name, field.name, arrow, wish)
+            found = self._time(name, field.name, arrow, requested)
         else:
-            found = self._target(field.name, arrow, wish, casts)
-        if field.name in self._wishes.zero_for_null and wish != "CHAR":  # there zero is null
+            found = self._target(field.name, arrow, requested, casts)
+        if field.name in self._choices.zero_for_null and requested != "CHAR":  # there zero is null
             casts.append(self._zero(field.name, arrow))
         return Column(index, _chain(casts), found)
 
-    def _target(self, name: str, arrow: Any, wish: str, casts: list[Any]) -> HandOver:
+    def _target(self, name: str, arrow: Any, requested: str, casts: list[Any]) -> HandOver:
         types = pa.types
         if types.is_dictionary(arrow):
             if _is_text(arrow.value_type):
-                return self._dictionary(name, arrow, wish, casts)
+                return self._dictionary(name, arrow, requested, casts)
             casts.append(lambda array: array.dictionary_decode())
             arrow = arrow.value_type
         if _is_text(arrow) or _is_view(arrow, "string_view"):
-            return self._text(name, arrow, wish, casts)
+            return self._text(name, arrow, requested, casts)
         if types.is_boolean(arrow):
-            self._allow(name, arrow, wish, "BOOLEAN")
+            self._allow(name, arrow, requested, "BOOLEAN")
             return self._bits(name)
         if types.is_integer(arrow):
-            return self._integer(name, arrow, wish)
+            return self._integer(name, arrow, requested)
         if types.is_floating(arrow):
-            return self._floating(name, arrow, wish, casts)
+            return self._floating(name, arrow, requested, casts)
         if types.is_timestamp(arrow) or types.is_date(arrow):
-            return self._time(name, name, arrow, wish)
+            return self._time(name, name, arrow, requested)
         if types.is_decimal(arrow):
-            return self._decimal(name, arrow, wish)
+            return self._decimal(name, arrow, requested)
         if types.is_binary(arrow) or types.is_large_binary(arrow) or _is_view(arrow, "binary_view"):
-            self._allow(name, arrow, wish, "BINARY")
+            self._allow(name, arrow, requested, "BINARY")
             if _is_view(arrow, "binary_view"):
                 casts.append(lambda array: array.cast(pa.large_binary()))
             return self._spans(name, "BINARY")
         if types.is_fixed_size_binary(arrow):
-            return self._fixed_binary(name, arrow, wish, casts)
+            return self._fixed_binary(name, arrow, requested, casts)
         if _is_list(arrow):
-            return self._list(name, arrow, wish, casts)
+            return self._list(name, arrow, requested, casts)
         hint = (
             "cast it, for example to int64"
             if types.is_time(arrow) or types.is_duration(arrow)
@@ -188,11 +186,13 @@ class TablePlan:
         )
         raise self._refused(name, arrow, hint)
 
-    def _allow(self, name: str, arrow: Any, wish: str, *targets: str) -> str:
-        """The wished target if it is one of these, the first of them if nothing was wished."""
-        if wish and wish not in targets:
-            raise self._refused(name, arrow, f"it cannot become {wish}, only {', '.join(targets)}")
-        return wish or targets[0]
+    def _allow(self, name: str, arrow: Any, requested: str, *targets: str) -> str:
+        """Returns the requested type, which must be one of ``targets``; by default the first."""
+        if requested and requested not in targets:
+            raise self._refused(
+                name, arrow, f"it cannot become {requested}, only {', '.join(targets)}"
+            )
+        return requested or targets[0]
 
     def _refused(self, name: str, arrow: Any, why: str) -> DataError:
         return DataError(
@@ -206,29 +206,29 @@ class TablePlan:
         zero = pa.scalar(False if pa.types.is_boolean(arrow) else 0, arrow)
         return lambda array: pc.fill_null(array, zero)
 
-    def _integer(self, name: str, arrow: Any, wish: str) -> HandOver:
+    def _integer(self, name: str, arrow: Any, requested: str) -> HandOver:
         width, signed = arrow.bit_width // 8, pa.types.is_signed_integer(arrow)
         natural = "LONG" if width == 8 or (width == 4 and not signed) else "INT"
-        target = self._allow(name, arrow, wish, natural, *_INTEGER_TARGETS, "CHAR", "IPV4")
+        target = self._allow(name, arrow, requested, natural, *_INTEGER_TARGETS, "CHAR", "IPV4")
         if signed and (width, target) in ((4, "INT"), (8, "LONG"), (1, "BYTE"), (2, "SHORT")):
             return self._fixed(name, target, width)
         return self._scaled(name, target, width, signed, 1)
 
-    def _floating(self, name: str, arrow: Any, wish: str, casts: list[Any]) -> HandOver:
+    def _floating(self, name: str, arrow: Any, requested: str, casts: list[Any]) -> HandOver:
         wide = arrow.bit_width == 64
         targets = ("DOUBLE",) if wide else ("FLOAT", "DOUBLE")
-        target = self._allow(name, arrow, wish, *targets)
+        target = self._allow(name, arrow, requested, *targets)
         wanted = pa.float64() if target == "DOUBLE" else pa.float32()
         if wanted != arrow:
             casts.append(lambda array: array.cast(wanted))
         return self._fixed(name, target, 8 if target == "DOUBLE" else 4)
 
-    def _time(self, name: str | None, called: str, arrow: Any, wish: str) -> HandOver:
+    def _time(self, name: str | None, called: str, arrow: Any, requested: str) -> HandOver:
         nanos = pa.types.is_timestamp(arrow) and arrow.unit == "ns"
         targets = ["TIMESTAMP_NS"] if nanos else ["TIMESTAMP", "TIMESTAMP_NS"]
         if name is not None and not nanos:
             targets.append("DATE")
-        target = self._allow(called, arrow, wish, *targets)
+        target = self._allow(called, arrow, requested, *targets)
         per_second = {"DATE": 1_000, "TIMESTAMP": 1_000_000, "TIMESTAMP_NS": 1_000_000_000}[target]
         width = 4 if pa.types.is_date32(arrow) else 8
         if pa.types.is_date32(arrow):
@@ -243,7 +243,7 @@ class TablePlan:
             return self._fixed(name, wire, width)
         return self._scaled(name, wire, width, True, factor)
 
-    def _decimal(self, name: str, arrow: Any, wish: str) -> HandOver:
+    def _decimal(self, name: str, arrow: Any, requested: str) -> HandOver:
         natural = (
             "DECIMAL64"
             if arrow.precision <= 18
@@ -251,7 +251,9 @@ class TablePlan:
             if arrow.precision <= 38
             else "DECIMAL256"
         )
-        target = self._allow(name, arrow, wish, natural, "DECIMAL64", "DECIMAL128", "DECIMAL256")
+        target = self._allow(
+            name, arrow, requested, natural, "DECIMAL64", "DECIMAL128", "DECIMAL256"
+        )
         if arrow.scale < 0:
             raise self._refused(name, arrow, "QuestDB has no negative scale; cast it")
         width, scale = arrow.bit_width // 8, arrow.scale
@@ -263,10 +265,10 @@ class TablePlan:
 
         return hand_over
 
-    def _fixed_binary(self, name: str, arrow: Any, wish: str, casts: list[Any]) -> HandOver:
+    def _fixed_binary(self, name: str, arrow: Any, requested: str, casts: list[Any]) -> HandOver:
         width = arrow.byte_width
         special = {16: ("UUID",), 32: ("LONG256",)}.get(width, ())
-        target = self._allow(name, arrow, wish, "BINARY", *special)
+        target = self._allow(name, arrow, requested, "BINARY", *special)
         if target == "BINARY":
             casts.append(lambda array: array.cast(pa.binary()))
             return self._spans(name, "BINARY")
@@ -279,16 +281,16 @@ class TablePlan:
 
         return hand_over
 
-    def _text(self, name: str, arrow: Any, wish: str, casts: list[Any]) -> HandOver:
-        natural = "SYMBOL" if self._wishes.symbol(name, False) else "VARCHAR"
-        target = self._allow(name, arrow, wish, natural, "VARCHAR", "SYMBOL")
+    def _text(self, name: str, arrow: Any, requested: str, casts: list[Any]) -> HandOver:
+        natural = "SYMBOL" if self._choices.symbol(name, False) else "VARCHAR"
+        target = self._allow(name, arrow, requested, natural, "VARCHAR", "SYMBOL")
         if not _is_text(arrow):
             casts.append(lambda array: array.cast(pa.large_string()))
         return self._spans(name, target)
 
-    def _dictionary(self, name: str, arrow: Any, wish: str, casts: list[Any]) -> HandOver:
-        natural = "SYMBOL" if self._wishes.symbol(name, True) else "VARCHAR"
-        target = self._allow(name, arrow, wish, natural, "VARCHAR", "SYMBOL")
+    def _dictionary(self, name: str, arrow: Any, requested: str, casts: list[Any]) -> HandOver:
+        natural = "SYMBOL" if self._choices.symbol(name, True) else "VARCHAR"
+        target = self._allow(name, arrow, requested, natural, "VARCHAR", "SYMBOL")
         if target == "VARCHAR":
             casts.append(lambda array: array.dictionary_decode())
             return self._spans(name, "VARCHAR")
@@ -297,7 +299,7 @@ class TablePlan:
 
         def hand_over(array: Any, to: Any) -> None:
             texts = array.dictionary
-            if texts.null_count or _span_bytes(texts) > _BATCH_BYTES:
+            if texts.null_count or texts.nbytes > _BATCH_BYTES:
                 plain(array.dictionary_decode(), to)
                 return
             first, validity, indexes = self._buffers.values(array.indices, width)
@@ -314,8 +316,8 @@ class TablePlan:
 
         return hand_over
 
-    def _list(self, name: str, arrow: Any, wish: str, casts: list[Any]) -> HandOver:
-        self._allow(name, arrow, wish, "DOUBLE[]")
+    def _list(self, name: str, arrow: Any, requested: str, casts: list[Any]) -> HandOver:
+        self._allow(name, arrow, requested, "DOUBLE[]")
         element = arrow.value_type
         if _is_list(element):
             raise self._refused(
@@ -422,7 +424,3 @@ def _is_list(arrow: Any) -> bool:
 
 def _is_view(arrow: Any, name: str) -> bool:
     return str(arrow) == name
-
-
-def _span_bytes(array: Any) -> int:
-    return int(array.nbytes)

@@ -11,10 +11,9 @@ from questdb_sf.errors import DataError, ErrorCode
 
 
 class Buffers:
-    """Of the arrays of one table, which is named in errors.
+    """Slices the buffers of one table's arrays.
 
-    Arrays may begin anywhere in their buffers: what lies before is left out, down to a multiple of eight rows, for
-    the sake of the bitmaps.
+    An array may start anywhere in its buffers. Slices start at a multiple of eight rows, to keep bitmaps aligned.
     """
 
     def __init__(self, machine: Jvm, table: str) -> None:
@@ -22,7 +21,7 @@ class Buffers:
         self._table = table
 
     def validity(self, array: Any) -> tuple[int, Any]:
-        """Where the first row is behind a multiple of eight, and the bitmap from there."""
+        """Returns the bit position of the first row, and the bitmap from that byte on."""
         first = array.offset % 8
         bitmap = array.buffers()[0]
         if bitmap is None or array.null_count == 0:

@@ -17,7 +17,7 @@ _OPTION = "settings"
 
 
 def check(options: argparse.Namespace) -> int:
-    """0 nothing keeps rows from their table, 1 something does, 2 could not look."""
+    """Returns 0 if rows can reach their table, 1 if they cannot, 2 if the check could not run."""
     server = _engine.connect_string(options.server)
     if options.schema is None:
         if options.option:
@@ -45,7 +45,7 @@ def _usage(message: str) -> ConfigError:
 
 
 def diagnose(options: argparse.Namespace) -> int:
-    """0 nothing is to be done, 1 something is, 2 could not look."""
+    """Returns 1 if an operator must act, else 0."""
     found = doctor.environment()
     diagnosis = None
     if options.sf_dir is not None:
@@ -65,7 +65,7 @@ def diagnose(options: argparse.Namespace) -> int:
 
 
 def list_letters(options: argparse.Namespace) -> int:
-    """0 even where there are some."""
+    """Returns 0, even if there are dead letters."""
     letters = dead_letters.find(options.directory)
     if options.json:
         print(json.dumps([letter.to_json() for letter in letters]))

@@ -1,6 +1,6 @@
-"""Programs of the engine, each in a JVM of its own: for commands that talk to a server, without JPype.
+"""Runs the engine's commands in separate JVMs, so that the CLI can reach a server without JPype.
 
-The connect string goes by the environment, since a command line can be read by every user of the host.
+The connect string is passed in the environment, because every user of the host can read a command line.
 """
 
 from __future__ import annotations
@@ -22,13 +22,13 @@ CONNECT_STRING_VARIABLE = "QDB_CLIENT_CONF"
 FROM_ENVIRONMENT = "-"
 """Given for a server: take the connect string from the environment."""
 
-# What the engine has to say is in what it prints last; its log would say it once more.
+# The engine prints a final report; its log would only repeat it.
 _QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"
 _SHORT = "-XX:TieredStopAtLevel=1"
 
 
 def connect_string(server: str) -> str:
-    """A connect string of what a user gave for a server: ``host:port``, a connect string, or ``-``."""
+    """Turns a server argument (``host:port``, a connect string, or ``-``) into a connect string."""
     if server != FROM_ENVIRONMENT:
         return server if "::" in server else f"ws::addr={server};"
     found = os.environ.get(CONNECT_STRING_VARIABLE)

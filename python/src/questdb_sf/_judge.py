@@ -1,4 +1,4 @@
-"""What may be done with a slot, judged from the scans of its files: the rules of the engine's ``SlotJudge``.
+"""Decides from the scans of its files whether a slot may be opened, by the rules of the engine's ``SlotJudge``.
 
 Touches no file. `make torture` compares the two on damaged slots; a rule that changes here changes there.
 """
@@ -35,7 +35,7 @@ class Scanned(Protocol):
 
 @dataclass(frozen=True)
 class Clues:
-    """What is beside the segments; ``ours``: this project's engine made the slot; ``set_aside``: damaged segments."""
+    """Evidence from side files. ``ours``: this engine created the slot. ``set_aside``: damaged segments."""
 
     watermark: int | None
     witness: Witness | None
@@ -44,7 +44,7 @@ class Clues:
 
     @property
     def released(self) -> int:
-        """Up to here frames may be missing at the end: somebody says that they were acknowledged."""
+        """Highest FSN that may be missing at the end, because the watermark or the witness has it as acknowledged."""
         return max(self._by_watermark, -1 if self.witness is None else self.witness.acked)
 
     @property
@@ -66,7 +66,7 @@ class Clues:
 
         A power cut may keep the newer witness and lose the newer watermark, as neither is forced when it is written.
         So after one a lower watermark says nothing, and what was forced must be there. A slot that another client
-        emptied is not refused by that: it has no watermark, which no power cut takes. One that it began anew is,
+        emptied is not refused by that: it has no watermark, which no power cut removes. One that it restarted is,
         until it is emptied, repaired, or holds as many frames as were forced.
         """
         if self.witness is None or self.watermark is None:
@@ -141,7 +141,7 @@ def judge(segments: Sequence[Scanned], clues: Clues) -> Judgement:
 def _head_displaced(framed: Sequence[Scanned], clues: Clues) -> bool:
     """Whether the oldest segment that is needed should lie among those that are there, and does not.
 
-    A base FSN is wrong, or another client emptied the slot and began anew.
+    A base FSN is wrong, or another client emptied the slot and started over.
     """
     if clues.witness is None:
         return False
@@ -200,7 +200,7 @@ def _front(
 
 
 def _witness_is_met(framed: Sequence[Scanned], first: Scanned, clues: Clues) -> bool:
-    """Whether all that the witness says is there: then the watermark beside it is what is wrong."""
+    """Whether the segments match the witness. If so, the watermark is wrong."""
     witness = clues.witness
     if witness is None or _head_displaced(framed, clues):
         return False

@@ -66,7 +66,7 @@ def missing(package: str, extra: str) -> SetupError:
 
 
 class Jvm:
-    """The running engine. One a process; see :func:`jvm`."""
+    """The running engine. One per process; see :func:`jvm`."""
 
     def __init__(self) -> None:
         try:
@@ -107,20 +107,20 @@ class Jvm:
         os.register_at_fork(after_in_child=self._leave_parents_machine)
 
     def _leave_parents_machine(self) -> None:
-        """JPype would have the machine collect garbage and end it, and wait for threads that are not there."""
+        """Disables JPype's GC and exit hooks in a forked child, where they would wait for threads that do not exist."""
         self.jpype.config.onexit = False
         gc.callbacks[:] = [
             call for call in gc.callbacks if getattr(call, "__module__", "") != "_jpype"
         ]
 
     @property
-    def is_parents(self) -> bool:
+    def in_forked_child(self) -> bool:
         """Whether this process is a fork of the one in which the machine runs."""
         return os.getpid() != self._pid
 
     def check_process(self) -> None:
         """A fork has the parent's memory and none of its threads: nothing of the machine works there."""
-        if self.is_parents:
+        if self.in_forked_child:
             raise UseError(
                 ErrorCode.SENDER_CLOSED,
                 "a Java virtual machine does not survive fork(); open the sender in the new process, and start that "
@@ -132,7 +132,7 @@ class Jvm:
         self._open.add(sender)
 
     def _close_all(self) -> None:
-        if self.is_parents:
+        if self.in_forked_child:
             return
         for sender in list(self._open):
             try:
@@ -161,7 +161,7 @@ class Jvm:
             raise self.error(thrown) from thrown
 
     def error(self, thrown: Any) -> BaseException:
-        """What a Java exception is here."""
+        """Converts a Java exception to a Python one."""
         if isinstance(thrown, self.sf_exception):
             return error_of(str(thrown.code().name()), str(thrown.getMessage()))
         if isinstance(thrown, self.interrupted):
@@ -256,7 +256,7 @@ class _Holder:
 
 
 def jvm() -> Jvm:
-    """The machine, started if it is not; raises :class:`~questdb_sf.errors.SetupError` where that cannot be."""
+    """Returns the JVM, starting it if needed. Raises :class:`~questdb_sf.errors.SetupError` if it cannot start."""
     with _Holder.lock:
         if _Holder.machine is None:
             _Holder.machine = Jvm()

@@ -1,4 +1,4 @@
-"""Rows to the engine: what each Python type becomes, and which are refused, with table and column."""
+"""Converts Python values to cells of a row. Errors name the table and column."""
 
 from __future__ import annotations
 
@@ -21,14 +21,20 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 @dataclass(frozen=True)
 class Micros:
-    """A time in microseconds since 1970, UTC: a TIMESTAMP."""
+    """A TIMESTAMP.
+
+    :param value: microseconds since 1970, UTC
+    """
 
     value: int
 
 
 @dataclass(frozen=True)
 class Nanos:
-    """A time in nanoseconds since 1970, UTC: a TIMESTAMP_NS."""
+    """A TIMESTAMP_NS.
+
+    :param value: nanoseconds since 1970, UTC
+    """
 
     value: int
 
@@ -44,12 +50,12 @@ Time = datetime | Micros | Nanos | _ServerTimestamp
 
 
 def check_table(table: Any) -> None:
-    """Refuses what is no name of a table."""
+    """Refuses an invalid table name."""
     _check_name("the table's name", table)
 
 
 def check_columns(table: str, symbols: Any, columns: Any) -> None:
-    """Refuses what are no columns, before the row begins.
+    """Refuses invalid columns before the row begins.
 
     The engine takes the first of two values for one column, as QuestDB's own client does.
     """

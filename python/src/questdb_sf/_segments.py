@@ -1,4 +1,4 @@
-"""Segment files, read frame by frame; what :mod:`questdb_sf.slots` says of a slot is made of it.
+"""Reads segment files frame by frame, for :mod:`questdb_sf.slots`.
 
 Layout of a segment file, little-endian::
 
@@ -30,7 +30,14 @@ _SEARCH_FACTOR = 8  # so many times the bytes behind a bad frame are checked in 
 
 @dataclass(frozen=True)
 class Frame:
-    """One CRC-valid frame: where it lies and its payload, a QWP message. Behind damage its FSN is not known."""
+    """One frame with a valid CRC.
+
+    :param fsn: its sequence number; None if it follows damage
+    :param segment: name of its file
+    :param offset: byte offset in that file
+    :param crc32c: checksum of length and payload
+    :param payload: the QWP message
+    """
 
     fsn: int | None
     segment: str
@@ -41,12 +48,21 @@ class Frame:
 
 @dataclass
 class Segment:
-    """One segment file as found.
+    """The result of scanning one segment file.
 
-    ``fault`` says what is wrong with it as a whole, ``hole`` where a good frame lies behind a bad one; both are None
-    in a whole file. ``newer`` marks a fault that only says that a newer program wrote it. ``content`` are the frames
-    up to the valid end, ``behind`` those that can be read behind damage. ``leaning`` is the FSN of the last frame that
-    needs symbols of other frames, -1 for none.
+    :param file: the file's name
+    :param base_fsn: FSN of the first frame
+    :param frames: number of frames before ``valid_end``
+    :param valid_end: offset at which the unbroken run of valid frames ends
+    :param torn_bytes: bytes after ``valid_end``; 0 if they are all zeros
+    :param flagged: whether the header requires a manifest
+    :param fault: a problem with the file as a whole, or None
+    :param hole: describes a damaged frame that a valid one follows, or None
+    :param newer: whether the only fault is that a newer program wrote the file
+    :param unreadable: whether reading the file failed
+    :param content: the frames before ``valid_end``
+    :param behind: readable frames after the damage
+    :param leaning: FSN of the last frame that needs symbols from other frames, or -1
     """
 
     file: str
@@ -70,7 +86,10 @@ class Segment:
 
 
 def scan(path: Path) -> Segment:
-    """Reads one segment file from end to end."""
+    """Reads a whole segment file. Damage and read errors are reported in the result, not raised.
+
+    :param path: the ``.sfa`` file
+    """
     segment = Segment(path.name)
     try:
         size = path.lstat().st_size

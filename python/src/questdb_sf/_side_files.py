@@ -22,7 +22,7 @@ _BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 
 
 class NotOurs(OSError):
-    """What has the file's name is no regular file, or another user's, and is not opened."""
+    """The path is not a regular file, or belongs to another user, so it is not opened."""
 
 
 def check_own(path: Path) -> None:
@@ -75,7 +75,7 @@ class Witness:
         return self.all_written if self.same_boot else self.forced
 
     def encode(self) -> bytes:
-        """The file's content, for a host that is up since."""
+        """Returns the file's content, stamped with the current boot."""
         marks = (self.acked, self.head, self.written, self.forced)
         body = struct.pack(_WITNESS_LAYOUT, b"SQW1", 0, *marks, boot())
         return body + struct.pack("<I", google_crc32c.value(body))
@@ -130,9 +130,10 @@ def latest_record(path: Path, magic: bytes) -> tuple[int, int] | None:
 
 
 def watermark(directory: Path) -> int | None:
-    """The acknowledged FSN that the slot's watermark file holds in either layout, or None where it holds none.
+    """Returns the acknowledged FSN from the watermark file of either layout, or None if there is none.
 
-    Raises ``OSError`` if the file is there and cannot be read.
+    :param directory: the slot
+    :raises OSError: if the file exists and cannot be read
     """
     plain = plain_watermark(directory)
     record = latest_record(directory / WATERMARK, b"AKW1") if plain is None else None

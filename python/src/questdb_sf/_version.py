@@ -1,4 +1,4 @@
-"""Whether a jar is of the version of this package: what they say to each other holds within one version only."""
+"""Checks that a jar has this package's version. Their interface is stable only within one version."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from questdb_sf import UNINSTALLED, __version__
 
 
 def mismatch(build_info: Any, advice: str) -> str | None:
-    """What is to be said of the jar that a JVM loaded; ``None`` where it fits.
+    """Returns an error message if the loaded jar has another version, else ``None``.
 
     :param build_info: the Java class ``org.questdbsf.sender.BuildInfo``
     :param advice: what to do, other than to install the Python package of the jar's version

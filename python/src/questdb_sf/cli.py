@@ -1,9 +1,9 @@
 # PYTHON_ARGCOMPLETE_OK
-"""The command ``questdb-sf``: checks servers, looks at slots, frames and dead letters, and puts them right.
+"""The ``questdb-sf`` command: checks servers, and inspects and repairs slots, frames and dead letters.
 
-People get tables, programs get JSON (``--json``, on standard output; of an error ``{"error": {"code", "message"}}``).
-Exit status: 0 good (clean, torn, live, done), 1 refused (damage, or a rejection by the server) or something is to be
-done, 2 could not look or do.
+It prints tables, or JSON with ``--json`` (on standard output; an error is ``{"error": {"code", "message"}}``). Exit
+status: 0 success (clean, torn, live, done); 1 damage, a refusal by the server, or action needed; 2 the command could
+not run.
 """
 
 from __future__ import annotations
@@ -102,7 +102,7 @@ class _UsageError(Exception):
 def _parser() -> argparse.ArgumentParser:
     parser = _Parser(
         prog="questdb-sf",
-        description="Checks servers and this host; looks at slots, frames and dead letters, and puts them right.",
+        description="Checks servers and this host; inspects and repairs slots, frames and dead letters.",
         epilog=_DOCS,
     )
     parser.add_argument(
@@ -115,11 +115,11 @@ def _parser() -> argparse.ArgumentParser:
         topics,
         "check",
         _cli_server.check,
-        "whether rows can go to a server and a table",
+        "check that rows can reach a server and a table",
         _SERVER,
         "questdb-sf check localhost:9000 trips --schema schema.json --option timestamp=ts",
     )
-    check.add_argument("table", nargs="?", help="a table to look at as well")
+    check.add_argument("table", nargs="?", help="a table to check as well")
     check.add_argument(
         "--schema",
         metavar="FILE",
@@ -136,7 +136,7 @@ def _parser() -> argparse.ArgumentParser:
         topics,
         "doctor",
         _cli_server.diagnose,
-        "what is wrong on this host, and what to do",
+        "find problems on this host and suggest fixes",
         None,
         "questdb-sf doctor /data/sf",
     )
@@ -150,7 +150,7 @@ def _parser() -> argparse.ArgumentParser:
         frame,
         "decode",
         _cli_slots.decode,
-        "what a message says",
+        "decode a QWP message",
         ("hex", "the message in hexadecimal; - reads it from standard input"),
         "xxd -p FILE.qwp | questdb-sf frame decode -",
     )
@@ -159,54 +159,58 @@ def _parser() -> argparse.ArgumentParser:
 
 def _slots(slot: _Topics) -> None:
     looks = (
-        ("list", _cli_slots.list_slots, "every slot below a directory, a line each", _SF_DIR),
-        ("show", _cli_slots.show, "what recovery would find in a slot", _SLOT),
-        ("verify", _cli_slots.verify, "every slot below a directory must be clean", _SF_DIR),
+        ("list", _cli_slots.list_slots, "list the slots in a directory", _SF_DIR),
+        ("show", _cli_slots.show, "show what recovery would find in a slot", _SLOT),
+        ("verify", _cli_slots.verify, "check every slot in a directory for damage", _SF_DIR),
     )
     for name, run, what, argument in looks:
         _command(slot, name, run, what, argument)
-    dump = _command(
-        slot, "dump", _cli_slots.dump, "every readable frame of a slot, a line each", _SLOT
-    )
-    dump.add_argument("--rows", action="store_true", help="the rows' values as well")
+    dump = _command(slot, "dump", _cli_slots.dump, "list the readable frames of a slot", _SLOT)
+    dump.add_argument("--rows", action="store_true", help="also print the rows")
     extract = _command(
         slot,
         "extract",
         _cli_slots.extract,
-        "every readable frame with its rows, to a file",
+        "save all readable frames and their rows to a file",
         _SLOT,
         "questdb-sf slots extract /data/sf/spark-trips-0 saved.jsonl",
     )
-    extract.add_argument("file", help="is made, readable by its owner only; - is standard output")
+    extract.add_argument(
+        "file", help="the file to create, readable by its owner only; - is standard output"
+    )
     drain = _command(
         slot,
         "drain",
         _cli_slots.drain,
-        "send a slot to a server, to the end",
+        "send all pending frames of a slot to a server",
         _SLOT,
         "QDB_CLIENT_CONF='ws::addr=host:9000;' questdb-sf slots drain /data/sf/spark-trips-0",
     )
     drain.add_argument(
         "--connect-string",
         metavar="S",
-        help="where to; better in the environment, as QDB_CLIENT_CONF",
+        help="the server; safer in the environment variable QDB_CLIENT_CONF",
     )
     drain.add_argument(
-        "--any-target", action="store_true", help="also where the slot is for another server"
+        "--any-target",
+        action="store_true",
+        help="send even if the slot was written for another server",
     )
     repair = _command(slot, "repair", _cli_slots.repair, "keep the frames before the damage", _SLOT)
-    repair.add_argument("--yes", action="store_true", help="do it; without, it is only said")
+    repair.add_argument(
+        "--yes", action="store_true", help="apply the repair; the default is a dry run"
+    )
     _command(
         slot, "quarantine", _cli_slots.quarantine, "set a slot aside, which frees its name", _SLOT
     )
     _command(
-        slot, "clear-failed", _cli_slots.clear_failed, "have a given-up slot tried again", _SLOT
+        slot, "clear-failed", _cli_slots.clear_failed, "allow a failed slot to be retried", _SLOT
     )
 
 
 def _dlq(dlq: _Topics) -> None:
-    _command(dlq, "list", _cli_server.list_letters, "every file of dead letters", _LETTERS)
-    _command(dlq, "show", _cli_server.show_letters, "every row of dead letters", _LETTERS)
+    _command(dlq, "list", _cli_server.list_letters, "list the files of dead letters", _LETTERS)
+    _command(dlq, "show", _cli_server.show_letters, "print the rows of dead letters", _LETTERS)
     replay = _command(
         dlq,
         "replay",
@@ -236,7 +240,7 @@ def _command(
     )
     if argument is not None:
         parser.add_argument(argument[0], help=argument[1])
-    parser.add_argument("--json", action="store_true", help="for programs")
+    parser.add_argument("--json", action="store_true", help="print JSON")
     parser.set_defaults(run=run)
     return parser
 

@@ -1,9 +1,9 @@
-"""Rows and frames that were set aside (``dead_letter_dir``, ``sf_dir/.rejected``): listed, shown, and sent again.
+"""Lists, shows and replays dead letters: the rows and frames in ``dead_letter_dir`` or ``sf_dir/.rejected``.
 
-A file ``rows-….jsonl`` has rows that could not be encoded, a line each; a file ``….qwp`` is a frame that a server
-refused, with its words in ``….txt``. Rows are sent again as ``INSERT`` statements, one a row, so that the server's word
-on each is known; frames by the engine, from a slot that is made for them. What was sent is renamed to ``….replayed``,
-what was not stays. Directories on a local disk only; for others see the recipe for Spark in docs/operating.md.
+A ``rows-….jsonl`` file holds rows that could not be encoded, one per line. A ``….qwp`` file holds a refused frame,
+with the server's message in ``….txt``. Each row is replayed as its own ``INSERT``, so its outcome is known. The
+engine replays frames from a temporary slot. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
+Only local directories work; for others see the Spark recipe in docs/operating.md.
 """
 
 from __future__ import annotations
@@ -33,7 +33,13 @@ _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 
 @dataclass(frozen=True)
 class DeadLetter:
-    """One file: rows of one task, or one frame."""
+    """One file: rows of one task, or one frame.
+
+    :param file: its path
+    :param rows: number of rows in it
+    :param tables: the tables they were meant for
+    :param at: when the file was last modified
+    """
 
     file: Path
     kind: str
@@ -41,7 +47,7 @@ class DeadLetter:
     rows: int
     tables: list[str]
     reason: str
-    """Of a frame, or of the first row."""
+    """Why the frame, or the first row, was refused."""
     at: datetime
 
     def to_json(self) -> dict[str, Any]:
@@ -51,7 +57,10 @@ class DeadLetter:
 
 @dataclass
 class Replay:
-    """What became of one file."""
+    """The outcome of replaying one file.
+
+    :param file: its path before the replay
+    """
 
     file: str
     sent: int = 0
@@ -61,9 +70,11 @@ class Replay:
 
 
 def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
-    """The dead letters of a directory, oldest first; of ``.rejected`` in it, if it is an ``sf_dir``.
+    """Returns the dead letters in a directory, oldest first.
 
-    Raises ``SlotUnreadable`` where it cannot be read, :class:`~questdb_sf.errors.DataError` for a file that is none.
+    :param directory: a ``dead_letter_dir``, or an ``sf_dir`` that contains ``.rejected``
+    :raises ~questdb_sf.slots.SlotUnreadable: if the directory cannot be read
+    :raises ~questdb_sf.errors.DataError: if a file is not a valid dead letter
     """
     root = Path(directory)
     if (root / _REJECTED).is_dir():
@@ -82,7 +93,7 @@ def _letter(file: Path) -> DeadLetter:
         tables = _decoded(file).tables
         names = [table.name for table in tables]
         rows = sum(table.rows for table in tables)
-        return DeadLetter(file, FRAME, rows, names, _words(file), at)
+        return DeadLetter(file, FRAME, rows, names, _refusal_text(file), at)
     lines = list(_lines(file))
     names = sorted({str(line.get("table")) for line in lines})
     reason = f"{lines[0].get('code')}: {lines[0].get('reason')}" if lines else ""
@@ -98,7 +109,7 @@ def _decoded(file: Path) -> frames.Message:
         ) from error
 
 
-def _words(frame: Path) -> str:
+def _refusal_text(frame: Path) -> str:
     try:
         return frame.with_suffix(".txt").read_text("utf-8", "replace").strip()
     except FileNotFoundError:
@@ -119,9 +130,12 @@ def _lines(file: Path, number_type: type = float) -> Iterator[dict[str, Any]]:
 
 
 def show(letter: DeadLetter) -> Iterator[dict[str, Any]]:
-    """One dict a row: ``table``, ``reason`` and ``row``; rows that could not be encoded say more of themselves.
+    """Yields one dict per row, with ``table``, ``reason`` and ``row``. Times are ISO text.
 
-    Times are ISO text.
+    Rows that could not be encoded have further keys.
+
+    :param letter: a result of :func:`find`
+    :raises ~questdb_sf.errors.DataError: if the file is not a valid dead letter
     """
     if letter.kind == ROWS:
         yield from _lines(letter.file)
@@ -132,12 +146,14 @@ def show(letter: DeadLetter) -> Iterator[dict[str, Any]]:
 
 
 def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
-    """Sends the dead letters of a directory to a server, oldest first; says of each file what was sent and what not.
+    """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
+    If this process is killed midway, the next replay repeats the rows whose file was not yet renamed.
+
+    :param directory: as for :func:`find`, with the same errors
     :param server: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``
-
-    Raises :class:`~questdb_sf.errors.DeliveryError` where the server cannot be used: nothing was sent then. If this
-    process is killed in the middle, rows that were sent and not yet renamed are sent again by the next replay.
+    :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
+    :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
     letters = find(directory)
     if not letters:
@@ -183,7 +199,7 @@ def _replay_rows(file: Path, tables: dict[str, Any], sql: _engine.Sql) -> Replay
         if why is None:
             outcome.sent += 1
             continue
-        if why.startswith(_AWAY):
+        if why.startswith(_NO_ANSWER):
             away = why
         kept.append(text + "\n")
         outcome.left.append(
@@ -194,7 +210,7 @@ def _replay_rows(file: Path, tables: dict[str, Any], sql: _engine.Sql) -> Replay
     return outcome
 
 
-_AWAY = "no answer from the server"
+_NO_ANSWER = "no answer from the server"
 
 
 def _send(line: dict[str, Any], tables: dict[str, Any], sql: _engine.Sql) -> str | None:
@@ -208,13 +224,13 @@ def _send(line: dict[str, Any], tables: dict[str, Any], sql: _engine.Sql) -> str
         return str(error)
     answer = sql.run(statement)
     if answer["status"] == 0:
-        return f"{_AWAY}, which may have taken the row that was on its way: {answer['error']}"
+        return f"{_NO_ANSWER}, which may have taken the row that was on its way: {answer['error']}"
     return None if answer["error"] is None else str(answer["error"])
 
 
 def _keep(file: Path, rest: str) -> None:
-    """The file under another name, and the rows that were not sent under its own."""
-    os.link(file, _free(file))
+    """Moves the file to ``.replayed`` and keeps the unsent rows under the original name."""
+    os.link(file, _replayed_name(file))
     # Hadoop keeps a checksum beside a local file, and would refuse to read what does not fit it.
     file.with_name(f".{file.name}.crc").unlink(missing_ok=True)
     if not rest:
@@ -229,7 +245,7 @@ def _keep(file: Path, rest: str) -> None:
     temporary.replace(file)
 
 
-def _free(file: Path) -> Path:
+def _replayed_name(file: Path) -> Path:
     n = 0
     while (name := file.with_name(f"{file.name}{REPLAYED}" + (f".{n}" if n else ""))).exists():
         n += 1
@@ -257,7 +273,7 @@ def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
             elif fsn > report["acked_fsn"]:
                 why = str(report["error"] or "not acknowledged")
             else:
-                letter.file.rename(_free(letter.file))
+                letter.file.rename(_replayed_name(letter.file))
                 outcomes.append(Replay(str(letter.file), letter.rows))
                 continue
             outcomes.append(Replay(str(letter.file), 0, [why]))

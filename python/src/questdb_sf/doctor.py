@@ -1,4 +1,4 @@
-"""``questdb-sf doctor``: what is wrong on this host and with the slots of an ``sf_dir``, and what to do. Only reads."""
+"""``questdb-sf doctor``: finds problems on this host and in an ``sf_dir``, and suggests fixes. Read-only."""
 
 from __future__ import annotations
 
@@ -35,7 +35,13 @@ _SPARK = re.compile(r"3\.5\.|4\.")
 
 @dataclass(frozen=True)
 class Finding:
-    """One thing to know: how grave, about what, what is so, and what to do."""
+    """The result of one check.
+
+    :param level: ``ok``, ``warning`` or ``action``
+    :param about: the slot, directory or component checked
+    :param what: its condition
+    :param todo: the suggested fix, if any
+    """
 
     level: str
     about: str
@@ -45,7 +51,15 @@ class Finding:
 
 @dataclass
 class Diagnosis:
-    """Everything that was found; :attr:`needs_action` decides the exit status."""
+    """The state of an ``sf_dir``.
+
+    :param sf_dir: its absolute path
+    :param file_system: the type of its file system
+    :param free_bytes: free space there
+    :param slots: number of slots
+    :param unacked_frames: unacknowledged frames, excluding quarantined slots
+    :param findings: the results of the checks
+    """
 
     sf_dir: str
     file_system: str
@@ -65,7 +79,11 @@ class Diagnosis:
 
 
 def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
-    """Looks at the directory and every slot in it. Raises ``SlotUnreadable``, also where it is not an ``sf_dir``."""
+    """Checks a directory and every slot in it.
+
+    :param sf_dir: the directory that the option ``sf_dir`` names
+    :raises ~questdb_sf.slots.SlotUnreadable: if it cannot be read, or is not an ``sf_dir``
+    """
     root = Path(sf_dir).resolve()
     reports = slots.list_slots(root)
     if not (root / _MARKER).exists():
@@ -93,7 +111,7 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
 
 
 def environment() -> list[Finding]:
-    """What this Python and this host have of what the sink needs."""
+    """Checks that Java, pyspark and the jars are installed."""
     return [_java(), _pyspark(), _jar("engine", _jvm.jar_path), _jar("sink", _sink_jar)]
 
 
@@ -192,7 +210,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
     name = report.slot
     waiting = report.waiting
     if report.verdict == slots.UNREADABLE:
-        todo = "mend its permissions, or move what does not belong there out of sf_dir"
+        todo = "fix its permissions, or move what does not belong there out of sf_dir"
         return [Finding(ACTION, name, f"cannot be looked at: {report.reason}", todo)]
     if _is_quarantined(report):
         return [
@@ -218,7 +236,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
                 ACTION,
                 name,
                 f"was given up with {waiting} frames: {report.failed or '(no reason given)'}",
-                f"mend the cause, then questdb-sf slots clear-failed {slot}",
+                f"fix the cause, then questdb-sf slots clear-failed {slot}",
             )
         ]
     if not waiting:
@@ -227,18 +245,18 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
 
 
 def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
-    """A slot that a process sends; it notes in the slot that no frame is acknowledged, and why."""
+    """Describes a slot in use, including any outage that its process recorded."""
     use = f"is in use by PID {report.pid or '?'}; {report.waiting} frames wait"
     outage = _properties(slot / ".outage")
     if not outage:
         return Finding(OK, report.slot, use)
     server = outage.get("host", "?")
     todo = f"bring {server} back (questdb-sf check {server}): the rows wait in the slot until it takes them"
-    return Finding(ACTION, report.slot, f"{use}, {_told(outage)}", todo)
+    return Finding(ACTION, report.slot, f"{use}, {_describe_outage(outage)}", todo)
 
 
-def _told(outage: dict[str, str]) -> str:
-    """What a process noted of frames that are not acknowledged, in words."""
+def _describe_outage(outage: dict[str, str]) -> str:
+    """Formats the content of an ``.outage`` file."""
     now = datetime.now(timezone.utc)
     waits = _times.ago(outage.get("waiting_since"), now)
     since = _times.clock(outage.get("since"))
@@ -276,7 +294,7 @@ def _waiting(slot: Path, report: slots.SlotReport, waiting: int) -> Finding:
     if error := _side_files.read_text(slot / ".last_error"):
         what += f"; last error: {error}"
     if outage := _properties(slot / ".outage"):
-        what += f"; its process noted {_told(outage)}"
+        what += f"; its process noted {_describe_outage(outage)}"
     level = ACTION if minutes >= _MINUTES_UNADOPTED else WARNING
     return Finding(
         level,

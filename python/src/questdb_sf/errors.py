@@ -1,4 +1,4 @@
-"""What this package raises: one class a family, and stable codes, the same as on the JVM.
+"""The package's exceptions: one class per family, with the same stable codes as on the JVM.
 
 Every error is a :class:`QuestDBSfError` with ``code``. Messages say what went wrong, the value, where (table, column,
 row, slot, segment, FSN) and what to do next, and never hold a secret.
@@ -61,10 +61,11 @@ class ErrorCode(str, Enum):
 
 
 class QuestDBSfError(Exception):
-    """Any error of this package.
+    """Base class of the errors that carry a code.
 
-    ``code`` says which, for programs. ``rows_written`` is how many rows of a table that was being written are on their
-    way nevertheless, from the first one on; it is ``None`` for errors of anything else.
+    :param code: identifies the error, for programs
+    :param message: describes it, for people
+    :param rows_written: if writing a table failed, the number of leading rows that were written; else ``None``
     """
 
     codes: ClassVar[frozenset[ErrorCode]] = frozenset()
@@ -151,7 +152,7 @@ class TableError(QuestDBSfError):
 
 
 class UseError(QuestDBSfError):
-    """A use that cannot work, such as of a closed sender; or a fault of this library, which is to be reported."""
+    """Invalid use, such as writing to a closed sender; or a bug in this library, which you should report."""
 
     codes = frozenset(
         {ErrorCode.SENDER_CLOSED, ErrorCode.INTERNAL_FAULT, ErrorCode.SPARK_UNSUPPORTED}
@@ -177,7 +178,12 @@ _FAMILIES = (ConfigError, DataError, StorageError, DeliveryError, TableError, Us
 def error_of(
     code: ErrorCode | str, message: str, rows_written: int | None = None
 ) -> QuestDBSfError:
-    """The error of the class that a code belongs to. A code that is not known here is an INTERNAL_FAULT."""
+    """Creates an error of the class that a code belongs to.
+
+    :param code: the code or its name; an unknown one becomes INTERNAL_FAULT
+    :param message: the text, with or without the code as a prefix
+    :param rows_written: see :class:`QuestDBSfError`
+    """
     try:
         known = ErrorCode(code)
     except ValueError:

@@ -72,7 +72,13 @@ class MalformedMessage(ValueError):
 
 @dataclass(frozen=True)
 class Table:
-    """One table block: ``columns`` are (name, type) in wire order, ``data`` one dict a row."""
+    """One table block.
+
+    :param name: the table's name
+    :param rows: number of rows
+    :param columns: (name, type) pairs in wire order
+    :param data: one dict per row
+    """
 
     name: str
     rows: int
@@ -82,7 +88,13 @@ class Table:
 
 @dataclass(frozen=True)
 class Message:
-    """One decoded message. ``delta_start`` is None where the message carries no dictionary section."""
+    """One decoded message.
+
+    :param flags: the header's flags
+    :param delta_start: first symbol id of the dictionary section; None if there is no such section
+    :param delta: the symbols in that section
+    :param tables: the table blocks
+    """
 
     flags: int
     delta_start: int | None
@@ -90,7 +102,10 @@ class Message:
     tables: list[Table] = field(default_factory=list)
 
     def to_json(self, rows: bool = True) -> dict[str, Any]:
-        """The form that ``questdb-sf frame decode --json`` prints."""
+        """The form that ``questdb-sf frame decode --json`` prints.
+
+        :param rows: whether to include the values
+        """
         tables = []
         for table in self.tables:
             entry: dict[str, Any] = {
@@ -107,16 +122,19 @@ class Message:
 def decode(message: bytes, symbols: list[str] | None = None) -> Message:
     """Decodes one message.
 
-    ``symbols`` is the dictionary of the connection or slot so far; the message's own section is applied to it in
-    place, so that a sequence of messages can share one list. Raises :class:`MalformedMessage`.
+    :param message: its bytes, including the header
+    :param symbols: the dictionary of the connection or slot so far; updated in place, so messages can share one list
+    :raises MalformedMessage: if the bytes are not a QWP message
     """
     return _Decoder(message, [] if symbols is None else symbols).message()
 
 
 def decode_dictionary(message: bytes, symbols: list[str]) -> int:
-    """Applies only the dictionary section of a message to ``symbols``, without looking at its rows.
+    """Decodes only the dictionary section. Returns its first id; above 0, the message depends on earlier ones.
 
-    Returns the id it begins with: above 0 the message leans on what others before it brought.
+    :param message: its bytes, including the header
+    :param symbols: the dictionary so far; updated in place
+    :raises MalformedMessage: if the section is invalid
     """
     if len(message) > HEADER_BYTES and message[5] & FLAG_DELTA_SYMBOLS:
         decoder = _Decoder(message, symbols)

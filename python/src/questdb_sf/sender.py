@@ -1,4 +1,4 @@
-"""Rows and Arrow tables to QuestDB from this process, through the engine's store and forward; no Spark.
+"""Sends rows and Arrow tables to QuestDB through the engine's store-and-forward log, without Spark.
 
 The engine runs in a Java virtual machine inside this process (JPype), which is started with the first sender. ::
 
@@ -9,7 +9,7 @@ The engine runs in a Java virtual machine inside this process (JPype), which is 
         sender.row("trades", symbols={"side": "buy"}, columns={"price": 3.5}, at=datetime.now(timezone.utc))
         sender.flush()
 
-With ``sf_dir`` everything that :meth:`Sender.flush` returned for outlives this process, and is sent by the next sender
+With ``sf_dir`` every row flushed by :meth:`Sender.flush` outlives this process, and is sent by the next sender
 of the same ``sender_id``. Needs Java 17 and ``pip install 'questdb-sf[jpype,arrow]'``.
 """
 
@@ -33,7 +33,15 @@ from questdb_sf._rows import (
     check_columns,
     check_table,
 )
-from questdb_sf._told import Counters, ErrorEvent, State, StateKind, counters_of, event_of, state_of
+from questdb_sf._status import (
+    Counters,
+    ErrorEvent,
+    State,
+    StateKind,
+    counters_of,
+    event_of,
+    state_of,
+)
 from questdb_sf.errors import ErrorCode, QuestDBSfError, UseError
 
 if TYPE_CHECKING:
@@ -60,12 +68,16 @@ ErrorHandler = Callable[[ErrorEvent], None]
 class Sender:
     """A sender, open from its construction to :meth:`close`; also a context manager.
 
-    ``connect_string`` is ``ws::`` or ``wss::`` and the keys of the engine, ``key=value;`` each. ``on_error`` is called
-    with an :class:`ErrorEvent` for each refusal, one at a time, on a thread of its own: it may be slow (what does not
-    fit ``error_inbox_capacity`` meanwhile is dropped, oldest first, and counted), and what it raises is logged and
-    counted. Without it errors go to the log.
+    All methods are thread-safe; calls that write wait for each other. Ctrl-C interrupts a call that waits.
 
-    All methods may be called from any thread; writing calls wait for each other. Ctrl-C ends a call that waits.
+    :param connect_string: ``ws::`` or ``wss::``, followed by the engine's settings as ``key=value;``
+    :param on_error: called with an :class:`ErrorEvent` for each refusal, one at a time, on its own thread. It may be
+        slow: events beyond ``error_inbox_capacity`` are dropped, oldest first, and counted. Its exceptions are
+        logged and counted. Without a handler, errors go to the log.
+    :raises ~questdb_sf.errors.ConfigError: if the connect string is invalid
+    :raises ~questdb_sf.errors.SetupError: if Java, JPype or the matching jar is missing
+    :raises ~questdb_sf.errors.StorageError: if the slot cannot be opened
+    :raises ~questdb_sf.errors.DeliveryError: if the settings require a first connection, and it fails
     """
 
     def __init__(self, connect_string: str, *, on_error: ErrorHandler | None = None) -> None:
@@ -108,15 +120,19 @@ class Sender:
         columns: Mapping[str, Any] | None = None,
         at: Time,
     ) -> None:
-        """Adds one row; it is sent with others, as the ``auto_flush`` keys say, or by :meth:`flush`.
+        """Adds one row. It is sent with others according to the ``auto_flush`` keys, or by :meth:`flush`.
 
-        ``columns`` takes bool, int (LONG), float, str (VARCHAR), datetime, :class:`Micros`, :class:`Nanos`, date
-        (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, numpy arrays of floats, and None. A datetime without
-        a zone is read as UTC. For many rows :meth:`write` is much faster.
+        For many rows :meth:`write` is much faster. Column types are checked against the table before the row is
+        sent. If the table would change a value, sending stops, and this or a later call raises ``TABLE_MISMATCH``.
 
-        Raises :class:`~questdb_sf.errors.DataError` for a value that QuestDB cannot hold; nothing of the row stays.
-        Whether the table takes the types of the columns unchanged is looked at before the row is sent: where it does
-        not, nothing more is sent, and this or a later call raises ``TABLE_MISMATCH``.
+        :param table: name of the table
+        :param symbols: values of SYMBOL columns, by name
+        :param columns: other values, by name: bool, int (LONG), float, str (VARCHAR), datetime, :class:`Micros`,
+            :class:`Nanos`, date (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, numpy arrays of floats,
+            or None. A datetime without a zone is read as UTC.
+        :param at: the designated timestamp: a datetime, :class:`Micros`, :class:`Nanos` or ``SERVER_TIMESTAMP``
+        :raises ~questdb_sf.errors.DataError: if QuestDB cannot hold a value; the whole row is discarded
+        :raises ~questdb_sf.errors.UseError: if the sender is closed
         """
         with self._writing():
             check_table(table)
@@ -146,29 +162,29 @@ class Sender:
         """Writes all rows of a table, column by column; returns how many.
 
         They are in the store when this returns, in frames of at most ``frame_rows`` rows and about ``frame_bytes``;
-        :meth:`flush` makes sure of the disk, :meth:`drain` of the server.
+        :meth:`flush` waits for the disk, :meth:`drain` for the server.
 
         :param data: pyarrow Table or RecordBatch, pandas DataFrame (a named index becomes columns, an index of integers
             without a name is left out, any other must be named), or anything with ``__arrow_c_stream__``
         :param table: name of the table
         :param timestamp: column with the designated timestamp, without nulls; ``None`` lets the server give its own
         :param symbols: columns of texts that become SYMBOL; ``"auto"``: those that are dictionary-encoded
-        :param types: QuestDB types of columns by name where it is not the usual one, such as
+        :param types: QuestDB types of columns by name to override the defaults, such as
             ``{"id": "UUID", "flags": "SHORT", "day": "DATE"}``
         :param zero_for_null: columns of booleans or integers whose nulls become false or 0; QuestDB has no null in
             BOOLEAN, BYTE and SHORT, and without this a null there is an error
 
         Raises :class:`~questdb_sf.errors.DataError` for a type that QuestDB does not have (before anything is written)
-        or a value that it cannot hold; ``rows_written`` of it says how many rows from the first one on were written
+        or a value that it cannot hold; its ``rows_written`` is the number of leading rows that were written
         nevertheless, so ``data.slice(error.rows_written)`` is the rest.
         """
         from questdb_sf import _arrow
 
         with self._writing():
             check_table(table)
-            wishes = _arrow.Wishes(timestamp, symbols, types or {}, zero_for_null)
+            choices = _arrow.ColumnChoices(timestamp, symbols, types or {}, zero_for_null)
             whole = _arrow.as_table(data, table)
-            plan = _arrow.TablePlan(self._jvm, table, whole.schema, wishes)
+            plan = _arrow.TablePlan(self._jvm, table, whole.schema, choices)
             if self._rows_gathered:
                 # What was written before stays before.
                 self.flush()
@@ -203,26 +219,30 @@ class Sender:
             return newest
 
     def drain(self, timeout: float) -> bool:
-        """Flushes and waits until everything is acknowledged or dropped; False after ``timeout`` seconds.
+        """Flushes, then waits until every frame is acknowledged or dropped. Returns False on timeout.
 
-        With ``sf_dir`` frames whose rows do not fit the table, and rows that have become too large for a frame, are
-        kept in ``sf_dir/.rejected``; they are in no table and not waited for: compare ``counters().rows_dropped``, or
-        give an error handler. Without ``sf_dir``, or with ``on_server_error=halt``, nothing is dropped and this raises.
+        With ``sf_dir``, frames whose rows do not fit the table, and rows that have become too large for a frame, go
+        to ``sf_dir/.rejected``. They reach no table and are not waited for: check ``counters().rows_dropped``, or
+        set an error handler. Without ``sf_dir``, or with ``on_server_error=halt``, nothing is dropped and this
+        raises.
+
+        :param timeout: longest wait, in seconds
+        :raises ~questdb_sf.errors.QuestDBSfError: if the sender has failed or is closed
         """
         newest = self.flush()
         millis = max(0, math.ceil(timeout * 1_000))
         return bool(self._jvm.call(lambda: self._sender.awaitAcked(newest, millis)))
 
-    # Looking.
+    # Status.
 
     def counters(self) -> Counters:
-        """What was done so far."""
+        """Returns a snapshot of the counters."""
         self._jvm.check_process()
         return counters_of(self._sender, self._handler_failures)
 
     @property
     def state(self) -> State:
-        """How it does."""
+        """The sender's current health."""
         self._jvm.check_process()
         return state_of(self._sender.state())
 
@@ -232,16 +252,17 @@ class Sender:
         self._jvm.check_process()
         return str(self._sender.name())
 
-    # The end.
+    # Closing.
 
     def close(self) -> None:
-        """Sends what is left, waits for acknowledgements up to ``close_flush_timeout_millis``, and ends.
+        """Sends the remaining rows, waits up to ``close_flush_timeout_millis`` for acknowledgements, and closes.
 
-        Raises the error that ended the sender, if nobody was told of it. With ``sf_dir`` what is not acknowledged stays
-        for the next sender of the same ``sender_id``. A second call does nothing, nor does one in a forked child: the
-        sender is its parent's.
+        With ``sf_dir``, unacknowledged frames stay for the next sender with the same ``sender_id``. A second call
+        does nothing. Neither does a call in a forked child, because the parent owns the sender.
+
+        :raises ~questdb_sf.errors.QuestDBSfError: the error that stopped the sender, unless it was already reported
         """
-        if self._jvm.is_parents:
+        if self._jvm.in_forked_child:
             return
         with self._lock:
             if self._closed:
@@ -269,7 +290,7 @@ class Sender:
 
     @contextmanager
     def _writing(self) -> Iterator[None]:
-        # First: in a forked child nobody would give the lock back that another thread held.
+        # Check before locking: in a forked child, a lock that another thread held is never released.
         self._jvm.check_process()
         with self._lock:
             if self._closed:

@@ -1,8 +1,7 @@
-"""What operators do to a slot: extract, drain, repair, quarantine, clear-failed.
+"""Commands for operators: extract, drain, repair, quarantine, clear-failed.
 
-Reading is :mod:`questdb_sf.slots`; this module changes slots, each change under the slot's locks, so that no running
-sender is disturbed. Repair and quarantine keep every byte: what they take away is there under another name. Draining
-is done by the engine, in a JVM of its own.
+Every change takes the slot's locks, so it cannot disturb a running sender. Repair and quarantine keep the data they
+remove under another name. The engine drains in a separate JVM. To read a slot, use :mod:`questdb_sf.slots`.
 """
 
 from __future__ import annotations
@@ -31,12 +30,20 @@ class SlotHeld(slots.SlotUnreadable):
 
 
 class NotRepairable(RuntimeError):
-    """The slot is not damaged in a way that giving up frames would mend."""
+    """Giving up frames cannot repair this slot."""
 
 
 @dataclass
 class RepairPlan:
-    """What a repair would do: nothing was done yet."""
+    """The changes that a repair makes.
+
+    :param slot: the slot's path
+    :param aside: segments to set aside whole
+    :param cut: segments to cut short, with their new end offsets
+    :param marks: the new watermark and witness, if any
+    :param kept_frames: number of frames kept
+    :param given_up: a description of each loss; empty if there is nothing to repair
+    """
 
     slot: str
     aside: list[str] = field(default_factory=list)
@@ -85,7 +92,12 @@ def _pid_file(lock: Path) -> Path:
 
 
 def quarantine(slot: str | os.PathLike[str]) -> Path:
-    """Renames a slot to ``SLOT.unreplayable-n``: nobody adopts it, its name is free. Returns where it is now."""
+    """Renames a slot to ``SLOT.unreplayable-n``, which prevents adoption and frees its name. Returns the new path.
+
+    :param slot: the slot's directory
+    :raises SlotHeld: if a process holds the slot
+    :raises ~questdb_sf.slots.SlotUnreadable: if it is not a slot
+    """
     with held(slot) as directory:
         n = 1
         while (aside := directory.with_name(f"{directory.name}.unreplayable-{n}")).exists():
@@ -96,7 +108,12 @@ def quarantine(slot: str | os.PathLike[str]) -> Path:
 
 
 def clear_failed(slot: str | os.PathLike[str]) -> str | None:
-    """Deletes ``.failed``, so that adopters try the slot again; returns what it said, or None without one."""
+    """Deletes ``.failed``, so that adopters retry the slot. Returns the file's text, or None if there was no file.
+
+    :param slot: the slot's directory
+    :raises SlotHeld: if a process holds the slot
+    :raises ~questdb_sf.slots.SlotUnreadable: if it is not a slot
+    """
     with held(slot) as directory:
         try:
             text = (directory / FAILED).read_text("utf-8", "replace").strip()
@@ -108,7 +125,12 @@ def clear_failed(slot: str | os.PathLike[str]) -> str | None:
 
 
 def extract(slot: str | os.PathLike[str], out: TextIO) -> tuple[int, int]:
-    """Writes every readable frame with its rows as a JSON line; returns how many frames and rows."""
+    """Writes every readable frame with its rows as a JSON line; returns how many frames and rows.
+
+    :param slot: the slot's directory
+    :param out: receives the lines
+    :raises ~questdb_sf.slots.SlotUnreadable: if the directory cannot be read
+    """
     count = rows = 0
     for line in slots.dump(slot, rows=True):
         out.write(json.dumps(line) + "\n")
@@ -118,7 +140,12 @@ def extract(slot: str | os.PathLike[str], out: TextIO) -> tuple[int, int]:
 
 
 def plan_repair(slot: str | os.PathLike[str]) -> RepairPlan:
-    """What a repair would keep and give up. Raises :class:`NotRepairable`, or ``SlotUnreadable``."""
+    """Plans a repair without changing anything.
+
+    :param slot: the slot's directory
+    :raises NotRepairable: if the slot has a newer format
+    :raises ~questdb_sf.slots.SlotUnreadable: if it cannot be read
+    """
     directory = _directory(slot)
     report = slots.inspect(directory)
     if report.verdict == slots.UNREADABLE:
@@ -133,7 +160,7 @@ def plan_repair(slot: str | os.PathLike[str]) -> RepairPlan:
 
 
 class _Planner:
-    """Walks the segments in the order of their FSNs and keeps what hangs together from the first one on."""
+    """Walks the segments in the order of their FSNs and keeps the first contiguous run."""
 
     def __init__(self, directory: Path, found: list[slots.Segment]) -> None:
         self._result = RepairPlan(str(directory))
@@ -208,7 +235,7 @@ class _Planner:
         return kept
 
     def _cut(self, segment: slots.Segment, damaged: bool) -> None:
-        """Ends a segment behind its last frame that hangs together with the first."""
+        """Cuts a segment after its last contiguous frame."""
         if damaged or segment.torn_bytes:
             self._result.cut[segment.file] = segment.valid_end
             self._result.given_up.append(
@@ -224,7 +251,13 @@ class _Planner:
 
 
 def repair(slot: str | os.PathLike[str]) -> RepairPlan:
-    """Copies each damaged segment aside as ``.corrupt``, then keeps the frames before the damage."""
+    """Copies each damaged segment aside as ``.corrupt``, then keeps the frames before the damage.
+
+    :param slot: the slot's directory
+    :raises SlotHeld: if a process holds the slot
+    :raises NotRepairable: if the slot has a newer format, or is still refused afterwards
+    :raises ~questdb_sf.slots.SlotUnreadable: if it cannot be read
+    """
     with held(slot) as directory:
         plan = plan_repair(directory)
         if not plan.given_up:
@@ -294,9 +327,12 @@ def _contents(found: list[slots.Frame]) -> str:
 def drain(
     slot: str | os.PathLike[str], connect_string: str | None = None, any_target: bool = False
 ) -> int:
-    """Sends a slot to the end by the engine in a JVM; progress goes to standard error. Returns its exit status.
+    """Sends a slot's pending frames from a separate JVM and returns its exit status. Progress goes to stderr.
 
-    :param connect_string: of the server; by default that in the environment, as ``QDB_CLIENT_CONF``
+    :param slot: the slot's directory
+    :param connect_string: the server; by default the environment variable ``QDB_CLIENT_CONF``
+    :param any_target: send even if the slot's ``.target`` does not name this server
+    :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
     status, _ = _engine.drain(Path(slot), connect_string, any_target)
     return status
@@ -312,7 +348,7 @@ def _directory(slot: str | os.PathLike[str]) -> Path:
 
 
 def _force(path: Path) -> None:
-    """Has a file's bytes, or a directory's names, on the disk."""
+    """Forces a file or directory to disk."""
     descriptor = os.open(path, os.O_RDONLY)
     try:
         os.fsync(descriptor)

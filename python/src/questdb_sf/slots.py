@@ -65,10 +65,23 @@ _TRACES = frozenset({".lock", ".failed", ".target", MANIFEST, WATERMARK, WITNESS
 
 @dataclass(frozen=True)
 class SlotReport:
-    """What :func:`inspect` found; :meth:`to_json` has the keys that ``questdb-sf slots show --json`` prints.
+    """The result of :func:`inspect`.
 
-    ``newer`` says why this version sends none of it, which is no damage. ``missing`` are the frames that the slot is
-    opened without, and nobody knows whether they arrived.
+    :param slot: the directory's name
+    :param format: 1 without a manifest, 2 with one
+    :param verdict: ``clean``, ``torn``, ``refused``, ``live`` or ``unreadable``
+    :param reason: explains the last three verdicts
+    :param base_fsn: first FSN of the segments that recovery keeps; None without frames
+    :param published_fsn: FSN of the newest frame, or -1
+    :param acked_fsn: highest acknowledged FSN, or -1
+    :param torn_bytes: bytes in torn segment tails
+    :param symbols: size of the symbol dictionary
+    :param segments: the segment files, in FSN order
+    :param held: whether a process holds the lock
+    :param pid: that process, if known
+    :param failed: the text of ``.failed``, if present
+    :param newer: why the format is too new for this version to send; this is not damage
+    :param missing: frames that the slot opens without; they may or may not have arrived
     """
 
     slot: str
@@ -104,13 +117,16 @@ class SlotReport:
 
 
 class SlotUnreadable(OSError):
-    """The directory cannot be looked at, so that nothing can be said of it."""
+    """The directory cannot be inspected."""
 
 
 def list_slots(sf_dir: str | os.PathLike[str]) -> list[SlotReport]:
-    """Every slot directory below ``sf_dir`` (those with a lock or a segment), inspected, by name.
+    """Inspects every slot (a directory with a lock or a segment), in order of name.
 
-    One that cannot be looked at is among them, with the verdict ``unreadable``, and hides no other.
+    A slot that cannot be read is listed with the verdict ``unreadable``.
+
+    :param sf_dir: the parent directory of the slots
+    :raises SlotUnreadable: if ``sf_dir`` cannot be listed
     """
     root = Path(sf_dir)
     try:
@@ -134,7 +150,11 @@ def list_slots(sf_dir: str | os.PathLike[str]) -> list[SlotReport]:
 
 
 def inspect(slot: str | os.PathLike[str]) -> SlotReport:
-    """Reads a slot directory and says what recovery would find. Raises :class:`SlotUnreadable`."""
+    """Reports what recovery would find in a slot.
+
+    :param slot: the slot's directory
+    :raises SlotUnreadable: if it cannot be listed, or is not a slot
+    """
     directory = Path(slot)
     names = _names(directory)
     if not any(n in _TRACES or n.endswith((SEGMENT_SUFFIX, CORRUPT_SUFFIX)) for n in names):
@@ -214,7 +234,12 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
 
 
 def clues(directory: Path, names: list[str]) -> _judge.Clues:
-    """What is beside the segments of a slot whose files have these names."""
+    """Reads the evidence in a slot's side files.
+
+    :param directory: the slot
+    :param names: the names of its files
+    :raises OSError: if a side file cannot be read
+    """
     return _judge.Clues(
         _side_files.plain_watermark(directory),
         _side_files.witness(directory),
@@ -247,9 +272,13 @@ def _collect_symbols(segment: Segment, symbols: list[str]) -> None:
 
 
 def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str, Any]]:
-    """One dict a readable frame, in FSN order, also of a refused slot; with ``rows`` also the values.
+    """Yields one dict per readable frame, in FSN order, even for a refused slot.
 
-    Frames behind damage come where their segment comes, with an ``fsn`` of None.
+    Frames that follow damage appear with their segment and have an ``fsn`` of None.
+
+    :param slot: the slot's directory
+    :param rows: whether to include the values
+    :raises SlotUnreadable: if the directory cannot be read
     """
     directory = Path(slot)
     segments = [scan(directory / n) for n in _names(directory) if n.endswith(SEGMENT_SUFFIX)]
@@ -275,7 +304,10 @@ def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str,
 
 
 def lock_holder(directory: Path) -> tuple[bool, int | None]:
-    """Whether some process holds the slot's ``.lock`` by flock, and its PID; never tries the lock itself."""
+    """Whether some process holds the slot's ``.lock`` by flock, and its PID; never tries the lock itself.
+
+    :param directory: the slot
+    """
     lock = directory / ".lock"
     try:
         stat = lock.stat()

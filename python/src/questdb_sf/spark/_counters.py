@@ -27,7 +27,11 @@ _RATE_SECONDS = 10
 
 @dataclass(frozen=True, kw_only=True)
 class ExecutorCounters(MetricFields):
-    """What one executor counted. ``undelivered_rows`` is known by slot only, see :class:`Counters`."""
+    """What one executor counted. ``undelivered_rows`` is known by slot only, see :class:`Counters`.
+
+    :param host: the executor's host
+    :param health: ``ok``, or its state and the cause
+    """
 
     host: str = ""
     health: str = "ok"
@@ -35,17 +39,20 @@ class ExecutorCounters(MetricFields):
 
 @dataclass(frozen=True, kw_only=True)
 class Counters(MetricFields):
-    """Counters and gauges of one query at one moment; totals, and by executor in ``executors``.
+    """A snapshot of one query's counters and gauges, in total and by executor.
 
-    Printed, or as the last line of a notebook's cell, it is a table.
+    It displays as a table when printed or shown in a notebook.
+
+    :param commit_on: ``ack`` or ``store``, if known
+    :param at: when the snapshot was taken
     """
 
     health: str = "ok"
-    """``ok``, or what the executor that does worst says."""
+    """``ok``, or the state of the least healthy executor."""
     commit_on: str | None = None
     executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
     """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Empty where only the query's
-    progress is to be had (Spark Connect).
+    progress is available (Spark Connect).
     """
     undelivered_rows_by_slot: Mapping[str, int] = field(default_factory=dict)
     """Committed rows that are not known to be acknowledged, by host and slot."""
@@ -62,10 +69,13 @@ class Counters(MetricFields):
 
 
 def counters(query: StreamingQuery) -> Counters:
-    """What a query counted so far: total, and by executor. With ``foreachBatch``: over all its writes through the sink.
+    """Returns a query's counters, in total and by executor. With ``foreachBatch`` they cover all its sink writes.
 
-    In local mode it is of this moment; with the plugin a few seconds old; without it as of the last finished tasks.
-    Through Spark Connect it is the total in the query's last progress.
+    They are current in local mode, a few seconds old with the plugin, and otherwise as of the last finished tasks.
+    Spark Connect gives only the totals from the query's last progress.
+
+    :param query: the streaming query
+    :raises ~questdb_sf.errors.UseError: if the session is stopped, or the query does not use the sink
     """
     if is_connect(query):
         return _of_progress(query)
@@ -140,13 +150,17 @@ def watch(
     seconds: float | None = None,
     file: TextIO | None = None,
 ) -> Counters:
-    """Shows the counters of a query live, in a terminal or a notebook, and returns the last ones.
+    """Shows a query's counters live in a terminal or notebook, and returns the last snapshot.
 
-    First comes what matters: the state and its cause, rows in and acknowledged, and for how long the oldest frame has
-    waited. Rates are those of the last ten seconds. Goes on until the query ends, for ``seconds`` at most; Ctrl-C (in a
-    notebook: interrupt) ends it as well, the query goes on. ``file`` is where a terminal's table goes, by default
-    standard output; where that is no terminal each table is printed below the last. Colours are left out there, and
-    where ``NO_COLOR`` is set.
+    The state and its cause come first, then rows in and acknowledged, and the age of the oldest waiting frame. Rates
+    cover the last ten seconds. Ctrl-C or a notebook interrupt stops watching; the query keeps running.
+
+    :param query: the streaming query
+    :param every: seconds between updates
+    :param seconds: longest time to watch; by default until the query ends
+    :param file: where to print; by default standard output. If it is not a terminal, tables are appended without
+        colours. ``NO_COLOR`` also turns colours off.
+    :raises ~questdb_sf.errors.UseError: as for :func:`counters`
     """
     cell = _notebook() if file is None else None
     show = _Terminal(file or sys.stdout) if cell is None else _Notebook()

@@ -24,9 +24,15 @@ EventKind = Literal["started", "error", "health", "table", "dead_letter", "ended
 
 @dataclass(frozen=True)
 class SinkError:
-    """A refusal by the server, the end of a connection for good, or a row that cannot be written.
+    """A refusal by the server, a terminal connection error, or a row that cannot be written.
 
-    ``None`` stands for what is not known, such as rows of a frame that an earlier run left in a slot.
+    ``None`` means unknown, as for the rows of a frame that an earlier run left in a slot.
+
+    :param table: the table affected
+    :param query_id: id of the query or batch write
+    :param partition: the task's partition
+    :param host: the executor's host
+    :param at: when it happened
     """
 
     category: str
@@ -63,12 +69,16 @@ class SinkError:
 
 @dataclass(frozen=True)
 class WriteSummary:
-    """What one batch write did, when it has ended."""
+    """The totals of a finished batch write.
+
+    :param seconds: its duration
+    :param counters: its final counters
+    """
 
     target: str
     """The table, or the column that names it, for people."""
     stream_id: str | None
-    """Of the streaming query whose ``foreachBatch`` made it."""
+    """Id of the streaming query, if the write ran in ``foreachBatch``."""
     batch: int | None
     """The micro-batch of that query."""
     rows: int
@@ -82,13 +92,19 @@ class WriteSummary:
 
     @property
     def rows_per_second(self) -> float:
-        """Rows by the time from before the first task to the end."""
+        """Throughput, measured from before the first task to the end."""
         return self.rows / max(self.seconds, 0.001)
 
 
 @dataclass(frozen=True)
 class SinkEvent:
-    """Something that happened to a query that writes through the sink."""
+    """Something that happened to a query that writes through the sink.
+
+    :param at: when it happened
+    :param query_id: id of the query or batch write
+    :param executor: Spark's id of the executor involved, if any
+    :param host: that executor's host
+    """
 
     kind: EventKind
     """``started`` (the message says what ``commit_on`` survives), ``error``, ``health`` (of an executor), ``table`` (an
@@ -109,14 +125,17 @@ class SinkEvent:
 
 
 class Registration:
-    """A handler that is being called. Ends by :meth:`remove`, as a context manager, or with its Spark session."""
+    """A registered handler. It ends with :meth:`remove`, its ``with`` block, or its Spark session.
+
+    :param registered: the JVM's registration, supplied by :func:`on_error` or :func:`on_event`
+    """
 
     def __init__(self, registered: Any) -> None:
         self._registered = registered
         self._last: dict[str, Any] = {}
 
     def remove(self) -> None:
-        """No event is delivered any more. A call that is under way is not waited for. May be called twice."""
+        """Stops delivering events, without waiting for a call in progress. May be called twice."""
         if self._registered is None:
             return
         from py4j.protocol import Py4JError, Py4JNetworkError
@@ -140,7 +159,7 @@ class Registration:
 
     @property
     def failed(self) -> int:
-        """Events that the handler raised at."""
+        """Events for which the handler raised an exception."""
         return int(self._read("failed") or 0)
 
     @property
@@ -193,13 +212,19 @@ def on_error(
 ) -> Registration:
     """Calls a function for each error of the sink in this application, from all executors.
 
-    With the plugin (:func:`configure` puts it on) and in local mode the call comes at once. Without, an executor's
-    errors come with its next finished task; what ended a query is then in the query's exception only.
+    With the plugin (:func:`configure` enables it) or in local mode, the call comes at once. Otherwise an executor's
+    errors arrive with its next finished task, and an error that ends a query appears only in the query's exception.
 
-    The function is called from a thread of this package, one event at a time, with a :class:`SinkError`. It may be slow
-    (``queue`` events wait, then the oldest is dropped and counted), raise (counted and logged), and use Spark; queries
-    never wait for it. Several functions may be registered. Spark calls back on a port that other processes of this
-    machine can reach; only calls with the token of this registration get to the function.
+    You may register several handlers. Spark calls back on a port that other local processes can reach, but only
+    calls with this registration's token get through.
+
+    :param spark: the session
+    :param handler: called with one :class:`SinkError` at a time, on a background thread. It may be slow, use Spark,
+        or raise (exceptions are counted and logged). Queries never wait for it.
+    :param queue: how many events may wait; beyond that the oldest is dropped and counted
+    :raises ~questdb_sf.errors.ConfigError: if the handler cannot take one argument, or ``queue`` is below 1
+    :raises ~questdb_sf.errors.UseError: if the session is stopped or uses Spark Connect
+    :raises ~questdb_sf.errors.SetupError: if the session lacks the matching jar
     """
     check_handler("on_error", handler, "a SinkError")
     return register(spark, "on_error", lambda event: handler(_error(event["error"])), True, queue)
@@ -208,8 +233,11 @@ def on_error(
 def on_event(
     spark: SparkSession, handler: Callable[[SinkEvent], object], *, queue: int = 256
 ) -> Registration:
-    """As :func:`on_error`, for all events: queries and batch writes that start, end and fail, changes of health,
-    suspended tables, rows in dead letters, and errors.
+    """Like :func:`on_error`, with the same exceptions, but for every kind of :class:`SinkEvent`.
+
+    :param spark: the session
+    :param handler: called with one :class:`SinkEvent` at a time
+    :param queue: how many events may wait; beyond that the oldest is dropped and counted
     """
     check_handler("on_event", handler, "a SinkEvent")
     return register(spark, "on_event", lambda event: handler(_event(event)), False, queue)
@@ -238,7 +266,7 @@ class _Callback:
 
 
 def check_handler(function: str, handler: Any, takes: str) -> None:
-    """Raises for what could not be called when an event comes, in a thread where nobody would see it."""
+    """Refuses an unusable handler now, so that it does not fail later on a background thread."""
     if not callable(handler):
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,

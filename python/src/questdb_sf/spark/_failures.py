@@ -1,4 +1,4 @@
-"""The sink's errors in what Spark raises: found in its texts, and shown by pyspark as the sentence that they are."""
+"""Finds the sink's errors in Spark's exceptions, and makes pyspark show each as one sentence."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ _PATCHED = "_questdb_sf_sentences"
 
 
 def failure(query_or_error: Any) -> QuestDBSfError | None:
-    """The sink's error in what ended a query or a write, with its code; ``None`` where there is none.
+    """Returns the sink's error that ended a query or write, or ``None``. Also works through Spark Connect.
 
-    Takes a ``StreamingQuery`` or an exception that Spark raised. Works through Spark Connect as well: Spark carries the
-    text.
+    :param query_or_error: a ``StreamingQuery``, or an exception that Spark raised
     """
     error = query_or_error
     if not isinstance(error, BaseException):
@@ -34,11 +33,11 @@ def _found(text: str) -> QuestDBSfError | None:
 
 
 def show_sentences() -> None:
-    """Has pyspark show an error of the sink from a task, or one that ended a query, as its one sentence.
+    """Makes pyspark show a sink error from a task, or one that ended a query, as one sentence.
 
-    An error of the driver's is one for pyspark as it is. For one of a task pyspark shows Spark's account of the failed
-    job, with the stack traces of executor and driver; for one that ended a query, the query's plan. Both stay where
-    ``spark.sql.pyspark.jvmStacktrace.enabled`` asks for them. All else that Spark raises is left alone.
+    Driver errors are already short. For a task's error pyspark would add the stack traces of executor and driver,
+    and for a failed query its plan. ``spark.sql.pyspark.jvmStacktrace.enabled`` restores both. Other errors are
+    unchanged.
     """
     from py4j.java_gateway import is_instance_of
     from pyspark import SparkContext

@@ -1,4 +1,4 @@
-"""The progress of queries of the sink, kept for a look at it as a frame or a picture."""
+"""Records the progress of the sink's queries, for use as a pandas frame or a plot."""
 
 from __future__ import annotations
 
@@ -42,7 +42,12 @@ _QUEUE = 4096
 
 
 class History:
-    """What :func:`history` keeps. Ends by :meth:`remove`, as a context manager, or with its Spark session."""
+    """A recording started by :func:`history`. It ends with :meth:`remove`, its ``with`` block, or its session.
+
+    :param spark: the session
+    :param query: the query to record, or ``None`` for all
+    :param batches: how many of the latest batches to keep
+    """
 
     def __init__(self, spark: SparkSession, query: StreamingQuery | None, batches: int) -> None:
         from pyspark.sql.streaming import StreamingQueryListener
@@ -71,7 +76,7 @@ class History:
         self._writes: Any = None
         if query is None and not is_connect(spark):
             self._writes = register(spark, "history", self._write, False, _QUEUE)
-        # What the listener hears meanwhile waits for the lock: then it is known whether it is kept already.
+        # New events wait for the lock, so they can be checked against the recent progress for duplicates.
         with self._lock:
             self._streams.addListener(self._listener)
             for progress in [] if query is None else query.recentProgress:
@@ -127,7 +132,7 @@ class History:
             self._rows.append(row)
 
     def rows(self) -> list[dict[str, Any]]:
-        """One dict a finished micro-batch or batch write, oldest first.
+        """One dict per finished micro-batch or batch write, oldest first.
 
         A batch write has no ``run_id``, and its table as ``name``; one of ``foreachBatch`` has the ``query_id`` and
         ``batch`` of its stream. Its counters are its own.
@@ -136,7 +141,10 @@ class History:
             return list(self._rows)
 
     def frame(self) -> pandas.DataFrame:
-        """The same as a pandas frame; counters are those of the query's run up to then."""
+        """Returns :meth:`rows` as a pandas frame. Counters are cumulative within a query's run.
+
+        :raises ~questdb_sf.errors.SetupError: if pandas is missing
+        """
         try:
             import pandas
         except ImportError as error:
@@ -147,9 +155,9 @@ class History:
         return pandas.DataFrame(self.rows(), columns=_COLUMNS)
 
     def plot(self) -> Figure:
-        """Draws the rows written a second, and the seconds that the oldest frame had waited, a line a run of a stream.
+        """Plots rows per second and the age of the oldest waiting frame, with one line per run of a stream.
 
-        Needs matplotlib: ``pip install 'questdb-sf[plot]'``.
+        :raises ~questdb_sf.errors.SetupError: if matplotlib is missing: ``pip install 'questdb-sf[plot]'``
         """
         try:
             from matplotlib import pyplot
@@ -178,7 +186,7 @@ class History:
         return figure
 
     def remove(self) -> None:
-        """Keeps no more; what is kept stays. May be called twice.
+        """Stops recording and keeps the recorded rows. May be called twice.
 
         Through Spark Connect the last listener of a session must not be removed while an event is on its way: pyspark
         then waits for its own thread, which waits for a lock that it holds. So stop queries after this, not before.
@@ -215,11 +223,14 @@ def rates(run: list[dict[str, Any]]) -> list[float]:
 
 
 def history(of: SparkSession | StreamingQuery, *, batches: int = 10_000) -> History:
-    """Keeps the last ``batches`` micro-batches and batch writes of the sink in a session, or those of one query.
+    """Starts recording the sink's micro-batches and batch writes.
 
-    For a query it begins with the micro-batches that Spark still knows, usually 100. Micro-batches go by a
-    ``StreamingQueryListener``, so they are kept through Spark Connect as well; batch writes and those in
-    ``foreachBatch`` are not.
+    Through Spark Connect only micro-batches are recorded, not batch writes or writes in ``foreachBatch``.
+
+    :param of: a session, or one query. A query's history starts with the micro-batches that Spark still has, usually
+        100.
+    :param batches: how many of the latest batches to keep
+    :raises ~questdb_sf.errors.UseError: if the session is stopped, or a query is given and no session is active
     """
     if not hasattr(of, "recentProgress"):
         spark: Any = of

@@ -1,4 +1,4 @@
-"""The sink's options, typed and checked before Spark sees them, in the words of the JVM."""
+"""The sink's options, typed and checked before Spark sees them, with the JVM's messages."""
 
 from __future__ import annotations
 
@@ -45,15 +45,15 @@ class SinkOptions(OptionFields):
         options = SinkOptions(addr="localhost:9000", table="trips", timestamp="ts", symbols=["city"])
         stream.writeStream.format("questdb-sf").options(**options)
 
-    Numbers, switches and lists may also be given as text, as Spark takes them. What is wrong raises
-    :class:`~questdb_sf.errors.ConfigError` with the code and the words that the JVM has for it. What only a server or a
-    query can tell (a schema that does not fit, a mode) is checked when the query starts. Equal and hashable by value;
+    Numbers, switches and lists may also be given as text, as Spark takes them. An invalid option raises
+    :class:`~questdb_sf.errors.ConfigError` with the same code and message as in the JVM. Anything that needs a server or a
+    query (a schema that does not fit, a mode) is checked when the query starts. Equal and hashable by value;
     ``dataclasses.replace`` makes variants. Its ``repr`` shows no secret; references such as ``${env:NAME}`` are shown,
     and are resolved by the driver at the start, and by executors at each connect.
     """
 
     def __new__(cls, **options: Any) -> SinkOptions:
-        """Says which name was meant, where ``__init__`` would only say that there is none."""
+        """Suggests the nearest name for an unknown option, which ``__init__`` would only reject."""
         for name in options:
             if name not in table():
                 raise unknown(name)
@@ -68,7 +68,11 @@ class SinkOptions(OptionFields):
 
     @classmethod
     def of(cls, options: Mapping[str, Any]) -> SinkOptions:
-        """From a mapping, names in any case, aliases included."""
+        """Creates options from a mapping.
+
+        :param options: values by name or alias, in any case
+        :raises ~questdb_sf.errors.ConfigError: if an option is unknown, invalid, missing or conflicts with another
+        """
         known: dict[str, Any] = {}
         for name, value in options.items():
             option = _named(name.lower())
@@ -87,10 +91,12 @@ class SinkOptions(OptionFields):
     def from_env(
         cls, prefix: str = "QUESTDB_SINK_", environ: Mapping[str, str] | None = None
     ) -> SinkOptions:
-        """From environment variables: ``QUESTDB_SINK_ADDR`` is ``addr``, and so on.
+        """Creates options from environment variables: ``QUESTDB_SINK_ADDR`` is ``addr``, and so on.
 
-        Empty ones count as not set. A variable with this prefix that is no option is an error, so that a typing error
-        does not go unnoticed.
+        :param prefix: the prefix of the variables' names
+        :param environ: the variables, by default ``os.environ``; empty ones count as unset
+        :raises ~questdb_sf.errors.ConfigError: as for :meth:`of`, so a misspelt variable with this prefix is an
+            error
         """
         source = os.environ if environ is None else environ
         return cls.of(

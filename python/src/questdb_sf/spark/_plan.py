@@ -1,4 +1,4 @@
-"""What a write would do, before it does: which column becomes which type."""
+"""Previews a write: which column becomes which type."""
 
 from __future__ import annotations
 
@@ -18,7 +18,12 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class PlannedColumn:
-    """A column that is written."""
+    """A column that is written.
+
+    :param name: its name
+    :param spark_type: its type in the DataFrame
+    :param questdb_type: its type in the table
+    """
 
     name: str
     spark_type: str
@@ -29,7 +34,10 @@ class PlannedColumn:
 
 @dataclass(frozen=True)
 class WritePlan:
-    """What :func:`plan` found. Printed, or as the last line of a notebook's cell, it is a table."""
+    """The result of :func:`plan`. It displays as a table when printed or shown in a notebook.
+
+    :param target: describes the table, or the column that names it
+    """
 
     target: str
     table: Literal["there", "missing", "unknown"]
@@ -86,11 +94,15 @@ class WritePlan:
 
 
 def plan(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -> WritePlan:
-    """Which column of a frame becomes which type, against the live table if it is there. Writes and creates nothing.
+    """Shows which column becomes which type, checked against the live table if it exists. Changes nothing.
 
-    ``options`` are those of the write. Raises the sink's error, as the write would: options that contradict each other,
-    a type that does not fit. Asks one server, for 5 seconds at most. Needs the process of the driver, so it does not
-    work through Spark Connect.
+    It asks one server, for at most 5 seconds. It needs the driver's process, so it does not work through Spark
+    Connect.
+
+    :param frame: the DataFrame to write
+    :param options: the options of the write
+    :raises ~questdb_sf.errors.QuestDBSfError: the error that the write would raise, as for conflicting options or a
+        type that does not fit
     """
     context = context_of(frame.sparkSession, "plan")
     chosen = options if isinstance(options, SinkOptions) else SinkOptions.of(options)

@@ -1,4 +1,4 @@
-"""What ``Sender.write`` was given: the data as an Arrow table, and what was said about its columns."""
+"""Checks the arguments of ``Sender.write`` and converts its data to an Arrow table."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from questdb_sf.errors import DataError, ErrorCode
 
 
 @dataclass(frozen=True)
-class Wishes:
-    """What the caller said about columns."""
+class ColumnChoices:
+    """The caller's choices for columns."""
 
     timestamp: str | None
     symbols: Collection[str] | Literal["auto"]
@@ -26,9 +26,9 @@ class Wishes:
         self._check_names("zero_for_null", self.zero_for_null)
         if not isinstance(self.types, Mapping):
             raise _wrong("types", self.types, "give a dict of QuestDB types by column name")
-        for name, wish in self.types.items():
-            if not isinstance(wish, str):
-                raise _wrong(f"types['{name}']", wish, "give the name of a QuestDB type")
+        for name, requested in self.types.items():
+            if not isinstance(requested, str):
+                raise _wrong(f"types['{name}']", requested, "give the name of a QuestDB type")
         if self.timestamp is not None and not isinstance(self.timestamp, str):
             raise _wrong("timestamp", self.timestamp, "give the name of a column, or None")
 
@@ -50,7 +50,7 @@ def _wrong(argument: str, given: Any, advice: str) -> DataError:
 
 
 def as_table(data: Any, table: str) -> Any:
-    """A pyarrow.Table of what was given, without a copy where that is possible."""
+    """Converts the data to a pyarrow.Table, without copying if possible."""
     if isinstance(data, pa.Table):
         return data
     if isinstance(data, pa.RecordBatch):

@@ -1,4 +1,4 @@
-"""What a sender tells of itself: counters, its state, and refusals; and how each is read from the engine's objects."""
+"""A sender's counters, state and error events, converted from the engine's objects."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 
 class StateKind(str, Enum):
-    """How a sender does, from best to worst."""
+    """A sender's health, from best to worst."""
 
     OK = "OK"
     BACKPRESSURE = "BACKPRESSURE"
@@ -24,12 +24,16 @@ class StateKind(str, Enum):
 
 @dataclass(frozen=True)
 class State:
-    """How a sender does at one moment."""
+    """A sender's health at one moment.
+
+    :param kind: the state
+    :param since: when it began
+    """
 
     kind: StateKind
     since: datetime
     cause: str | None
-    """What happened last that was not right."""
+    """The most recent problem."""
     host: str | None
     """host:port of the server connected, or tried last."""
     attempts: int
@@ -38,7 +42,26 @@ class State:
 
 @dataclass(frozen=True)
 class Counters:
-    """What a sender did so far, and what it holds; taken at one moment, but for a row or a frame."""
+    """A snapshot of a sender's counters, consistent to within one row or frame.
+
+    :param rows_written: rows put into the store
+    :param bytes_written: their encoded size
+    :param frames_written: frames put into the store
+    :param frames_sent: frames sent to a server
+    :param frames_acked: frames acknowledged
+    :param frames_replayed: frames sent again
+    :param frames_dropped: frames dropped after a refusal
+    :param rows_dropped: rows dropped instead of delivered
+    :param reconnect_attempts: attempts to reconnect, including failed ones
+    :param reconnects_succeeded: connections made after one was lost
+    :param server_errors: refusals by the server
+    :param error_notifications_dropped: events lost because the handler's inbox was full
+    :param error_notifications_delivered: events passed to the handler
+    :param ack_latency_p50_millis: median wait for an acknowledgement
+    :param ack_latency_p99_millis: 99th percentile of that wait
+    :param ack_latency_max_millis: maximum of that wait
+    :param oldest_unacked_millis: age of the oldest unacknowledged frame
+    """
 
     rows_written: int
     bytes_written: int
@@ -80,18 +103,26 @@ class Counters:
 
 @dataclass(frozen=True)
 class ErrorEvent:
-    """One refusal by the server, or the end of a sender."""
+    """A refusal by the server, or the error that stopped a sender.
+
+    :param message_sequence: number of the refused message on its connection
+    :param from_fsn: first frame affected
+    :param table: the table, if known
+    :param message: the server's message, or the sender's
+    :param endpoint: host:port of the server, if known
+    :param at: when it happened
+    """
 
     category: str
     """SCHEMA_MISMATCH, PARSE_ERROR, WRITE_ERROR, SECURITY_ERROR, INTERNAL_ERROR, …"""
     policy: str
     """What was done about it: HALT, DROP, RETRY, RETRY_OTHER."""
     status: int
-    """Status byte of the server, −1 where the error was made here."""
+    """The server's status byte, or −1 for a local error."""
     message_sequence: int
     from_fsn: int
     to_fsn: int
-    """First and last frame it is about; ``to_fsn`` is lower where it is about none."""
+    """Last frame affected; below ``from_fsn`` if there is none."""
     table: str | None
     rows: int
     """Rows in the refused frame, 0 where that is not known."""
@@ -103,7 +134,7 @@ class ErrorEvent:
 
 
 def counters_of(sender: Any, handler_failures: int) -> Counters:
-    """Of a sender of the engine."""
+    """Reads the counters of a Java sender."""
     snapshot = sender.counters().snapshot()
     done = {str(entry.getKey()): int(entry.getValue()) for entry in snapshot.entrySet()}
     return Counters(
@@ -118,7 +149,7 @@ def counters_of(sender: Any, handler_failures: int) -> Counters:
 
 
 def state_of(now: Any) -> State:
-    """Of a state of the engine."""
+    """Converts a Java sender state."""
     return State(
         StateKind(str(now.kind().name())),
         _datetime(now.since()),
@@ -138,7 +169,7 @@ def _datetime(instant: Any) -> datetime:
 
 
 def event_of(error: Any) -> ErrorEvent:
-    """Of an error of the engine."""
+    """Converts a Java sender error."""
     return ErrorEvent(
         category=str(error.category().name()),
         policy=str(error.policy().name()),
