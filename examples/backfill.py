@@ -1,4 +1,4 @@
-"""A backfill day by day that is killed and goes on where it was, with every row there once."""
+"""A day-by-day backfill that is killed and resumes, leaving each row in the table once."""
 
 import json
 import os

@@ -24,7 +24,7 @@ def sql(query):
 
 spark = configure(SparkSession.builder).getOrCreate()
 
-# Every tenth address has a blank before it, and is none for QuestDB's IPV4.
+# Every tenth address has a leading space, so it is not a valid IPV4.
 requests = spark.range(100).selectExpr(
     "id",
     "if(id % 10 = 0, ' ', '') || '10.0.0.' || (1 + id) AS client",
@@ -42,7 +42,7 @@ options = SinkOptions(
 ).to_options()
 requests.write.format("questdb-sf").options(**options).mode("append").save()
 
-# Each dead letter is a line of JSON. With the schema of the rows they have their types back.
+# Each dead letter is a line of JSON. Reading with the rows' schema restores their types.
 letter = (
     StructType().add("code", StringType()).add("reason", StringType()).add("row", requests.schema)
 )

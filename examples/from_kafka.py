@@ -47,7 +47,7 @@ rides = messages.select(
     col("key").cast("string").alias("taxi"), ride.alias("ride"), "partition", "offset", "timestamp"
 ).select("taxi", "ride.*", "partition", "offset", "timestamp")
 
-# Twice, without the checkpoint of the first time: Spark sends every message again.
+# Run twice, each time with a new checkpoint, so Spark sends every message again.
 for attempt in (1, 2):
     query = (
         rides.writeStream.format("questdb-sf")
@@ -56,10 +56,10 @@ for attempt in (1, 2):
         .option("timestamp", "timestamp")
         .option("symbols", "taxi,city")
         .option("create_table", "on")
-        # Kafka never changes these three of a message, so they tell each row from all others.
+        # These three fields never change, and together they identify a message.
         .option("dedup_keys", "timestamp,partition,offset")
         .option("checkpointLocation", tempfile.mkdtemp())
-        .trigger(availableNow=True)  # ends with what there is; leave it out to go on
+        .trigger(availableNow=True)  # stops when caught up; omit to keep running
         .start()
     )
     query.awaitTermination()

@@ -41,7 +41,7 @@ query = (
     .option("create_table", "on")
     .option("dedup_keys", "timestamp,number")
     .option("checkpointLocation", tempfile.mkdtemp())
-    .trigger(availableNow=True)  # ends with what there is; leave it out to go on
+    .trigger(availableNow=True)  # stops when caught up; omit to keep running
     .start()
 )
 query.awaitTermination()

@@ -1,4 +1,4 @@
-// Scala, for spark-shell: a stream that goes on while QuestDB is away. Rows wait in SF_DIR, on the
+// Scala, for spark-shell: a stream that continues while QuestDB is down. Rows wait in SF_DIR, on the
 // executor's disk, and are sent as soon as a server takes them.
 import java.net.URLEncoder
 import java.net.http.{HttpClient, HttpRequest, HttpResponse}
@@ -31,7 +31,7 @@ val query = {
     .option("commit_on", "store") // a batch ends when its rows are on disk, whether QuestDB is there or not
     .option("sf_dir", sys.env.getOrElse("SF_DIR", "/var/lib/questdb-sf"))
     .option("checkpointLocation", Files.createTempDirectory("checkpoint").toString)
-    .trigger(Trigger.AvailableNow) // ends with what there is; leave it out to go on
+    .trigger(Trigger.AvailableNow) // stops when caught up; omit to keep running
     .start()
 }
 query.awaitTermination()

@@ -50,8 +50,8 @@ for batch in (1, 2, 3):  # the checkpoint makes one query of the three runs
         .option("timestamp", "ts")
         .option("symbols", "city")
         .option("create_table", "on")
-        .option("dedup_keys", "ts,city")  # the table's keys, as the grouping has them
-        .option("update_keys", "ts,city")  # says that replacing rows is meant
+        .option("dedup_keys", "ts,city")  # the table's keys, same as the grouping
+        .option("update_keys", "ts,city")  # confirms that rows are replaced
         .option("checkpointLocation", checkpoint)
         .trigger(availableNow=True)
         .start()

@@ -66,7 +66,7 @@ def test_a_column_decodes_to_its_values(column: list[str]) -> None:
 
 
 def test_every_type_is_listed_and_has_an_example() -> None:
-    head = "| code | type | a value | bytes | null where no bitmap is |"
+    head = "| code | type | a value | bytes | null without a bitmap |"
     listed = {int(row[0], 16): row[1] for row in rows(PROTOCOL, head)}
     assert listed == frames.TYPE_NAMES
     assert {column[0] for column in COLUMNS} == set(frames.TYPE_NAMES.values())

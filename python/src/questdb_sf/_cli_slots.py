@@ -142,9 +142,11 @@ def repair(options: argparse.Namespace) -> int:
     if not plan.given_up:
         return 0
     if options.yes:
-        print("what was there before is beside it, as .corrupt", file=sys.stderr)
+        print("the original segments are kept in the slot as .corrupt", file=sys.stderr)
         if slots.inspect(options.slot).failed is not None:
-            print(f"to have it sent: questdb-sf slots clear-failed {options.slot}", file=sys.stderr)
+            print(
+                f"to allow sending: questdb-sf slots clear-failed {options.slot}", file=sys.stderr
+            )
         return 0
     print(
         f"Nothing was changed. First save what can be read: questdb-sf slots extract {options.slot} FILE. "

@@ -115,7 +115,7 @@ class Sql:
         self._process.stdin.flush()
         line = self._process.stdout.readline()
         if not line:
-            return {"status": 0, "error": "the program of the engine ended"}
+            return {"status": 0, "error": "the engine process ended"}
         answer: dict[str, Any] = json.loads(line)
         return answer
 
@@ -158,7 +158,7 @@ def _report(done: subprocess.CompletedProcess[str]) -> dict[str, Any]:
         said = (done.stderr or "").strip().splitlines()
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"the program of the engine ended with {done.returncode} and no report: "
-            f"{said[-1] if said else 'it said nothing'}; Java 17 or later is needed",
+            f"the engine process ended with {done.returncode} and no report: "
+            f"{said[-1] if said else 'no output'}; Java 17 or later is needed",
         ) from error
     return report

@@ -129,7 +129,7 @@ class RowCells:
                 row.timestampColumn(name, *self._time(place, value))
         elif isinstance(value, Decimal):
             if not value.is_finite():
-                raise place.invalid(f"{value} is no decimal")
+                raise place.invalid(f"{value} is not a decimal")
             row.decimalColumn(name, machine.big_decimal(str(value)))
         elif isinstance(value, (bytes, bytearray, memoryview)):
             row.binaryColumn(name, machine.jpype.JArray(machine.jpype.JByte)(bytes(value)))
@@ -181,7 +181,7 @@ class RowCells:
         if isinstance(value, date):
             return (value - _EPOCH.date()).days * 86_400_000_000, units.MICROS
         raise place.unsupported(
-            f"{_shown(value)} is no time; give a datetime, Micros, Nanos or SERVER_TIMESTAMP"
+            f"{_shown(value)} is not a time; give a datetime, Micros, Nanos or SERVER_TIMESTAMP"
         )
 
 
@@ -214,7 +214,7 @@ class _Place:
         try:
             number = operator.index(value)
         except TypeError as error:
-            raise self.unsupported(f"{_shown(value)} is no whole number") from error
+            raise self.unsupported(f"{_shown(value)} is not a whole number") from error
         if not -(2**63) < number < 2**63:
             raise self.invalid(f"{number} is not between -(2^63 - 1) and 2^63 - 1")
         return number

@@ -217,7 +217,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
             Finding(
                 WARNING,
                 name,
-                f"is set aside; {waiting} frames in it are sent by nobody",
+                f"is set aside; {waiting} frames in it will not be sent",
                 f"questdb-sf slots extract {slot} FILE, then delete it",
             )
         ]

@@ -46,7 +46,7 @@ class SinkOptions(OptionFields):
         stream.writeStream.format("questdb-sf").options(**options)
 
     Numbers, switches and lists may also be given as text, as Spark takes them. An invalid option raises
-    :class:`~questdb_sf.errors.ConfigError` with the same code and message as in the JVM. Anything that needs a server or a
+    :class:`~questdb_sf.errors.ConfigError` with the JVM's code and message. Anything that needs a server or a
     query (a schema that does not fit, a mode) is checked when the query starts. Equal and hashable by value;
     ``dataclasses.replace`` makes variants. Its ``repr`` shows no secret; references such as ``${env:NAME}`` are shown,
     and are resolved by the driver at the start, and by executors at each connect.
