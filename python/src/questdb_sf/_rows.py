@@ -1,4 +1,4 @@
-"""Rows to the engine: what each Python type becomes, and which are refused, with table and column."""
+"""Converts Python values to cells of a row. Errors name the table and column."""
 
 from __future__ import annotations
 
@@ -21,14 +21,20 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 @dataclass(frozen=True)
 class Micros:
-    """A time in microseconds since 1970, UTC: a TIMESTAMP."""
+    """A TIMESTAMP.
+
+    :param value: microseconds since 1970, UTC
+    """
 
     value: int
 
 
 @dataclass(frozen=True)
 class Nanos:
-    """A time in nanoseconds since 1970, UTC: a TIMESTAMP_NS."""
+    """A TIMESTAMP_NS.
+
+    :param value: nanoseconds since 1970, UTC
+    """
 
     value: int
 
@@ -44,12 +50,12 @@ Time = datetime | Micros | Nanos | _ServerTimestamp
 
 
 def check_table(table: Any) -> None:
-    """Refuses what is no name of a table."""
+    """Refuses an invalid table name."""
     _check_name("the table's name", table)
 
 
 def check_columns(table: str, symbols: Any, columns: Any) -> None:
-    """Refuses what are no columns, before the row begins.
+    """Refuses invalid columns before the row begins.
 
     The engine takes the first of two values for one column, as QuestDB's own client does.
     """
@@ -123,7 +129,7 @@ class RowCells:
                 row.timestampColumn(name, *self._time(place, value))
         elif isinstance(value, Decimal):
             if not value.is_finite():
-                raise place.invalid(f"{value} is no decimal")
+                raise place.invalid(f"{value} is not a decimal")
             row.decimalColumn(name, machine.big_decimal(str(value)))
         elif isinstance(value, (bytes, bytearray, memoryview)):
             row.binaryColumn(name, machine.jpype.JArray(machine.jpype.JByte)(bytes(value)))
@@ -175,7 +181,7 @@ class RowCells:
         if isinstance(value, date):
             return (value - _EPOCH.date()).days * 86_400_000_000, units.MICROS
         raise place.unsupported(
-            f"{_shown(value)} is no time; give a datetime, Micros, Nanos or SERVER_TIMESTAMP"
+            f"{_shown(value)} is not a time; give a datetime, Micros, Nanos or SERVER_TIMESTAMP"
         )
 
 
@@ -208,7 +214,7 @@ class _Place:
         try:
             number = operator.index(value)
         except TypeError as error:
-            raise self.unsupported(f"{_shown(value)} is no whole number") from error
+            raise self.unsupported(f"{_shown(value)} is not a whole number") from error
         if not -(2**63) < number < 2**63:
             raise self.invalid(f"{number} is not between -(2^63 - 1) and 2^63 - 1")
         return number
