@@ -162,7 +162,8 @@ def plant(faults: Iterable[Fault], root: Path, classpath: str) -> Path:
         faulty = text.replace(fault.old, fault.new)
         (sources / Path(fault.file).name).write_text(faulty, encoding="utf-8")
     made = build_tool(
-        "javac", "-nowarn", "--release", "17", "-proc:none", "-encoding", "UTF-8", "-d", str(classes),
+        "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC",
+        "-nowarn", "--release", "17", "-proc:none", "-encoding", "UTF-8", "-d", str(classes),
         "-cp", classpath, *map(str, sources.iterdir()),
     )  # fmt: skip
     if made.returncode:

@@ -1,8 +1,8 @@
 """Everything that `make test` runs: one part's failure hides no other, and the last line says `N passed, N failed`.
 
-Parts: Java (format, checkstyle, Error Prone, compilation), jars and wheel, Python (ruff, mypy), then side by side JUnit
-of all modules, pytest on Spark 4.3 and the Spark tests again on 3.5: most tests wait for something. A check that is not
-a test (a linter, a compilation) counts as one.
+Parts: Java (format, checkstyle, Error Prone, compilation), jars and wheel, Python (ruff, mypy), JUnit of all modules,
+pytest on Spark 4.3, and the Spark tests again on 3.5. Each starts as soon as the parts it needs are done. A check that
+is not a test (a linter, a compilation) counts as one.
 """
 
 from __future__ import annotations
@@ -13,9 +13,10 @@ import shutil
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from pathlib import Path
+from threading import Event
 from typing import Any
 
 import python_lint
@@ -81,12 +82,18 @@ def junit_module(module: Mapping[str, Any]) -> int:
     return status
 
 
+def oldest_spark(tally: Tally) -> None:
+    """The virtual environment with the oldest Spark."""
+    status, _ = run(["tools/setup.sh", "spark", OLDEST_SPARK], 1200)
+    tally.check(f"installation of Spark {OLDEST_SPARK}", status == 0)
+
+
 def package(tally: Tally) -> None:
     """Jars into the package, wheel and sdist, the wheel into the Python of the oldest Spark, archives of classes."""
-    status, _ = run([sys.executable, "tools/package.py"], 120)
+    status, _ = run([sys.executable, "tools/package.py"], 300)
     tally.check("jars and wheel", status == 0)
     if status == 0:
-        status, _ = run(["tools/setup.sh", "wheel", OLDEST_SPARK], 120)
+        status, _ = run(["tools/setup.sh", "spark", OLDEST_SPARK, "wheel", OLDEST_SPARK], 1200)
         tally.check(f"installation of the wheel beside Spark {OLDEST_SPARK}", status == 0)
     for python, programs in ((sys.executable, ["server", "spark"]), (SPARK_PYTHON, ["spark"])):
         # Without archives tests take longer, and say the same.
@@ -136,14 +143,22 @@ def pytest(
 
 PARTS: dict[str, Callable[[Tally], None]] = {
     "java": java,
+    "venv": oldest_spark,
     "package": package,
     "lint": lint,
     "junit": junit,
-    "pytest-4.3": pytest("pytest-4.3", Path(sys.executable), "not versions", 2700, workers=2),
+    "pytest-4.3": pytest("pytest-4.3", Path(sys.executable), "not versions", 2700, workers=3),
     f"pytest-{OLDEST_SPARK}": pytest(
         f"pytest-{OLDEST_SPARK}", SPARK_PYTHON, "spark and not versions", 2700
     ),
 }
+NEEDS = {
+    "package": ("java", "venv"),
+    "junit": ("java",),
+    "pytest-4.3": ("java", "package"),
+    f"pytest-{OLDEST_SPARK}": ("java", "venv", "package"),
+}
+"""The parts that a part waits for, if they were chosen too. They come before it in ``PARTS``."""
 
 
 @dataclass
@@ -154,8 +169,11 @@ class Ran:
     seconds: float
 
 
-def run_part(name: str) -> Ran:
-    """Runs a part to its end, whatever becomes of it."""
+def run_part(name: str, after: Sequence[Future[Ran]], stopped: Event) -> Ran:
+    """Waits for other parts, then runs this one. An exception counts as a failure."""
+    wait(after)
+    if stopped.is_set():
+        return Ran(Tally(), 0)
     say(f"== {name}")
     tally = Tally()
     started = time.monotonic()
@@ -172,13 +190,16 @@ def main(names: Sequence[str]) -> int:
     if unknown:
         say(f"unknown parts {unknown}: there are {list(PARTS)}")
         return 2
-    chosen = list(names or PARTS)
-    together = [name for name in chosen if name.startswith(("junit", "pytest"))]
-    ran = {name: run_part(name) for name in chosen if name not in together}
-    with ThreadPoolExecutor(max(1, len(together))) as pool:
+    started: dict[str, Future[Ran]] = {}
+    stopped = Event()
+    with ThreadPoolExecutor(len(PARTS)) as pool:
         try:
-            ran |= dict(zip(together, pool.map(run_part, together), strict=True))
+            for name in (name for name in PARTS if name in (names or PARTS)):
+                after = [started[need] for need in NEEDS.get(name, ()) if need in started]
+                started[name] = pool.submit(run_part, name, after, stopped)
+            ran = {name: part.result() for name, part in started.items()}
         except KeyboardInterrupt:
+            stopped.set()
             end_all()
             raise
     say("== what ran")

@@ -59,7 +59,8 @@ make_venv() { # DIR STAMP PIP-ARGUMENTS...
   shift 2
   "$dir/bin/python" -c '' 2>/dev/null || { rm -rf "$dir"; "$(find_python)" -m venv "$dir"; }
   rm -f "$dir/.made-from"
-  "$dir/bin/python" -m pip install -q --use-pep517 "$@"
+  # Most of the installed modules are never imported; compiling them took more time than the rest.
+  "$dir/bin/python" -m pip install -q --no-compile --use-pep517 "$@"
 }
 
 main_venv() {
