@@ -68,7 +68,8 @@ ErrorHandler = Callable[[ErrorEvent], None]
 class Sender:
     """A sender, open from its construction to :meth:`close`; also a context manager.
 
-    All methods are thread-safe; calls that write wait for each other. Ctrl-C interrupts a call that waits.
+    All methods are thread-safe; calls that write wait for each other. Ctrl-C interrupts a call that waits, except
+    :meth:`row`, which waits for a full ring for at most ``sf_append_deadline_millis``.
 
     :param connect_string: ``ws::`` or ``wss::``, followed by the engine's settings as ``key=value;``
     :param on_error: called with an :class:`ErrorEvent` for each refusal, one at a time, on its own thread. It may be

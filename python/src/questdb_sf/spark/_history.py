@@ -167,6 +167,7 @@ class History:
                 "matplotlib is needed for plot() and not installed: pip install 'questdb-sf[plot]'; rows() works "
                 "without",
             ) from error
+        figure: Figure
         figure, (rate, lag) = pyplot.subplots(2, 1, sharex=True)
         by_run: dict[str, list[dict[str, Any]]] = {}
         for row in self.rows():
