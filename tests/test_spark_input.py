@@ -235,6 +235,20 @@ def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
 
 
 @pytest.mark.spark
+@pytest.mark.parametrize("name", ["questdb-sf", "questdb"])
+@pytest.mark.parametrize("mode", [None, "errorifexists", "ignore"])
+def test_other_save_modes_get_one_sentence(
+    spark: Any, server: ServerProcess, name: str, mode: str | None
+) -> None:
+    frame = spark.range(3).selectExpr("id", "timestamp_micros(id) AS ts")
+    with pytest.raises(Exception, match="allow_truncate=on") as caught:
+        frame.write.format(name).mode(mode).options(**base(server, "other_modes")).save()
+    (line,) = str(caught.value).splitlines()
+    assert line.startswith(f'SPARK_UNSUPPORTED: mode("{mode or "errorifexists"}")')
+    assert server.untouched("other_modes")
+
+
+@pytest.mark.spark
 def test_overwrite_forgets_what_a_ttl_kept(spark: Any, server: ServerProcess) -> None:
     """The old newest row is gone, and with it the reason to refuse rows that are older by more than the TTL."""
     server.sql(

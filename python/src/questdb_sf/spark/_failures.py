@@ -10,6 +10,8 @@ from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
 _CODE = re.compile(r"\b(" + "|".join(code.value for code in ErrorCode) + r"): ([^\n]*)")
 _SQLSTATE = re.compile(r" SQLSTATE: \w{5}$")
 """What Spark 4 puts behind the sentence that ended a query."""
+_SAVE_MODE = re.compile(r'(?i)\bquestdb(?:-sf)?"? cannot be written \D*?(ErrorIfExists|Ignore)')
+"""Spark refuses these modes itself, and recommends overwrite as if it were harmless."""
 _PACKAGE = "org.questdbsf."
 _TRACEBACK = "Traceback (most recent call last)"
 """Of a function of the user's: a text that has one is shown in full."""
@@ -30,6 +32,14 @@ def failure(query_or_error: Any) -> QuestDBSfError | None:
 def _found(text: str) -> QuestDBSfError | None:
     found = _CODE.search(text)
     return error_of(found[1], _SQLSTATE.sub("", found[2])) if found else None
+
+
+def _save_mode_refusal(mode: str) -> str:
+    default = ", Spark's default," if mode == "errorifexists" else ""
+    return (
+        f'{ErrorCode.SPARK_UNSUPPORTED.value}: mode("{mode}"){default} is not supported; no row was written. Use '
+        'mode("append") to add rows, or mode("overwrite") with allow_truncate=on to replace all rows of the table.'
+    )
 
 
 def show_sentences() -> None:
@@ -54,6 +64,9 @@ def show_sentences() -> None:
             found = _found(text) if _PACKAGE in text and _TRACEBACK not in text else None
             if found is not None:
                 return captured.SparkRuntimeException(desc=str(found), stackTrace=_trace(error))
+        if mode := _SAVE_MODE.search(str(error.getMessage()).partition("\n")[0]):
+            refusal = _save_mode_refusal(mode[1].lower())
+            return captured.AnalysisException(desc=refusal, stackTrace=_trace(error))
         return convert(error)
 
     def _trace(error: Any) -> str:
