@@ -8,8 +8,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 
 /**
- * Looks at servers and tables, and prints a {@link CheckReport}. What {@code questdb-sf check}
- * starts:
+ * Checks servers and tables and prints a {@link CheckReport}. {@code questdb-sf check} runs it as:
  *
  * <pre>QDB_CLIENT_CONF='ws::addr=HOST:9000;' java -cp ... CheckCommand [TABLE ...]</pre>
  *

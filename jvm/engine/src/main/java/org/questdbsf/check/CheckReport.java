@@ -8,9 +8,9 @@ import java.util.Map;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.table.TableFacts;
 
-/** What a check found, in the order in which it looked. One thread. */
+/** The findings of a check, in order. Not thread-safe. */
 public final class CheckReport {
-  /** How grave a finding is. */
+  /** The severity of a finding. */
   public enum Level {
     OK,
     WARNING,
@@ -18,33 +18,33 @@ public final class CheckReport {
   }
 
   /**
-   * One thing to know.
+   * One finding.
    *
    * @param about the server, table or column
-   * @param what what is so
-   * @param todo what to do about it; empty where there is nothing to do
+   * @param what the observation
+   * @param todo what to do about it; empty if there is nothing to do
    */
   public record Finding(Level level, String about, String what, String todo) {}
 
   private final List<Finding> findings = new ArrayList<>();
   private final Map<String, TableFacts> tables = new LinkedHashMap<>();
 
-  /** Notes what is as it should be. */
+  /** Records a passed check. */
   public void ok(String about, String what) {
     findings.add(new Finding(Level.OK, about, what, ""));
   }
 
-  /** Notes what works and may not be wanted. */
+  /** Records something that works but may be unintended. */
   public void warning(String about, String what, String todo) {
     findings.add(new Finding(Level.WARNING, about, what, todo));
   }
 
-  /** Notes what keeps rows from their table. */
+  /** Records a problem that keeps rows from reaching their table. */
   public void error(String about, String what, String todo) {
     findings.add(new Finding(Level.ERROR, about, what, todo));
   }
 
-  /** Notes what a table is that was asked for by this name. */
+  /** Records a table's metadata under the requested name. */
   void found(String table, TableFacts facts) {
     tables.put(table, facts);
   }

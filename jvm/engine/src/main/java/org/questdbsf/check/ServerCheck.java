@@ -23,8 +23,8 @@ import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
 
 /**
- * Looks at the servers of a connect string and at a table: connects and logs in as a sender does,
- * sends no frame, and changes nothing. Each server has five seconds. One thread.
+ * Checks the servers of a connect string and a table: connects and logs in as a sender does, sends
+ * no frame, and changes nothing. Each server has five seconds. One thread.
  */
 public final class ServerCheck {
   private static final long ATTEMPT_MILLIS = 5000;
@@ -36,7 +36,7 @@ public final class ServerCheck {
   private final CheckReport report;
   private final String login;
 
-  /** Nothing is asked before the methods are called. */
+  /** Creates a check without contacting any server. */
   public ServerCheck(SenderConfig config, CheckReport report) {
     this.settings = config.connectSettings().within(ATTEMPT_MILLIS);
     this.sql = new SqlOverHttp(settings);
@@ -52,7 +52,7 @@ public final class ServerCheck {
   }
 
   /**
-   * Looks at every server.
+   * Checks every server.
    *
    * @return the first one that answers SQL, to be asked about tables
    */
@@ -142,10 +142,10 @@ public final class ServerCheck {
   }
 
   /**
-   * Looks at a table.
+   * Checks a table.
    *
    * @param createsTable whether the sink would make one that is not there
-   * @return what it is; empty if it is not there or cannot be looked at
+   * @return its metadata; empty if it is missing or unreadable
    */
   public Optional<TableFacts> table(Endpoint endpoint, String table, boolean createsTable)
       throws InterruptedException {

@@ -1,6 +1,6 @@
 /**
- * What {@code questdb-sf check} and {@code questdb-sf dlq replay} ask a server, without sending a
- * frame: {@link org.questdbsf.check.ServerCheck} looks at servers and tables and fills a {@link
+ * Server requests for {@code questdb-sf check} and {@code questdb-sf dlq replay} that send no
+ * frames. {@link org.questdbsf.check.ServerCheck} checks servers and tables and fills a {@link
  * org.questdbsf.check.CheckReport}; {@link org.questdbsf.check.CheckCommand} and {@link
  * org.questdbsf.check.SqlCommand} are the programs that the Python package starts.
  *

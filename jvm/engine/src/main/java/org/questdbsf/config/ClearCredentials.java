@@ -7,18 +7,18 @@ import org.questdbsf.runtime.WarnOnce;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns once in a context of a password or token that goes to another host without TLS. */
+/** Warns once per context if a password or token is sent to another host without TLS. */
 public final class ClearCredentials {
   private static final Logger LOG = LoggerFactory.getLogger(ClearCredentials.class);
 
   private ClearCredentials() {}
 
-  /** To be called where connections of this configuration begin. */
+  /** Call this before connecting with a configuration. */
   public static void warn(SenderConfig config, WarnOnce warnOnce) {
     List<Endpoint> others = exposedTo(config);
     if (!others.isEmpty() && warnOnce.isFirst(ClearCredentials.class, others)) {
       LOG.warn(
-          "The password or token goes to {} without TLS: whoever listens on the way can read it,"
+          "The password or token goes to {} without TLS: anyone on the network path can read it,"
               + " and the rows. Use wss:: (tls=on).",
           others);
     }

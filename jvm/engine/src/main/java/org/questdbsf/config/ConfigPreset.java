@@ -4,6 +4,6 @@ package org.questdbsf.config;
 public enum ConfigPreset {
   /** The plain {@code Sender} (docs/options.md, "Keys of the plain Sender"). */
   ENGINE,
-  /** The Spark sink: waits for ever, forces on commit, adopts its own orphans. */
+  /** The Spark sink: waits indefinitely, forces on commit, adopts its own orphans. */
   SINK
 }

@@ -24,9 +24,9 @@ import org.questdbsf.qwp.QwpLimits;
 
 /**
  * The one table of connect-string keys (docs/options.md): aliases, type, range, default and doc.
- * The key is the constant's name in lower case. What a key that is not here means is in {@link
- * UnsupportedKeys}. A default may differ between the plain sender and the Spark sink; a default of
- * null means that there is none, or that it depends on other keys as the doc says.
+ * The key is the constant's name in lower case. {@link UnsupportedKeys} covers other known keys. A
+ * default may differ between the plain sender and the Spark sink; a default of null means that
+ * there is none, or that it depends on other keys as the doc says.
  */
 public enum ConnectKey {
   // Where
@@ -178,7 +178,7 @@ public enum ConnectKey {
     return type;
   }
 
-  /** The value that holds when the key is not set, or null where there is none. */
+  /** The value that holds when the key is not set, or null if there is none. */
   public String defaultText(ConfigPreset preset) {
     return preset == ConfigPreset.SINK ? byDefault.sink : byDefault.engine;
   }

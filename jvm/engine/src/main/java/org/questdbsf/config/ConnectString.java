@@ -40,7 +40,7 @@ public final class ConnectString {
   /**
    * Reads a connect string that may hold further keys, such as the options of a sink.
    *
-   * @param extraKeys names that are no {@link ConnectKey} and are handed on as they are
+   * @param extraKeys names outside {@link ConnectKey} that are passed through unchanged
    */
   public static ConnectString of(String text, Set<String> extraKeys) {
     ConnectString result = new ConnectString();
@@ -84,7 +84,7 @@ public final class ConnectString {
     return write(values, false);
   }
 
-  /** Writes a connect string in which literal secrets are {@code ***}, for people. */
+  /** Writes a connect string in which literal secrets are {@code ***}, for display. */
   public static String redacted(Map<ConnectKey, String> values) {
     return write(values, true);
   }
@@ -138,7 +138,7 @@ public final class ConnectString {
         || UnsupportedKeys.successor(key).isPresent();
   }
 
-  /** What follows a secret may be the rest of it, cut by a semicolon: it is not shown. */
+  /** Hide the text after a secret: it may be the rest of the secret, cut by a semicolon. */
   private static SfException afterSecret(
       ConnectKey secret, String key, int at, Set<String> extraKeys) {
     return new SfException(

@@ -1,10 +1,10 @@
 package org.questdbsf.config;
 
-/** Whose slots are adopted: what {@code drain_orphans} says. */
+/** The values of {@code drain_orphans}, which selects the slots to adopt. */
 public enum DrainOrphans {
   /** None. */
   OFF,
-  /** Those whose name is the own sender_id, or begins with it and a hyphen. */
+  /** Slots named after this sender_id, either exactly or followed by a hyphen. */
   OWN,
   /** All in sf_dir. */
   ALL

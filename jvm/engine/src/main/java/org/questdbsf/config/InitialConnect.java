@@ -1,6 +1,6 @@
 package org.questdbsf.config;
 
-/** What {@code initial_connect_retry} says. */
+/** The values of {@code initial_connect_retry}. */
 public enum InitialConnect {
   /** Fail after one round over all servers. */
   OFF,

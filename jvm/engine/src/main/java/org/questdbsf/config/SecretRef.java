@@ -28,7 +28,7 @@ public final class SecretRef {
    * Reads the text of a secret.
    *
    * @param key the connect-string key it belongs to, for messages
-   * @throws SfException CONFIG_INVALID_VALUE if it begins like a reference and is none
+   * @throws SfException CONFIG_INVALID_VALUE if it is a malformed reference
    */
   public static SecretRef parse(String key, String text) {
     if (text.startsWith("${")) {
@@ -50,7 +50,7 @@ public final class SecretRef {
   }
 
   /**
-   * The secret as of now. One line end at the end of a file is not part of it.
+   * Resolves the current value of the secret. Strips one trailing line break from a file.
    *
    * @throws SfException SECRET_UNRESOLVED if the variable is not set, or the file cannot be read
    */

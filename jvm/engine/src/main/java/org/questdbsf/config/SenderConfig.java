@@ -17,9 +17,9 @@ import org.questdbsf.slot.log.Durability;
 import org.questdbsf.slot.log.RingSettings;
 
 /**
- * Settings of a sender, checked and typed: what the keys of {@link ConnectKey} say, with the
- * defaults of a {@link ConfigPreset} where they say nothing. Immutable. {@link #toString} shows no
- * secret. Secrets by reference are not resolved here but at each connect.
+ * The validated, typed settings of a sender. A {@link ConfigPreset} supplies the default for each
+ * unset {@link ConnectKey}. Immutable. {@link #toString} hides secrets. Secret references are
+ * resolved at each connect, not here.
  */
 public final class SenderConfig {
   /** Environment variable with a connect string, as in the other clients. */
@@ -92,7 +92,7 @@ public final class SenderConfig {
     return new SenderConfig(values, preset);
   }
 
-  /** The same settings with one key changed, checked anew; a value of null unsets it. */
+  /** Returns a validated copy with one key changed. A null value unsets the key. */
   public SenderConfig with(ConnectKey key, String value) {
     EnumMap<ConnectKey, String> copy = new EnumMap<>(ConnectKey.class);
     copy.putAll(set);
@@ -150,7 +150,7 @@ public final class SenderConfig {
         .orElse(Credentials.NONE);
   }
 
-  /** How the server's certificate is judged; of no use without {@link #tls}. */
+  /** How to verify the server's certificate; ignored without {@link #tls}. */
   public TlsSettings tlsSettings() {
     SecretRef password = (SecretRef) values.get(ConnectKey.TLS_ROOTS_PASSWORD);
     return new TlsSettings(
@@ -159,7 +159,7 @@ public final class SenderConfig {
         () -> password == null ? null : password.resolve().toCharArray());
   }
 
-  /** What a connection needs to know. */
+  /** The settings for a connection. */
   public ConnectSettings connectSettings() {
     return new ConnectSettings(
         endpoints,
@@ -293,7 +293,7 @@ public final class SenderConfig {
     return Durability.valueOf(upper(ConnectKey.SF_DURABILITY));
   }
 
-  /** What a ring needs to know. */
+  /** The settings for a ring. */
   public RingSettings ringSettings() {
     return new RingSettings(segmentBytes(), durability(), syncIntervalMillis(), minFreeBytes());
   }
@@ -388,5 +388,28 @@ public final class SenderConfig {
   @Override
   public String toString() {
     return ConnectString.redacted(set);
+  }
+
+  /**
+   * Basic or bearer authentication whose secret is looked up at each connect.
+   *
+   * @param username user of basic authentication, or null for a bearer token
+   */
+  private record HeaderCredentials(String username, SecretRef secret) implements Credentials {
+    @Override
+    public String authorization() {
+      String resolved = secret.resolve();
+      for (int i = 0; i < resolved.length(); i++) {
+        if (Character.isISOControl(resolved.charAt(i))) {
+          throw new SfException(
+              ErrorCode.SECRET_UNRESOLVED,
+              "%s (%s) has a control character at position %s; remove it."
+                  .formatted(username == null ? "token" : "password", secret, i));
+        }
+      }
+      return username == null
+          ? Credentials.bearer(resolved)
+          : Credentials.basic(username, resolved);
+    }
   }
 }

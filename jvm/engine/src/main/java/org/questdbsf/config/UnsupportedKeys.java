@@ -7,10 +7,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Connect-string keys of other clients and earlier releases that have no effect here: those that
- * are accepted with one WARN, because a string written for another client should still connect, and
- * those that are refused with a word on what to write instead, because leaving them out would
- * change what the user asked for.
+ * Connect-string keys of other clients and earlier releases that have no effect here. Some are
+ * accepted with one WARN, so that another client's string still connects. The rest are refused with
+ * advice, because ignoring them would change the requested behaviour.
  */
 final class UnsupportedKeys {
   private static final Set<String> IGNORED =

@@ -12,7 +12,7 @@ import org.questdbsf.error.SfException;
 
 /**
  * The type and range of a connect-string value: checks the text and turns it into a Java value.
- * Also used for the options of the Spark sink, so that both speak of values in the same words.
+ * Also used for the options of the Spark sink, so that both describe values consistently.
  */
 public final class ValueType {
   /** What a value is read as; the Java type of {@link #parse} in brackets. */

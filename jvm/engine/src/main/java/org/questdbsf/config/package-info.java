@@ -2,7 +2,7 @@
  * Settings of a sender. Read in this order: {@link org.questdbsf.config.ConnectKey} (the table of
  * keys) with {@link org.questdbsf.config.ValueType}, {@link org.questdbsf.config.ConnectString}
  * (the grammar), {@link org.questdbsf.config.SenderConfig} (checked and typed, by {@code
- * ConfigRules}). {@link org.questdbsf.config.Policy} is what is done about a refused frame, {@link
+ * ConfigRules}). {@link org.questdbsf.config.Policy} says how to handle a refused frame, {@link
  * org.questdbsf.config.SecretRef} is a secret or where to find it, {@link
  * org.questdbsf.config.ClearCredentials} warns of credentials without TLS.
  *

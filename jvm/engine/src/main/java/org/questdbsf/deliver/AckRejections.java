@@ -14,14 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What follows an OK that does not prove what it acknowledges. Nothing of it counts: the connection
- * is replaced, because the server may lose what is written through it, and everything
- * unacknowledged is sent again. Loop's thread only.
+ * Handles an OK that does not prove what it acknowledges. The OK is ignored and the connection is
+ * replaced, because the server may lose rows written through it. All unacknowledged frames are sent
+ * again. Loop's thread only.
  */
 final class AckRejections {
   private static final Logger LOG = LoggerFactory.getLogger(AckRejections.class);
 
-  /** A drop explains one rejection, or two where it meets the replay; after that others do. */
+  /** A dropped table explains one rejection, or two if it races with the replay, but no more. */
   private static final int EXPLAINED_BY_DROPS = 2;
 
   private static final int NONE = -1;
@@ -45,9 +45,9 @@ final class AckRejections {
   }
 
   /**
-   * Looks at an unproven OK in the light of the ones before it. A frame that was rejected on one
-   * connection after the other is not lost to a drop: its tables are identified where SQL can tell,
-   * and a server that has never named any table does not name tables.
+   * Evaluates an unproven OK against earlier ones. Rejections on successive connections rule out a
+   * dropped table. In that case the tables are identified by SQL if possible, and a server that has
+   * never named a table is assumed not to name tables.
    */
   OkAudit.Verdict secondOpinion(ServerReply.Ok ok, AdmittedConnection admitted) {
     Endpoint endpoint = admitted.connection().endpoint();
@@ -80,14 +80,14 @@ final class AckRejections {
   private void tellNameless(Endpoint endpoint) {
     String text =
         ("Server %s acknowledges rows without naming their tables. Its word is taken for it: rows"
-                + " that it loses when a table is dropped, renamed or made anew are not noticed.")
+                + " that it loses when a table is dropped, renamed or recreated are not noticed.")
             .formatted(endpoint);
     LOG.warn("sender '{}': {}", context.name(), text);
     context.inbox().offer(context.notice(text));
   }
 
   /**
-   * Nothing of an OK counts.
+   * Rejects an OK entirely.
    *
    * @param table the table it should have named
    * @param why what it says of the table instead
@@ -105,7 +105,7 @@ final class AckRejections {
     String text =
         "the acknowledgement of frames %d to %d proves nothing for table '%s': it %s. The table was"
                 .formatted(first, last, table, why)
-            + " dropped, renamed or made anew, and the server threw rows away; everything"
+            + " dropped, renamed or recreated, and the server threw rows away; everything"
             + " unacknowledged is sent again through a new connection";
     SenderError error =
         new SenderError(

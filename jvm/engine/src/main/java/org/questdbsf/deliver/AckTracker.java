@@ -19,7 +19,7 @@ import org.questdbsf.status.TerminalFailure;
  * and in durable mode only what is durable. Loop's thread only.
  */
 final class AckTracker {
-  /** While frames are on their way, undecided OKs wait so long for the next look at the tables. */
+  /** How long undecided OKs wait for the next table lookup while frames are in flight. */
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final SendLoopContext context;
@@ -32,7 +32,7 @@ final class AckTracker {
   private final Runnable onProgress;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
 
-  /** OKs that wait for a look at the identity of their tables. */
+  /** OKs that wait for a lookup to confirm the identity of their tables. */
   private final ArrayDeque<ServerReply.Ok> undecided = new ArrayDeque<>();
 
   private long undecidedSince;
@@ -62,7 +62,7 @@ final class AckTracker {
     this.onProgress = onProgress;
   }
 
-  /** A new connection. */
+  /** Resets the state for a new connection. */
   void begin(AdmittedConnection next) {
     admitted = next;
     durable = next.connection().durableAck();
@@ -77,7 +77,7 @@ final class AckTracker {
   }
 
   /**
-   * An OK.
+   * Handles an OK.
    *
    * @return how the connection is given up when the OK does not prove what it acknowledges, or null
    */
@@ -133,7 +133,7 @@ final class AckTracker {
     onProgress.run();
   }
 
-  /** Whether OKs wait for a look at their tables. */
+  /** Whether any OKs are waiting for a table lookup. */
   boolean awaitsLook() {
     return !undecided.isEmpty();
   }
@@ -151,9 +151,9 @@ final class AckTracker {
   }
 
   /**
-   * A look that began at {@code since} or later found the tables to be the ones they were: what was
-   * acknowledged before it is in them. A look that is older than an undecided OK says nothing of
-   * it.
+   * Records that a lookup started at or after {@code since} found the tables unchanged, so they
+   * contain the rows acknowledged before it. A lookup cannot confirm an OK that is newer than
+   * itself.
    */
   void sameTables(long since) {
     audit.same(since);
@@ -163,7 +163,7 @@ final class AckTracker {
   }
 
   /**
-   * A look told nothing: the server's SQL is busy.
+   * Records that a lookup was inconclusive because the server's SQL is busy.
    *
    * @return how the connection is given up after too long, or null
    */

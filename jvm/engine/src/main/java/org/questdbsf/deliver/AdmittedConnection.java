@@ -3,10 +3,10 @@ package org.questdbsf.deliver;
 import org.questdbsf.net.ws.QwpConnection;
 
 /**
- * A connection that may be sent on.
+ * A connection that has passed the admission check.
  *
  * @param connection the connection
- * @param number marks its mail
+ * @param number identifies its events in the mailbox
  * @param admissionVersion version of the admission check that admitted it
  */
 record AdmittedConnection(QwpConnection connection, int number, long admissionVersion) {

@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Which hosts said that the frame at the head of the line is larger than they take, and since when.
- * A host with too small a cap may be in the middle of a change of its settings, so that only a long
- * time of all hosts saying so ends the sender. Loop's thread only; times are nanoseconds.
+ * Tracks which hosts have a batch cap below the size of the head frame, and since when. A host may
+ * be in the middle of a reconfiguration, so the sender fails only if all hosts stay that way for a
+ * long time. Loop's thread only; times are nanoseconds.
  */
 final class BatchLimitTracker {
   private static final long NEVER = Long.MIN_VALUE;
@@ -32,7 +32,7 @@ final class BatchLimitTracker {
     tooSmallSince[host] = NEVER;
   }
 
-  /** Frames went on: what was said was about another frame. */
+  /** Resets the tracker because the head frame has changed. */
   void forgetAll() {
     Arrays.fill(tooSmallSince, NEVER);
   }

@@ -3,7 +3,10 @@ package org.questdbsf.deliver;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.questdbsf.config.InitialConnect;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.Backoff;
@@ -22,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets the next connection: hosts in the order of their health, a sleep only between rounds, paced,
- * within the budget of an outage. Loop's thread only.
+ * Establishes the next connection. Tries hosts in order of health, paces attempts, sleeps only
+ * between rounds, and stays within the outage budget. Loop's thread only.
  */
 final class Connector {
   private static final Logger LOG = LoggerFactory.getLogger(Connector.class);
@@ -98,7 +101,7 @@ final class Connector {
   /**
    * Blocks until a host is connected, admitted by the admission check, and takes the head frame.
    *
-   * @throws TerminalFailure when there is no hope, or the outage lasted too long
+   * @throws TerminalFailure when retrying cannot help, or the outage lasted too long
    * @throws InterruptedException when stopping
    */
   AdmittedConnection connect() throws InterruptedException, TerminalFailure {
@@ -248,8 +251,8 @@ final class Connector {
   }
 
   /**
-   * One line a second at most: a server that flaps must not fill a disk with it. What is routine is
-   * no news.
+   * Logs at most one line a second, so that a flapping server cannot fill the disk. Routine
+   * reconnects are not reported.
    */
   private void say(String format, Object... values) {
     long now = clock.nanoTime();
@@ -322,5 +325,45 @@ final class Connector {
     Category category =
         code == ErrorCode.FRAME_TOO_LARGE ? Category.LOCAL_FAILURE : Category.OUTAGE;
     return context.failure(code, category, message, lastHost, null);
+  }
+
+  /** What the hosts answered in one round of connecting. */
+  private static final class ConnectRound {
+    private final Map<Endpoint, String> answers = new LinkedHashMap<>();
+    private int auth;
+    private int durableNotGranted;
+    private int roles;
+
+    void failed(Endpoint endpoint, Kind kind, String message) {
+      answers.put(endpoint, message);
+      switch (kind) {
+        case AUTH -> auth++;
+        case DURABLE_NOT_GRANTED -> durableNotGranted++;
+        case ROLE_TOPOLOGY, ROLE_TRANSIENT -> roles++;
+        case TRANSPORT, MISCONFIGURED, VERSION -> {}
+      }
+    }
+
+    /** Whether every host refused the credentials. */
+    boolean onlyAuth() {
+      return auth == answers.size();
+    }
+
+    /** Whether every host refused durable acknowledgements. */
+    boolean onlyDurableNotGranted() {
+      return durableNotGranted == answers.size();
+    }
+
+    /** Whether every host said that it takes no writes, or no frames of this size. */
+    boolean onlyRoles() {
+      return roles == answers.size();
+    }
+
+    /** What each host answered. */
+    String describe() {
+      return answers.entrySet().stream()
+          .map(answer -> answer.getKey() + ": " + answer.getValue())
+          .collect(Collectors.joining("; "));
+    }
   }
 }

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ring and the loop that sends it. What comes into the ring, and from whom, is for others to say:
- * a sender puts rows there, an adopted slot is full already. Everything but {@link #start} may be
- * called by any thread.
+ * A ring and the loop that sends its frames. A delivery does not fill the ring: a sender appends
+ * rows, and an adopted slot already has its frames. Any thread may call every method except {@link
+ * #start}.
  */
 public final class Delivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
@@ -32,7 +32,7 @@ public final class Delivery implements AutoCloseable {
     void publish() throws InterruptedException;
   }
 
-  /** Parts of a delivery by itself. */
+  /** Builds a delivery that has no producer. */
   public static final class Builder extends DeliveryParts<Builder> {
     private Builder(SenderConfig config) {
       super(config);
@@ -43,7 +43,7 @@ public final class Delivery implements AutoCloseable {
       return this;
     }
 
-    /** Opens the ring and begins to send it. Default for the admission check: everything may go. */
+    /** Opens the ring and starts sending. The default admission check admits everything. */
     public Delivery start() throws InterruptedException {
       Delivery delivery = open(this, admission == null ? AdmissionCheck.ADMIT_ALL : admission);
       boolean started = false;
@@ -79,7 +79,7 @@ public final class Delivery implements AutoCloseable {
     this.targetFile = targetFile;
   }
 
-  /** Parts of a delivery that nobody adds rows to. */
+  /** Returns a builder for a delivery that has no producer. */
   public static Builder builder(SenderConfig config) {
     return new Builder(config);
   }
@@ -95,7 +95,7 @@ public final class Delivery implements AutoCloseable {
     return new DeliveryOpener(parts, admission).open();
   }
 
-  /** Begins to send. Once. */
+  /** Starts sending. Call it only once. */
   public void start() {
     loop.start();
   }
@@ -107,12 +107,12 @@ public final class Delivery implements AutoCloseable {
     }
   }
 
-  /** What is closed with it, after the loop and before ring and slot. */
+  /** Registers a resource to close after the loop stops and before the ring and slot close. */
   public void closeWith(AutoCloseable part) {
     alsoClosed = part;
   }
 
-  /** What the loop works with; a producer shares it. */
+  /** The send loop's context, shared with the producer. */
   public SendLoopContext context() {
     return context;
   }
@@ -166,17 +166,17 @@ public final class Delivery implements AutoCloseable {
     context.status().checkError();
   }
 
-  /** What ended it. */
+  /** The terminal error, if any. */
   public Optional<SenderError> terminalError() {
     return context.status().terminalError();
   }
 
-  /** How it does. */
+  /** The current state. */
   public SenderState state() {
     return context.status().state();
   }
 
-  /** What was done so far. */
+  /** The cumulative counters. */
   public SenderCounters counters() {
     return context.counters();
   }
@@ -188,7 +188,7 @@ public final class Delivery implements AutoCloseable {
     }
   }
 
-  /** Stops at once and gives everything back. Never throws. */
+  /** Stops immediately and releases all resources. Never throws. */
   public void discard() {
     if (closing.compareAndSet(false, true)) {
       SfException failure = release(StopSignal.Stop.DISCARD);
@@ -205,8 +205,8 @@ public final class Delivery implements AutoCloseable {
   }
 
   /**
-   * Drains, stops the loop, tells the handler, gives ring and slot back, and throws what nobody
-   * heard of. Runs once, whoever calls first.
+   * Drains, stops the loop, notifies the handler, releases the ring and slot, and throws any
+   * unreported error. Only the first call has an effect.
    */
   public void close(FinalFlush finalFlush) {
     if (!closing.compareAndSet(false, true)) {
@@ -220,7 +220,7 @@ public final class Delivery implements AutoCloseable {
       LOG.warn("sender '{}': interrupted while closing; not drained", context.name());
       Thread.currentThread().interrupt();
     } catch (SfException e) {
-      // The terminal error is thrown at the end, and only if nobody heard of it.
+      // The terminal error is thrown last, and only if it has not been reported.
       failure = context.status().terminalError().isPresent() ? null : e;
     } catch (RuntimeException | Error e) { // thread, ring and slot are given back all the same
       failure = closeFailure(e);
@@ -233,7 +233,7 @@ public final class Delivery implements AutoCloseable {
     }
   }
 
-  /** Waiting for acknowledgements does not fail for what was dropped: it must be seen somewhere. */
+  /** Dropped frames do not fail the wait for acknowledgements, so they are reported here. */
   private void warnOfDropped() {
     long rows = context.counters().rowsDropped();
     if (rows > 0) {
@@ -263,7 +263,7 @@ public final class Delivery implements AutoCloseable {
     }
   }
 
-  /** Stops everything and gives it back; the first failure is returned. */
+  /** Stops and releases everything. Returns the first failure. */
   private SfException release(StopSignal.Stop how) {
     loop.stop(how);
     boolean stopped = loop.join();

@@ -25,7 +25,7 @@ import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTargetFile;
 
-/** Puts a {@link Delivery} together from its parts; leaves nothing open when it fails. */
+/** Assembles a {@link Delivery} from its parts. Leaves nothing open on failure. */
 final class DeliveryOpener {
   private static final PerContext<AtomicLong> UNNAMED = PerContext.of(AtomicLong::new);
 
@@ -49,7 +49,7 @@ final class DeliveryOpener {
     boolean opened = false;
     try {
       SymbolDictionary dictionary = SymbolEpochs.dictionary();
-      // First: where this version cannot send a slot's frames, it leaves the slot as it is.
+      // Do this first, so that a slot that this version cannot send stays unchanged.
       ReplayPlan plan = plan(slot, ring, dictionary);
       if (slot != null) {
         slot.takeIntoUse();

@@ -15,7 +15,7 @@ import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Collects what a {@link Delivery} is made of. Everything but the settings has a default.
+ * Base builder for a {@link Delivery}. Everything except the settings has a default.
  *
  * @param <B> the builder itself
  */
@@ -40,28 +40,28 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
         config.preset() == ConfigPreset.SINK ? PolicyDefaults.SINK : PolicyDefaults.ENGINE;
   }
 
-  /** This builder, as what it is. */
+  /** Returns this builder as its concrete type. */
   protected abstract B self();
 
-  /** Whose clock, disk, threads and network it uses; default: those of this process. */
+  /** Sets the clock, disk, threads and network; default: those of this process. */
   public B context(EngineContext context) {
     this.context = Objects.requireNonNull(context, "context");
     return self();
   }
 
-  /** What must hold before anything is sent on a connection. */
+  /** Sets the check that a connection must pass before anything is sent on it. */
   public B admission(AdmissionCheck admission) {
     this.admission = Objects.requireNonNull(admission, "admission");
     return self();
   }
 
-  /** Who is told of errors; default: the log. */
+  /** Sets the error handler; by default errors are logged. */
   public B errorHandler(SenderErrorHandler errorHandler) {
     this.errorHandler = Objects.requireNonNull(errorHandler, "errorHandler");
     return self();
   }
 
-  /** Which policies hold where no key says so; default: those of the settings' preset. */
+  /** Sets the policies for unset keys; default: those of the settings' preset. */
   public B policyDefaults(PolicyDefaults policyDefaults) {
     this.policyDefaults = Objects.requireNonNull(policyDefaults, "policyDefaults");
     return self();
@@ -73,7 +73,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     return self();
   }
 
-  /** Who does the file work; default: the one of the context. */
+  /** Sets the maintainer that does the file work; default: the context's. */
   public B keeper(SegmentKeeper keeper) {
     this.keeper = Objects.requireNonNull(keeper, "keeper");
     return self();

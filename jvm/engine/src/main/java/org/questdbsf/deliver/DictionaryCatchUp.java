@@ -6,9 +6,8 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 
 /**
- * Tells a new connection the symbols that frames before the first one to be sent carried
- * (docs/protocol.md, "Columns"): as many messages as the server's cap asks for, in order. Loop's
- * thread only.
+ * Sends a new connection the symbols that earlier frames defined (docs/protocol.md, "Columns"): as
+ * many messages as the server's cap requires, in order. Loop's thread only.
  */
 final class DictionaryCatchUp {
   private static final int HEADROOM = MessageHeader.SIZE + 16;

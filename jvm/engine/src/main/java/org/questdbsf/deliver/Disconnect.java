@@ -4,15 +4,15 @@ package org.questdbsf.deliver;
  * Why a connection was given up.
  *
  * @param kind what it means for the host
- * @param cause for people
+ * @param cause for display
  * @param pauseMillis how long to wait before the next connection, besides all pacing
  */
 record Disconnect(Kind kind, String cause, long pauseMillis) {
   /** What it means for the host. */
   enum Kind {
-    /** The host or the way to it failed: others first. */
+    /** The host or the network failed; try other hosts first. */
     TRANSPORT,
-    /** It is about a frame, not about the host. */
+    /** A frame is at fault, not the host. */
     FRAME,
     /** Nothing is wrong: a connection has one dictionary, and the next frame needs an empty one. */
     DICTIONARY,

@@ -6,14 +6,14 @@ import java.util.function.IntConsumer;
 import org.questdbsf.net.Endpoint;
 
 /**
- * How large a frame may be: 90 % of the smallest batch cap of the hosts, each by what it stated
- * last, 120 KiB until one did, and what fits a segment. The loop writes, the producer reads.
+ * The maximum frame size: 90 % of the smallest batch cap that the hosts last advertised, or 120 KiB
+ * until one has. A frame must also fit a segment. The loop writes, the producer reads.
  */
 public final class FrameSizeLimit {
   /** Below the smallest receive buffer that servers are known to run with. */
   static final int UNTIL_SEEN = 120 * 1024;
 
-  /** Less is no size for frames: the host is left alone until it takes them. */
+  /** A smaller cap is unusable; the host is skipped until it accepts the frames. */
   static final int LEAST = 4096;
 
   private final int maxFrameBytes;
@@ -28,7 +28,7 @@ public final class FrameSizeLimit {
    * @param maxFrameBytes what fits a segment
    * @param hosts how many there are
    * @param remembered the smallest cap seen earlier, or 0; holds until all hosts have stated theirs
-   * @param onChange told of the smallest cap when it changes, to remember it
+   * @param onChange receives the smallest cap when it changes, to persist it
    */
   public FrameSizeLimit(int maxFrameBytes, int hosts, int remembered, IntConsumer onChange) {
     this.maxFrameBytes = maxFrameBytes;

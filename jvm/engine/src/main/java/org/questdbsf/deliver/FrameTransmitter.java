@@ -24,7 +24,9 @@ import org.questdbsf.table.AdmissionDenied;
 final class FrameTransmitter {
   private static final int FRAMES_BETWEEN_MAIL = 16;
 
-  /** Then other things have their turn: a server may send replies faster than they are read. */
+  /**
+   * Bounds reply handling so that other work can run: replies may arrive faster than they are read.
+   */
   private static final int MOST_MAIL = 256;
 
   private static final long CLOSE_MILLIS = 1000;
@@ -34,7 +36,7 @@ final class FrameTransmitter {
 
   private static final long DISCARD_MILLIS = 250;
 
-  /** After so long without an acknowledgement it is no longer called well. */
+  /** The connection counts as unhealthy after this long without an acknowledgement. */
   private static final long UNWELL = TimeUnit.SECONDS.toNanos(5);
 
   private final SendLoopContext context;
@@ -222,7 +224,7 @@ final class FrameTransmitter {
       if (stopSignal.stopping()) {
         return null;
       }
-      // Read after the frame was seen published: what it needs was announced before.
+      // Read this after seeing the frame: its requirements are registered before it is published.
       long version = context.admission().version();
       if (version != admissionVersion) {
         Disconnect disconnect =
@@ -254,7 +256,10 @@ final class FrameTransmitter {
     return null;
   }
 
-  /** An aborted transaction at the end of a recovered slot: given up when all before it is in. */
+  /**
+   * Retires an aborted transaction at the end of a recovered slot once all earlier frames are
+   * acknowledged.
+   */
   private void skipRetired() {
     long fsn = inFlight.nextFsn();
     if (context.plan().isRetired(fsn) && ring.ackedFsn() == fsn - 1) {
@@ -288,7 +293,7 @@ final class FrameTransmitter {
         case REPLACED -> {
           return Disconnect.of(
               Disconnect.Kind.FRAME,
-              "a table was dropped, renamed or made anew; a server loses what comes through a"
+              "a table was dropped, renamed or recreated; a server loses what comes through a"
                   + " connection that has written to the old one");
         }
         case UNKNOWN -> {
@@ -396,7 +401,7 @@ final class FrameTransmitter {
     return null;
   }
 
-  /** Closes the connection and counts what the server still says. */
+  /** Closes the connection and processes the remaining replies. */
   private void finish() throws TerminalFailure {
     boolean polite = stopSignal.how() == StopSignal.Stop.CLOSE;
     admitted.connection().close(polite ? CLOSE_MILLIS : DISCARD_MILLIS);

@@ -7,11 +7,11 @@ import java.util.concurrent.TimeUnit;
  * PING: each second without one, or earlier where the time-out is short, while frames are
  * unacknowledged (servers flush their acknowledgements on it), and in durable mode every keepalive
  * interval while confirmations are pending. Only acknowledgements count: a server that answers
- * PINGs may never acknowledge a frame. To make durable what is acknowledged may take {@link
- * #DURABLE_FACTOR} times as long. One per connection; loop's thread only; times are nanoseconds.
+ * PINGs may never acknowledge a frame. Durable confirmations may take {@link #DURABLE_FACTOR} times
+ * as long. One per connection; loop's thread only; times are nanoseconds.
  */
 final class KeepaliveMonitor {
-  /** What is to be done now. */
+  /** The action that is due. */
   enum Verdict {
     NOTHING,
     PING,
@@ -71,7 +71,7 @@ final class KeepaliveMonitor {
   }
 
   /**
-   * How long frames have been unacknowledged without progress, or, where that is longer than the
+   * How long frames have been unacknowledged without progress, or, if that is longer than the
    * time-out, not durable; 0 when all is well.
    */
   long waited(long now) {
@@ -81,13 +81,13 @@ final class KeepaliveMonitor {
     return confirming && now - confirmingSince >= ackTimeout ? now - confirmingSince : 0;
   }
 
-  /** Whether it is durable confirmations that do not come. */
+  /** Whether the stall is due to missing durable confirmations. */
   boolean lacksConfirmations(long now) {
     return confirming && now - confirmingSince >= DURABLE_FACTOR * ackTimeout;
   }
 
   /**
-   * @param confirmationsPending whether durable confirmations are
+   * @param confirmationsPending whether durable confirmations are outstanding
    */
   Verdict check(long now, boolean confirmationsPending) {
     if (confirmationsPending && !confirming) {

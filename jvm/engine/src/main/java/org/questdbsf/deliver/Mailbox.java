@@ -9,14 +9,14 @@ import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.ServerReply;
 
 /**
- * What the send loop waits for: replies and ends of connections in the order of arrival, and mere
- * wake-ups (a frame was published, the socket takes more, stop). Any thread may put and wake; one
- * thread, the loop's, polls and waits.
+ * The send loop's event queue. Holds replies and disconnects in arrival order, and carries wake-ups
+ * (frame published, socket writable, stop). Any thread may put and wake; only the loop's thread
+ * polls and waits.
  */
 final class Mailbox {
   /** Something that happened on a connection. */
   sealed interface Event {
-    /** Number of the connection, by which mail of one that was given up is told apart. */
+    /** The connection number, used to recognise events from an abandoned connection. */
     int connection();
   }
 
@@ -54,7 +54,7 @@ final class Mailbox {
 
   /** Wakes the loop if it waits. No lock, no allocation; a system call only when it waits. */
   void wake() {
-    // Orders what the caller published before the look at who waits; the other half is in await.
+    // Orders the caller's writes before the read of the waiter; pairs with await.
     VarHandle.fullFence();
     Thread thread = waiter;
     if (thread != null) {

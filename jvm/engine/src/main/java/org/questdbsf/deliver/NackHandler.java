@@ -17,9 +17,9 @@ import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
 
 /**
- * Decides what is done about an error frame. It says nothing about earlier frames, so that it takes
- * effect only for the head of the line: anything else is sent again, one frame at a time, until it
- * is the head or goes through. Loop's thread only.
+ * Handles error frames. An error frame says nothing about earlier frames, so its policy applies
+ * only to the head frame. Otherwise frames are resent one at a time until the refused one succeeds
+ * or becomes the head. Loop's thread only.
  */
 final class NackHandler {
   private final SendLoopContext context;

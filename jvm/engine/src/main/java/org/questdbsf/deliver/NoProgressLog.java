@@ -10,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns while frames wait and none is acknowledged, whatever the reason: no server, one that
- * refuses, or one that is connected and says nothing. Whoever waits behind the ring, a task for
- * example, has no other voice: Spark reports no progress of a batch before it ends. The same is
- * noted beside the frames for {@code questdb-sf doctor}. Loop's thread only; times are nanoseconds.
+ * Warns while frames are pending and none is acknowledged, whether the server is down, refusing or
+ * silent. A task blocked on the ring shows no other sign, because Spark reports no progress until a
+ * batch ends. The outage is also recorded in the slot for {@code questdb-sf doctor}. Loop's thread
+ * only; times are nanoseconds.
  */
 final class NoProgressLog {
   static final long FIRST = SECONDS.toNanos(10);
@@ -32,7 +32,7 @@ final class NoProgressLog {
     this.context = context;
   }
 
-  /** To be called now and then, at least each time that a wait ends. */
+  /** Call this periodically, and at least after every wait. */
   void check(long now) {
     String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn());
     if (line != null) {

@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Clock;
 
 /**
- * Since when no server has taken a connection, for senders that take over from one another: the
- * next attempt at a task goes on with the outage that ended the one before. Any thread.
+ * Tracks the start of an outage across successive senders, so that a retried task continues the
+ * outage that failed its previous attempt. Thread-safe.
  */
 public final class OutageClock {
-  /** Where nobody has tried for so long, nothing is known of the time between. */
+  /** After this long without an attempt, the outage is not assumed to have continued. */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The beginning of an outage. */
@@ -18,7 +18,9 @@ public final class OutageClock {
   private Start running; // null: a server was there
   private long lastTried;
 
-  /** A sender that was not connected yet begins to try; returns since when others have tried. */
+  /**
+   * Records a new sender's first attempt. Returns the start of the outage that earlier senders saw.
+   */
   synchronized Start begin(Clock clock) {
     long now = clock.nanoTime();
     if (running == null || now - lastTried > FORGET_NANOS) {
@@ -33,7 +35,7 @@ public final class OutageClock {
     lastTried = now;
   }
 
-  /** A server was there. */
+  /** Records a successful connection. */
   synchronized void over() {
     running = null;
   }

@@ -3,9 +3,9 @@ package org.questdbsf.deliver;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 /**
- * Keeps a sender from hammering its servers, also where each upgrade succeeds and the connection
- * then dies: at most 20 attempts in any second, and once 10 s went by without an acknowledgement,
- * at most one round over the hosts a second. Send loop's thread only; times are nanoseconds.
+ * Keeps a sender from hammering its servers, even if each upgrade succeeds and the connection then
+ * dies: at most 20 attempts in any second, and once 10 s went by without an acknowledgement, at
+ * most one round over the hosts a second. Send loop's thread only; times are nanoseconds.
  */
 public final class ReconnectPacer {
   public static final int MOST_A_SECOND = 20;

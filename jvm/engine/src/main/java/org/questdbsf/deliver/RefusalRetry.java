@@ -18,10 +18,10 @@ import org.questdbsf.replay.FrameReader;
 import org.questdbsf.status.TerminalFailure;
 
 /**
- * What refusals of the head frame lead to: by an error frame whose policy is to retry, or by a
- * WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and role changes say
- * nothing about a frame; they are told when they go on and on. Whatever may pass is waited for as
- * long as an outage is, {@code reconnect_max_duration_millis}. Loop's thread only.
+ * Decides whether to retry after the head frame is refused, either by an error frame with a retry
+ * policy or by a WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and role
+ * changes do not implicate a frame; they are reported if they persist. Transient refusals are
+ * retried as long as an outage, {@code reconnect_max_duration_millis}. Loop's thread only.
  */
 final class RefusalRetry {
   /** End a plain sender; ordinary strikes for the sink (docs/protocol.md, "Replies"). */
@@ -98,7 +98,7 @@ final class RefusalRetry {
     if (!inFlight.sent(head)) {
       return Disconnect.of(Disconnect.Kind.TRANSPORT, text);
     }
-    // Which of the frames on their way it was about, only sending them one by one can tell.
+    // Only sending the in-flight frames one by one can identify the culprit.
     stopAndWait.upTo(inFlight.nextFsn() - 1);
     Disconnect disconnect = refused(ofHead(head, text, host), Hope.UNCLEAR);
     return new Disconnect(Disconnect.Kind.TRANSPORT, disconnect.cause(), disconnect.pauseMillis());
@@ -176,7 +176,7 @@ final class RefusalRetry {
     if (!poison.isPoison(now)) {
       return false;
     }
-    // Where nobody's rows reach the table, the table or the server is at fault, and may recover.
+    // If no sender's rows reach the table, the table or server is at fault and may recover.
     return hope != Hope.UNCLEAR
         || context.defaults() == PolicyDefaults.ENGINE
         || activity.acceptedSince(table, poison.firstStrike());

@@ -133,7 +133,7 @@ public final class SendLoop {
 
   private void fail(TerminalFailure failure) {
     LOG.debug("sender '{}' stops", context.name(), failure);
-    // Latched first: a handler that asks must see what it is told of.
+    // Latch first, so that a handler that queries the sender sees the error.
     context.status().failed(failure);
     context.ring().endAppending(failure.toException(context.name()));
     context.inbox().offer(failure.error());

@@ -23,19 +23,19 @@ import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
 
 /**
- * What a send loop works with.
+ * The dependencies and shared state of a send loop.
  *
- * @param engine whose clock, threads and network it uses
+ * @param engine provides the clock, threads and network
  * @param name of the slot or lane
  * @param ring where the frames are; the loop is its only consumer
  * @param symbols which frames go by which dictionary
  * @param plan of what was in the ring when it was opened
- * @param deadLetters where dropped frames go, or null where they are only reported
+ * @param deadLetters where dropped frames go, or null if they are only reported
  * @param times when frames were published
- * @param sizeLimit told of the batch caps of the servers
- * @param inbox told of errors
- * @param outageNote told now and then while frames wait and none is acknowledged, for others on the
- *     host; of an empty map when that is over. Never waits
+ * @param sizeLimit receives the batch caps of the servers
+ * @param inbox receives errors
+ * @param outageNote called periodically while frames wait and none is acknowledged, to inform other
+ *     processes on the host; gets an empty map when the outage ends. Never blocks
  */
 public record SendLoopContext(
     EngineContext engine,
@@ -54,12 +54,12 @@ public record SendLoopContext(
     ErrorInbox inbox,
     Consumer<Map<String, String>> outageNote) {
 
-  /** What all of it goes by. */
+  /** The engine's clock. */
   public Clock clock() {
     return engine.clock();
   }
 
-  /** The end of this loop by an error made here, about all unacknowledged frames. */
+  /** Creates a client-side terminal failure that covers all unacknowledged frames. */
   TerminalFailure failure(
       ErrorCode code, Category category, String message, String host, Throwable cause) {
     return failure(code, category, null, message, host, cause);
@@ -89,7 +89,7 @@ public record SendLoopContext(
     return new TerminalFailure(code, error, cause);
   }
 
-  /** Something that people should know and that stops nothing. */
+  /** Reports a non-fatal notice. */
   SenderError notice(String message) {
     return new SenderError(
         Category.SCHEMA_MISMATCH,
@@ -106,7 +106,7 @@ public record SendLoopContext(
         null);
   }
 
-  /** The end of the loop because admission was denied for good. */
+  /** Creates the terminal failure for a permanent denial of admission. */
   TerminalFailure admissionDenied(AdmissionDenied denied, String host) {
     ErrorCode code = denied.error().code();
     Category category =

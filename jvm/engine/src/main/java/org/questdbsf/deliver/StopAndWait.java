@@ -17,7 +17,7 @@ final class StopAndWait {
     this.plan = plan;
   }
 
-  /** Be careful until everything up to the last frame of the suspect's unit is settled. */
+  /** Sends one unit at a time until all frames through the suspect's unit are settled. */
   void upTo(long lastFsn) {
     suspect = Math.max(suspect, lastFsn);
   }

@@ -3,7 +3,7 @@ package org.questdbsf.deliver;
 import org.questdbsf.runtime.Clock;
 
 /**
- * How the loop's thread is told to stop. It is interrupted only inside a region where that is
+ * Signals the loop's thread to stop. The thread is interrupted only inside a region if that is
  * harmless (connecting, asking the admission check), never while it writes a file.
  */
 public final class StopSignal {
@@ -71,7 +71,7 @@ public final class StopSignal {
     } finally {
       synchronized (this) {
         interruptible = null;
-        // An interrupt that came too late for the work must not hit what follows.
+        // Clear a late interrupt so that it cannot affect later work.
         Thread.interrupted();
       }
     }

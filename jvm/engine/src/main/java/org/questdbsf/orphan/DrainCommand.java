@@ -26,8 +26,8 @@ import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Sends one slot to the end, by hand: the main class of the standalone jar and what {@code
- * questdb-sf slots drain} starts.
+ * Drains one slot manually: the main class of the standalone jar and what {@code questdb-sf slots
+ * drain} starts.
  *
  * <pre>QDB_CLIENT_CONF='ws::addr=HOST:9000;' java -jar questdb-sf-standalone.jar drain SLOT</pre>
  *

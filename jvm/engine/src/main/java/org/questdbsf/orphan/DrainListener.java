@@ -3,8 +3,8 @@ package org.questdbsf.orphan;
 import org.questdbsf.error.SfException;
 
 /**
- * Told of orphaned slots that a {@link DrainerPool} works on. Called on the pool's thread: must be
- * quick, and must not call back into the pool.
+ * Receives events about orphaned slots that a {@link DrainerPool} works on. Called on the pool's
+ * thread: must be quick, and must not call back into the pool.
  */
 public interface DrainListener {
   /** Does nothing. */

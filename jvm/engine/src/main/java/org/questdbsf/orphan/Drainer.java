@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One adopted slot, being sent. Whoever opened it, and one who ends it; the rest may be asked by
- * any thread.
+ * Sends one adopted slot. One thread opens it and one thread closes it; any thread may query it.
  */
 final class Drainer {
   private static final Logger LOG = LoggerFactory.getLogger(Drainer.class);
@@ -39,7 +38,7 @@ final class Drainer {
   /**
    * Locks and recovers an orphan and begins to send it, to the servers of {@code config}.
    *
-   * @throws SfException SLOT_LOCKED if somebody was quicker; SLOT_REFUSED if it is damaged
+   * @throws SfException SLOT_LOCKED if another owner locked it first; SLOT_REFUSED if it is damaged
    */
   static Drainer open(
       OrphanScanner.Orphan orphan,
@@ -110,7 +109,7 @@ final class Drainer {
     return delivery.ackedFsn() >= delivery.publishedFsn();
   }
 
-  /** Why it will not go on by itself. */
+  /** The terminal error, if any. */
   Optional<SfException> error() {
     try {
       delivery.checkError();
@@ -125,12 +124,12 @@ final class Drainer {
     slot.writeFailed(reason(error));
   }
 
-  /** Leaves a note for people. */
+  /** Leaves a note for display. */
   void noteError(SfException error) {
     slot.writeLastError(reason(error));
   }
 
-  /** Lets adopters at it again. */
+  /** Makes the slot available for adoption again. */
   void clearFailed() {
     slot.clearFailed();
   }
@@ -144,7 +143,7 @@ final class Drainer {
         .formatted(ackedFsn() + 1, publishedFsn(), error.getMessage());
   }
 
-  /** Stops sending and gives the slot back. What goes wrong is logged: the frames are safe. */
+  /** Stops sending and releases the slot. Failures are only logged, because the frames are safe. */
   void close() {
     try {
       delivery.close();

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Clock;
 
 /**
- * The slots that a {@link DrainerPool} is giving back, each on a thread of its own, since its
- * server, or the disk, may take its time. Thread-safe.
+ * Releases the slots of a {@link DrainerPool}, each on its own thread, because the server or the
+ * disk may be slow. Thread-safe.
  */
 final class DrainerEnds {
   private final Executor workers;
@@ -38,7 +38,7 @@ final class DrainerEnds {
     notifyAll();
   }
 
-  /** Gives a slot back; where no thread is to be had, on this one. */
+  /** Releases a slot, on the calling thread if no other is available. */
   void run(Runnable task) {
     try {
       workers.execute(task);

@@ -25,15 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adopts orphaned slots: looks at the start and every 30 s, and sends what it finds, at most {@code
+ * Adopts orphaned slots: scans at startup and every 30 s, and sends what it finds, at most {@code
  * max_background_drainers} slots at once, each with a connection of its own. One pool per JVM and
  * target; its counters and {@link #close} may be used by any thread.
  *
- * <p>A huge slot that is read, or a server that takes its time, delays no other slot, no other
- * pool, and not {@link #close}.
+ * <p>A huge slot or a slow server does not delay other slots, other pools or {@link #close}.
  *
  * <p>A slot is marked {@code .failed} only for damage that recovery proved and for a frame that the
- * server rejected, and with the plain sender's preset also where the outage budget ran out or a
+ * server rejected, and with the plain sender's preset even if the outage budget ran out or a
  * credential was refused. All other failures leave {@code .last_error} and are tried again, less
  * and less often.
  */
@@ -74,7 +73,7 @@ public final class DrainerPool implements AutoCloseable {
   private volatile int strandedSlots;
   private volatile long ends;
 
-  // Guarded by this, which nobody holds while a disk or a server is waited for.
+  // Guarded by this. The lock is never held during disk or network I/O.
   private final Set<String> starting = new HashSet<>();
   private final Set<Thread> opening = new HashSet<>();
   private long nextScan;
@@ -134,12 +133,12 @@ public final class DrainerPool implements AutoCloseable {
     return failed;
   }
 
-  /** Slots in scope that wait for an operator, at the last look. */
+  /** Slots in scope that wait for an operator, at the last scan. */
   public int failedSlots() {
     return failedSlots;
   }
 
-  /** Slots in scope that belong to another target, at the last look. */
+  /** Slots in scope that belong to another target, at the last scan. */
   public int strandedSlots() {
     return strandedSlots;
   }
@@ -151,7 +150,7 @@ public final class DrainerPool implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  /** Begins to look, at once. */
+  /** Starts scanning immediately. */
   void begin() {
     turns.next(0);
   }
@@ -292,7 +291,7 @@ public final class DrainerPool implements AutoCloseable {
         .forEach(this::adopt);
   }
 
-  /** Not where a slot ended since the scan began: it may be this one, and be marked by now. */
+  /** Skip if a slot ended since the scan began: it may be this one, and may now be marked. */
   private synchronized boolean claim(String slot, long endsBefore) {
     boolean room = active.size() + starting.size() < config.maxBackgroundDrainers();
     boolean mayBegin = room && !closed && ends == endsBefore;
@@ -386,9 +385,9 @@ public final class DrainerPool implements AutoCloseable {
   }
 
   /**
-   * Stops sending; what is not acknowledged stays for the next adopter. Takes at most a minute,
-   * whatever servers and disks do; what takes longer ends in the background. Where no thread is to
-   * be had for that, the caller waits for it.
+   * Stops sending; unacknowledged frames stay for the next adopter. Returns within a minute, and
+   * slower work finishes in the background. If no thread is available for that, the caller waits
+   * for it.
    */
   @Override
   public void close() {

@@ -11,7 +11,7 @@ import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.target.SlotTarget;
 
-/** Gathers what a {@link DrainerPool} works with. Everything has a default. */
+/** Builds a {@link DrainerPool}. Everything has a default. */
 public final class DrainerPoolBuilder {
   final SenderConfig config;
   final SlotTarget own;
@@ -35,7 +35,7 @@ public final class DrainerPoolBuilder {
     return this;
   }
 
-  /** Who is told of rejections; default: the log. */
+  /** Sets the handler for rejections; by default they are logged. */
   public DrainerPoolBuilder errorHandler(SenderErrorHandler handler) {
     return errorHandlers(slot -> handler);
   }
@@ -51,37 +51,37 @@ public final class DrainerPoolBuilder {
     return this;
   }
 
-  /** What is known of suspended tables, where others share it. */
+  /** Sets a shared tracker of suspended tables. */
   public DrainerPoolBuilder suspended(SuspendedTables shared) {
     this.suspended = shared;
     return this;
   }
 
-  /** Whose clock, disk and threads it uses; default: those of this process. */
+  /** Sets the clock, disk and threads; default: those of this process. */
   public DrainerPoolBuilder context(EngineContext shared) {
     this.context = shared;
     return this;
   }
 
-  /** Who does the file work; default: the one of the context. */
+  /** Sets the maintainer that does the file work; default: the context's. */
   public DrainerPoolBuilder keeper(SegmentKeeper shared) {
     this.keeper = shared;
     return this;
   }
 
-  /** Who gives threads for what may wait; default: the context. */
+  /** Sets the executor for blocking work; default: the context's. */
   DrainerPoolBuilder workers(Executor threads) {
     this.workers = threads;
     return this;
   }
 
-  /** Time between two looks, and the first pause before a slot is tried again. */
+  /** Time between two scans, and the first pause before a slot is tried again. */
   public DrainerPoolBuilder scanMillis(long millis) {
     this.scanMillis = millis;
     return this;
   }
 
-  /** Starts to look, at once. */
+  /** Creates the pool and starts scanning immediately. */
   public DrainerPool start() {
     if (keeper == null) {
       keeper = SegmentKeeper.of(context);

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Clock;
 
-/** When slots that could not be drained are tried again: less and less often. Thread-safe. */
+/** Schedules retries, with back-off, for slots that could not be drained. Thread-safe. */
 final class DrainerRetries {
   private static final long LONGEST_MILLIS = 600_000;
 

@@ -9,8 +9,8 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * The threads of all {@link DrainerPool}s of a context: one keeps the time and never waits for
- * anything; what may wait, for a disk or for a server, has a thread to itself. All end when idle.
+ * The threads shared by all {@link DrainerPool}s of a context: a timer that never blocks, and one
+ * thread for each task that may block on a disk or server. All exit when idle.
  */
 final class DrainerThreads {
   private static final long FOR_GOOD_DAYS = 36_500;
@@ -53,7 +53,7 @@ final class DrainerThreads {
     return timer.schedule(task, millis, TimeUnit.MILLISECONDS);
   }
 
-  /** Keeps the timer's thread until this is cancelled: another may not be to be had. */
+  /** Keeps the timer thread alive until cancelled, because a new thread may not be available. */
   ScheduledFuture<?> keepTimer() {
     return timer.schedule(() -> {}, FOR_GOOD_DAYS, TimeUnit.DAYS);
   }

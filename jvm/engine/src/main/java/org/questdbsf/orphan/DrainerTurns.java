@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Has a {@link DrainerPool} take its turns, one after another, each on a thread that may wait.
- * Where no thread is to be had, the turn is tried again a moment later. Thread-safe.
+ * Runs the turns of a {@link DrainerPool} sequentially, each on a thread that may block. If no
+ * thread is available, the turn is retried shortly. Thread-safe.
  */
 final class DrainerTurns implements AutoCloseable {
   private static final long NO_THREAD_MILLIS = 1000;
@@ -43,7 +43,7 @@ final class DrainerTurns implements AutoCloseable {
     this.complain = complain;
   }
 
-  /** Has a turn taken after so long. */
+  /** Schedules a turn after a delay. */
   synchronized void next(long millis) {
     if (!closed) {
       next = threads.schedule(this::begin, millis);
@@ -64,7 +64,7 @@ final class DrainerTurns implements AutoCloseable {
     next(untilNextMillis.getAsLong());
   }
 
-  /** Has no more turns taken. */
+  /** Stops scheduling turns. */
   @Override
   public synchronized void close() {
     closed = true;

@@ -18,16 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds slots that hold frames and that nobody holds. A slot is a candidate if it is in scope by
- * its name, has segments and no {@code .failed}, and its {@code .target} says that its frames may
- * go where this sender's go. Slots for another target are stranded: counted, and named once with
- * what to do. Takes no lock; one thread.
+ * Finds unowned slots that contain frames. A slot is a candidate if it is in scope by its name, has
+ * segments and no {@code .failed}, and its {@code .target} says that its frames may go where this
+ * sender's go. Slots for another target are stranded: counted, and logged once with advice. Takes
+ * no lock; one thread.
  */
 final class OrphanScanner {
   private static final Logger LOG = LoggerFactory.getLogger(OrphanScanner.class);
 
   /**
-   * What one look found.
+   * The result of one scan.
    *
    * @param candidates slots to drain, by name
    * @param stranded slots for another target
@@ -35,7 +35,7 @@ final class OrphanScanner {
    */
   record Scan(List<Orphan> candidates, int stranded, int failed) {}
 
-  /** A slot to drain; the target is empty where the slot has none. */
+  /** A slot to drain; the target is empty if the slot has none. */
   record Orphan(String name, Optional<SlotTarget> target) {}
 
   private final Path sfDir;
@@ -68,7 +68,7 @@ final class OrphanScanner {
   }
 
   /**
-   * Looks once. Not for a thread that may be interrupted.
+   * Scans once. Do not call it on a thread that may be interrupted.
    *
    * @throws SfException DISK_FAILED if the directory cannot be read
    */
@@ -114,7 +114,7 @@ final class OrphanScanner {
     if (named.add(slot.name())) {
       LOG.warn(
           "{} cannot be looked at ({}) and is not adopted, whatever it holds; the other slots are."
-              + " Mend its permissions, or move it out of sf_dir",
+              + " Fix its permissions, or move it out of sf_dir",
           slot.directory(),
           slot.problem().orElseThrow());
     }

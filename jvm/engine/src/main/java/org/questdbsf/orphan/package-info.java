@@ -1,7 +1,7 @@
 /**
- * Slots that nobody holds any more, drained: {@link org.questdbsf.orphan.DrainerPool} finds them
- * ({@code OrphanScanner}), drains each through a {@code Delivery} ({@code Drainer}), and schedules
- * them ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerTurns}, {@code
+ * Drains slots that have no owner. {@link org.questdbsf.orphan.DrainerPool} finds them ({@code
+ * OrphanScanner}), drains each through a {@code Delivery} ({@code Drainer}), and schedules them
+ * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerTurns}, {@code
  * DrainerRetries}, {@code DrainerEnds}); {@link org.questdbsf.orphan.DrainCommand} does it for one
  * slot, by hand.
  *

@@ -21,13 +21,13 @@ public enum Category {
   DICTIONARY_GAP(0x0D),
   /** Any other status. */
   UNKNOWN(-1),
-  /** Made here: the server closed for a reason that forbids a retry, or broke the protocol. */
+  /** Client-side: the server closed for a reason that forbids a retry, or broke the protocol. */
   PROTOCOL_VIOLATION(-1),
-  /** Made here: the table is not there, was dropped, or cannot be made. */
+  /** Client-side: the table is not there, was dropped, or cannot be made. */
   TABLE_MISSING(-1),
-  /** Made here: no server took connections, or acknowledged frames, for too long. */
+  /** Client-side: no server took connections, or acknowledged frames, for too long. */
   OUTAGE(-1),
-  /** Made here: a frame cannot be read, or it or a row is too large for any host. */
+  /** Client-side: a frame cannot be read, or it or a row is too large for any host. */
   LOCAL_FAILURE(-1);
 
   private final int status;

@@ -19,7 +19,7 @@ public interface DeadLetterSink {
    *     is to be kept, equal to another or not
    * @param frame one QWP message; not kept after the call
    * @param error why it is dropped
-   * @return where it is kept, for people
+   * @return where it is kept, for display
    * @throws IOException if it is not on stable storage: the frame must not be dropped
    */
   String store(String slot, long fsn, byte[] frame, SenderError error) throws IOException;

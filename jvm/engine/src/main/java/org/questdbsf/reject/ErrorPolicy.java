@@ -9,9 +9,9 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.reject.Refusal.Hope;
 
 /**
- * Which {@link Policy} holds for a refusal: the key of its category, else {@code on_server_error},
- * else what is sensible for its {@link Hope}. {@code NackHandler} in {@code deliver} asks for it
- * and carries it out. Immutable.
+ * Selects the {@link Policy} for a refusal: the key of its category, else {@code on_server_error},
+ * else the default for its {@link Hope}. {@code NackHandler} in {@code deliver} asks for it and
+ * carries it out. Immutable.
  */
 public final class ErrorPolicy {
   private static final Map<Category, ConnectKey> KEYS =
@@ -43,7 +43,7 @@ public final class ErrorPolicy {
     }
   }
 
-  /** What is done about a refusal of this category. */
+  /** The policy for a refusal of this category. */
   public Policy of(Category category, Hope hope) {
     if (hope == Hope.NEW_CONNECTION) {
       return Policy.RETRY;

@@ -63,7 +63,7 @@ public final class LocalDeadLetters implements DeadLetterSink {
     }
   }
 
-  /** FSNs begin anew in a slot that was emptied: another frame may have the name already. */
+  /** FSNs restart in an emptied slot, so another frame may already have the name. */
   private Path placeForFrame(String slot, long fsn, byte[] frame) throws IOException {
     String name = String.format("%s-%016x", slot, fsn);
     for (int n = 0; ; n++) {

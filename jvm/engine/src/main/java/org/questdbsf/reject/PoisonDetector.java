@@ -5,7 +5,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Counts how often the frame at the head of the line was refused (docs/protocol.md, "Replies"). A
- * refusal that does not speak for the server at the moment is a strike. A frame is poison when it
+ * refusal that is not caused by a transient server condition is a strike. A frame is poison when it
  * has enough strikes and the first of them is old enough. Reaching the frame with an
  * acknowledgement forgets it; a mere reconnect does not. Send loop's thread only.
  */

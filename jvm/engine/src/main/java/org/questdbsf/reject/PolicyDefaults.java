@@ -1,16 +1,16 @@
 package org.questdbsf.reject;
 
-/** What is done about refusals that no key names. Those that may pass are retried by both. */
+/** Default handling of refusals that no key configures. Both presets retry transient refusals. */
 public enum PolicyDefaults {
   /**
-   * The plain sender: frames that do not fit their table are set aside where there is a place for
-   * them, and all else that cannot pass or is not known ends the sender, as do a refused credential
-   * and six WebSocket close codes, at once.
+   * The plain sender. Frames that do not fit their table become dead letters if there is a place
+   * for them. Other permanent or unknown refusals, a refused credential and six WebSocket close
+   * codes fail the sender immediately.
    */
   ENGINE,
   /**
-   * The Spark sink: what cannot pass ends the query, and what is not known is retried; a refused
-   * credential is terminal after three rounds, and no close code is by itself.
+   * The Spark sink. Permanent refusals fail the query, and unknown ones are retried. A refused
+   * credential is terminal after three rounds. No close code is terminal by itself.
    */
   SINK
 }

@@ -3,21 +3,20 @@ package org.questdbsf.reject;
 import java.util.List;
 
 /**
- * What an error frame means for the frame that it refuses: whether sending it again can help.
- * Judged by its status and by how its text begins. The rest of a text holds names of users' tables
- * and columns and is not looked at.
+ * Classifies an error frame by whether resending can help. Uses only the status and the message
+ * prefix, because the rest contains user-defined table and column names.
  *
  * @param hope whether sending it again can help
- * @param advice what to do, as a sentence; empty where the server's words say enough
+ * @param advice what to do, as a sentence; empty if the server's message is enough
  */
 public record Refusal(Hope hope, String advice) {
   /** Whether sending the frame again can help. */
   public enum Hope {
-    /** It is about this connection: the next one takes the frame, whatever the policy is. */
+    /** Specific to this connection: the next one accepts the frame, regardless of policy. */
     NEW_CONNECTION,
-    /** It is about the server at the moment: it passes. */
+    /** A transient server condition. */
     PASSING,
-    /** Nobody knows. */
+    /** The cause is unknown. */
     UNCLEAR,
     /** The same bytes will be refused until somebody changes the table or the server. */
     NONE
@@ -91,7 +90,7 @@ public record Refusal(Hope hope, String advice) {
     };
   }
 
-  /** The server's words, and what to do about them. */
+  /** The server's message, and what to do about them. */
   public String explain(String text) {
     return advice.isEmpty() ? text : text + ". " + advice;
   }

@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.questdbsf.config.Policy;
 
 /**
- * One refusal by the server, or one end of a sender.
+ * A refusal by the server, or a sender's terminal error.
  *
  * @param category what kind it is
  * @param policy what was done about it
@@ -15,11 +15,11 @@ import org.questdbsf.config.Policy;
  * @param fromFsn first frame it is about
  * @param toFsn last frame it is about; below {@code fromFsn} when it is about none
  * @param table the table, or null unless the frame held exactly one
- * @param rows rows in the refused frame, or 0 where that is not known
- * @param message the server's words, or ours; never null
- * @param endpoint {@code host:port} of the server, or null where none was connected
+ * @param rows rows in the refused frame, or 0 if that is not known
+ * @param message the server's message, or ours; never null
+ * @param endpoint {@code host:port} of the server, or null if none was connected
  * @param at when it was received
- * @param deadLetter where the dropped frame was kept, for people, or null
+ * @param deadLetter where the dropped frame was kept, for display, or null
  */
 public record SenderError(
     Category category,
@@ -42,7 +42,7 @@ public record SenderError(
     Objects.requireNonNull(at, "at");
   }
 
-  /** One line for a log or an exception: category, frames, table, host and the server's words. */
+  /** One line for a log or an exception: category, frames, table, host and the server's message. */
   public String describe() {
     StringBuilder text = new StringBuilder(128).append(category);
     if (status >= 0) {
@@ -64,7 +64,7 @@ public record SenderError(
     return deadLetter == null ? text.toString() : text + " [kept in " + deadLetter + "]";
   }
 
-  /** The same refusal in other words. */
+  /** Returns a copy with another message. */
   public SenderError withMessage(String other) {
     return with(category, policy, other, deadLetter);
   }
@@ -74,7 +74,7 @@ public record SenderError(
     return with(category, policy, message, where);
   }
 
-  /** The same refusal, now the end of the sender. */
+  /** Returns a copy marked as terminal. */
   public SenderError asEnd(Category end, String other) {
     return with(end, Policy.HALT, other, deadLetter);
   }

@@ -10,9 +10,9 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * When the servers last accepted rows of a table from any sender of a context. A frame that is
- * refused while others of its table go through is at fault itself; where none goes through it is
- * the table or the server, and waiting helps. Any thread.
+ * Tracks when the servers last accepted rows for each table, across all senders of a context. If a
+ * frame is refused while others for its table succeed, the frame is at fault. If none succeeds, the
+ * table or server is at fault and waiting helps. Thread-safe.
  */
 public final class TableActivity {
   private static final PerContext<Map<List<Endpoint>, TableActivity>> BY_TARGET =

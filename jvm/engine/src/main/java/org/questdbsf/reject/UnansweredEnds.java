@@ -1,13 +1,13 @@
 package org.questdbsf.reject;
 
 /**
- * Counts connections that ended after the same frame was sent, with no word about it. One such end
- * is an outage like any other; many in a row may mean that the server cannot read what it gets: it
- * ends a connection whose framing it does not understand without a close frame. The frame is never
- * given up for that, since a broken network looks the same. Loop's thread only.
+ * Counts connections that ended after the same frame was sent, without a reply. One such end is an
+ * outage like any other; many in a row may mean that the server cannot read what it gets: it ends a
+ * connection whose framing it does not understand without a close frame. The frame is never given
+ * up for that, since a broken network looks the same. Loop's thread only.
  */
 public final class UnansweredEnds {
-  /** So many in a row are told; then twice as many, and so on. */
+  /** Reports after this many consecutive disconnects, then after twice as many, and so on. */
   public static final int FIRST_TOLD = 5;
 
   private long suspect = -1;
@@ -36,7 +36,7 @@ public final class UnansweredEnds {
     return firstEnd;
   }
 
-  /** Whether this is an end to tell people of. */
+  /** Whether to report this disconnect. */
   public boolean toBeTold() {
     if (ends < nextTold) {
       return false;

@@ -1,11 +1,10 @@
 /**
- * What a refusal by the server means and which policy applies to it. {@code NackHandler} in {@code
- * deliver} acts on it: {@link org.questdbsf.reject.Category}, {@code Refusal} (can sending it again
- * help?), {@code ErrorPolicy} with {@code PolicyDefaults}, {@link org.questdbsf.reject.SenderError}
- * (what the handler is told), {@code PoisonDetector}, {@code UnansweredEnds} and {@code
- * TableActivity} (what tells a bad frame from a bad moment), {@link
- * org.questdbsf.reject.DeadLetterSink} (where dropped frames are kept; {@code LocalDeadLetters}:
- * beside the slots).
+ * Classifies a server's refusal and selects its policy. {@code NackHandler} in {@code deliver} acts
+ * on it: {@link org.questdbsf.reject.Category}, {@code Refusal} (can sending it again help?),
+ * {@code ErrorPolicy} with {@code PolicyDefaults}, {@link org.questdbsf.reject.SenderError} (passed
+ * to the handler), {@code PoisonDetector}, {@code UnansweredEnds} and {@code TableActivity}
+ * (distinguish a bad frame from a transient failure), {@link org.questdbsf.reject.DeadLetterSink}
+ * (where dropped frames are kept; {@code LocalDeadLetters}: beside the slots).
  *
  * <p>Rules and values only. May depend on: {@code config}, {@code runtime}, values of {@code net}
  * and {@code net.ws}. Must not depend on: a ring, a connection, a loop.

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A jar with this library, or a directory of its classes. The version is in a file of the engine's
- * own and not asked of the manifest, which whoever packs the library into another jar replaces.
+ * A jar or class directory that contains this library. The version comes from the engine's own
+ * resource file, because repackaging replaces the manifest.
  *
  * @param version as the build named it
  * @param place the path of the jar or directory, or its URL where it is no file

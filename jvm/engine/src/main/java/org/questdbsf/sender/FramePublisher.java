@@ -49,7 +49,7 @@ final class FramePublisher {
 
   /**
    * @param context of the loop that sends the frames
-   * @param tables told of the columns of the frames before they are published, or null
+   * @param tables receives the columns of the frames before they are published, or null
    * @param deadlineMillis longest wait for room, below 0 for none
    */
   FramePublisher(SendLoopContext context, PlainTables tables, long deadlineMillis) {
@@ -100,8 +100,8 @@ final class FramePublisher {
   }
 
   /**
-   * Refuses the row at hand where no frame takes it: larger than {@link FrameSizeLimit#limit},
-   * which {@link TableBlock#rowBytes} can only rule out.
+   * Refuses the open row where no frame takes it: larger than {@link FrameSizeLimit#limit}, which
+   * {@link TableBlock#rowBytes} can only rule out.
    */
   void checkLargeRow(TableBlock block) throws InterruptedException {
     long bytes = rowSize.messageBytes(block, block.rows());

@@ -17,11 +17,10 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.SymbolEpochs;
 
 /**
- * What becomes of rows that fitted a frame when they were taken, and fit none now that the servers
- * take less: the same as of frames that do not fit their table. Where the policy is to drop them,
- * each that no host takes is kept as a dead letter, counted and told, and the rows behind it go on;
- * else all of them wait, as they do where a host takes more than another, or has yet to say what it
- * takes. Producer's thread only.
+ * Handles rows that no longer fit a frame because the servers lowered their caps. They follow the
+ * policy for frames that do not fit their table. If it is to drop, each row that no host accepts is
+ * stored as a dead letter, counted and reported, and later rows proceed. Otherwise all rows wait,
+ * as they do if some host has a larger cap or has not yet advertised one. Producer's thread only.
  */
 final class LargeRows {
   private final SendLoopContext context;

@@ -15,9 +15,8 @@ import org.questdbsf.table.TableTypes;
 import org.questdbsf.target.SlotTargetFile;
 
 /**
- * Has the tables of a plain sender checked: nothing was asked of them, but their rows must not be
- * changed by the table that they meet. What is known of a table are the columns of its rows, which
- * grow. Producer's thread only.
+ * Registers a plain sender's tables for checking. The only requirement is that a table stores the
+ * rows unchanged. Its spec grows as the rows bring new columns. Producer's thread only.
  */
 final class PlainTables {
   private final TableCheck check;
@@ -30,7 +29,7 @@ final class PlainTables {
     QwpType designated;
     TableSpec asked; // by whom the frames are that an earlier process left; null where nobody asked
 
-    /** Nanoseconds before microseconds: what takes these takes both. */
+    /** Prefer nanoseconds: a column that accepts them also accepts microseconds. */
     void designated(QwpType type) {
       designated = designated == QwpType.TIMESTAMP_NANOS ? designated : type;
     }

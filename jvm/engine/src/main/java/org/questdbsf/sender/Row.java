@@ -15,7 +15,7 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  *
  * <p>Columns that get no value are null in this row; a column set twice keeps its first value. A
  * null reference means null. Setters throw {@link SfException} with NAME_INVALID, TYPE_CONFLICT or
- * VALUE_INVALID; the row is then still begun, to be mended or cancelled.
+ * VALUE_INVALID; the row then stays open, so you can correct or cancel it.
  */
 public final class Row {
   private final Sender sender;
@@ -26,7 +26,7 @@ public final class Row {
     this.writer = writer;
   }
 
-  /** A SYMBOL: a text of which there are few different ones. */
+  /** A SYMBOL: a string with few distinct values. */
   public Row symbol(String column, CharSequence value) {
     return text(column, QwpType.SYMBOL, value);
   }
@@ -180,15 +180,15 @@ public final class Row {
     return timestampColumn(column, micros(value), ChronoUnit.MICROS);
   }
 
-  /** Forgets this row. */
+  /** Discards this row. */
   public void cancel() {
     writer.cancel();
   }
 
   /**
-   * Ends the row with its designated timestamp, and flushes where that is due. When the flush
-   * throws the row is kept: do not write it again. A time before 1970 or after 9999 (nanoseconds:
-   * after 2261) is refused, and the row is then still begun.
+   * Ends the row with its designated timestamp, and flushes if that is due. When the flush throws
+   * the row is kept: do not write it again. A time before 1970 or after 9999 (nanoseconds: after
+   * 2261) is refused, and the row then stays open.
    */
   public void at(long timestamp, ChronoUnit unit) throws InterruptedException {
     writer.designated(timestampType(unit)).putLong(scaled(timestamp, unit));

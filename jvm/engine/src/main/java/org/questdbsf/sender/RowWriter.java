@@ -16,8 +16,8 @@ import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 
 /**
- * Gathers rows that come one by one, a block a table, and says when they should be flushed (the
- * {@code auto_flush} keys). Producer's thread only.
+ * Collects individual rows into one block per table, and decides when to flush (the {@code
+ * auto_flush} keys). Producer's thread only.
  */
 final class RowWriter {
   private static final int ROWS_BETWEEN_WEIGHINGS = 16;
@@ -78,7 +78,7 @@ final class RowWriter {
     return row;
   }
 
-  /** Forgets the row begun, also the columns and symbols that only it has. */
+  /** Discards the open row, including columns and symbols that only it uses. */
   void cancel() {
     if (row != null) {
       row.cancelRowAndItsColumns();
@@ -183,7 +183,7 @@ final class RowWriter {
     }
   }
 
-  /** For the end: publishes all ended rows; a row begun is forgotten. */
+  /** Publishes all ended rows on close, and discards an open row. */
   void publishRest() throws InterruptedException {
     cancel();
     if (rows > 0) {

@@ -23,8 +23,8 @@ import org.questdbsf.table.TableTypes;
  * or in whole blocks ({@link #publish}); a background loop sends them, and sends again what was not
  * acknowledged after each reconnect.
  *
- * <p>Unless the builder was given another admission check, tables are looked at by SQL before rows
- * go to them: where one would change their values, nothing more is sent, and the sender ends with
+ * <p>Unless the builder was given another admission check, tables are checked by SQL before rows go
+ * to them. If one would change their values, nothing more is sent, and the sender ends with
  * TABLE_MISMATCH. See {@link TableTypes}.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
@@ -80,7 +80,7 @@ public final class Sender implements AutoCloseable {
     }
   }
 
-  /** Forgets the row begun, if there is one. */
+  /** Discards the open row, if any. */
   public void cancelRow() {
     rows.cancel();
   }
@@ -109,8 +109,8 @@ public final class Sender implements AutoCloseable {
    * dead letters of your own, frames whose rows do not fit the table, and rows that have become too
    * large for a frame, are kept there ({@code sf_dir/.rejected}) and dealt with: they are not in
    * the table and not waited for. Compare {@link SenderCounters#rowsDropped} before and after, or
-   * have the error handler told. In memory, or with {@code on_server_error=halt}, nothing is
-   * dropped and this throws.
+   * set an error handler. In memory, or with {@code on_server_error=halt}, nothing is dropped and
+   * this throws.
    *
    * @return false when that took longer than {@code millis}
    * @throws SfException the terminal error
@@ -128,9 +128,8 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Says what is asked of the tables whose rows this sender takes; before the first row of a table
-   * that its target did not name. Whoever sends the slot later asks the same of them. Without
-   * effect in memory.
+   * Records the table requirements in the slot, so that a later adopter also enforces them. Call it
+   * before the first row of a table that the target did not name. Has no effect in memory.
    *
    * @throws SfException DISK_FAILED when it cannot be written to the slot
    */
@@ -181,7 +180,7 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Waits until a frame is acknowledged (durably, where that was asked for), or dropped after a
+   * Waits until a frame is acknowledged (durably, if that was asked for), or dropped after a
    * refusal as the policy says, which counts as dealt with: see {@link #drain}.
    *
    * @throws SfException the terminal error, or SENDER_CLOSED
@@ -205,8 +204,8 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Refuses the row at hand of a block where no frame takes it; before it is ended. Cheap, but a
-   * large row waits until a server was connected and may have said what it takes.
+   * Refuses a block's open row if it fits no frame; call it before ending the row. The check is
+   * cheap, but a large row waits for the first connection, which may advertise a cap.
    *
    * @throws SfException FRAME_TOO_LARGE, which names the largest column; BACKPRESSURE_TIMEOUT
    */
@@ -225,7 +224,8 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Bytes that {@link #publish} aims at for a frame; less while no server has said what it takes.
+   * The frame size in bytes that {@link #publish} aims for; lower until a server advertises its
+   * cap.
    */
   public long frameBytes() {
     return Math.min(context.config().frameBytes(), context.sizeLimit().limit());
@@ -276,7 +276,7 @@ public final class Sender implements AutoCloseable {
     return ring.backpressureStalls();
   }
 
-  /** What was done so far. Any thread. */
+  /** The cumulative counters. Any thread. */
   public SenderCounters counters() {
     return delivery.counters();
   }
@@ -286,7 +286,7 @@ public final class Sender implements AutoCloseable {
     return Optional.ofNullable(adopter);
   }
 
-  /** How it does. Any thread. */
+  /** The current state. Any thread. */
   public SenderState state() {
     SenderState state = delivery.state();
     long since = publisher.appendingSince();
@@ -302,7 +302,7 @@ public final class Sender implements AutoCloseable {
         0);
   }
 
-  /** What ended this sender. Any thread. */
+  /** The terminal error, if any. Any thread. */
   public Optional<SenderError> terminalError() {
     return delivery.terminalError();
   }
@@ -315,7 +315,8 @@ public final class Sender implements AutoCloseable {
   /**
    * Whether the dictionary has grown so far that the next frame will go by an empty one: {@code
    * max_symbols_per_slot}, and in a slot, where each frame carries all of it, a quarter of what a
-   * frame may have. Whoever has several senders may rather open another. Producer's thread only.
+   * frame may have. A caller with several senders may prefer to open another. Producer's thread
+   * only.
    */
   public boolean mustRetire() {
     return publisher.isFull(dictionary().size());
@@ -334,7 +335,7 @@ public final class Sender implements AutoCloseable {
    * close_flush_timeout_millis}, then stops the loop and closes ring or slot. A second call does
    * nothing.
    *
-   * @throws SfException the terminal error, if nobody was told of it yet, or why gathered rows
+   * @throws SfException the terminal error, if it has not been reported yet, or why gathered rows
    *     could not be published
    */
   @Override

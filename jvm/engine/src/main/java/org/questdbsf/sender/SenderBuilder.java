@@ -11,9 +11,8 @@ import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.table.TableCheck;
 
 /**
- * Collects what a {@link Sender} is made of. Everything but the settings has a default; without
- * another admission check, a {@link TableCheck} sees that the tables take the columns of the rows
- * unchanged.
+ * Builds a {@link Sender}. Everything except the settings has a default. The default admission
+ * check is a {@link TableCheck}, which verifies that the tables store the rows unchanged.
  */
 public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
 
@@ -61,7 +60,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     return config.preset() == ConfigPreset.SINK ? -1 : config.appendDeadlineMillis();
   }
 
-  /** The adopter of a plain sender, or null; whoever hands in slots has one of their own. */
+  /** The adopter of a plain sender, or null. A caller that supplies slots runs its own. */
   private DrainerPool adopter() {
     boolean wanted =
         slot == null

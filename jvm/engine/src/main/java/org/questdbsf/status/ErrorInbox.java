@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Errors on their way to the handler: a bounded queue that drops the oldest, since watermarks only
- * grow and the newest says most. Without a handler of the user each error is logged: silence would
- * look like health.
+ * A bounded queue of errors for the handler. On overflow it drops the oldest, since watermarks only
+ * grow and the newest error is the most informative. Without a user handler, each error is logged.
  *
  * <p>Handlers run on threads that all inboxes of a context share and that exist only while there is
  * something to deliver; an inbox uses at most one at a time, so that a slow handler holds up no
@@ -40,7 +39,7 @@ public final class ErrorInbox {
 
   /**
    * @param handler the user's, or null
-   * @param delivered told of each error after the user's handler was
+   * @param delivered called for each error after the user's handler
    * @param context whose threads and clock these are
    */
   public ErrorInbox(

@@ -4,9 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * When frames were published, for the latency of acknowledgements and the age of the oldest. Room
- * for a fixed number of frames: where more are unacknowledged, the newest go without. The producer
- * writes, any thread reads, nobody waits.
+ * Records when frames were published, to measure acknowledgement latency and the oldest frame's
+ * age. The capacity is fixed; beyond it, the newest frames get no timestamp. The producer writes
+ * and any thread reads, without blocking.
  */
 public final class PublishTimestamps {
   private static final int FRAMES = 4096;
@@ -22,7 +22,7 @@ public final class PublishTimestamps {
     lastKnown = now;
   }
 
-  /** Notes a frame; producer only. */
+  /** Records a frame; producer only. */
   public void published(long fsn, long ackedFsn, long now) {
     int slot = slotOf(fsn);
     long other = slots.getPlain(slot) - 1;
@@ -34,7 +34,7 @@ public final class PublishTimestamps {
     slots.setRelease(slot, fsn + 1);
   }
 
-  /** Notes that frames are acknowledged, and counts their latency; loop only. */
+  /** Records that frames are acknowledged, and counts their latency; loop only. */
   public void acknowledged(long firstFsn, long lastFsn, long now, SenderCounters counters) {
     for (long fsn = firstFsn; fsn <= lastFsn; fsn++) {
       int slot = slotOf(fsn);
@@ -47,8 +47,8 @@ public final class PublishTimestamps {
   }
 
   /**
-   * Nanoseconds when a frame was published; where that was not noted, when the last acknowledged
-   * one was, which is not later.
+   * Nanoseconds when a frame was published; if that was not noted, when the last acknowledged one
+   * was, which is not later.
    */
   public long of(long fsn) {
     return of(fsn, lastKnown);

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.ConcurrentHistogram;
 
 /**
- * What a sender did so far. Counters only grow; any thread may read them without a lock, and sees
- * each one recent, but not all of one moment.
+ * A sender's cumulative counters. They only grow. Any thread may read them without a lock; each
+ * value is recent, but they do not form an atomic snapshot.
  */
 public final class SenderCounters {
   private static final long LONGEST_LATENCY_MILLIS = 24L * 3600 * 1000;
@@ -38,19 +38,19 @@ public final class SenderCounters {
   }
 
   /**
-   * Attempts to connect again, each host counted: all but the very first, and those that only begin
-   * a symbol dictionary anew.
+   * Reconnect attempts, counted per host. Excludes the very first attempt and those that only reset
+   * the symbol dictionary.
    */
   public long reconnectAttempts() {
     return reconnectAttempts.sum();
   }
 
-  /** Connections made after one was lost; not those that only begin a symbol dictionary anew. */
+  /** Successful reconnects, excluding those that only reset the symbol dictionary. */
   public long reconnectsSucceeded() {
     return reconnectsSucceeded.sum();
   }
 
-  /** Frames sent, each time they were; without dictionary messages. */
+  /** Frames sent, including resends and excluding dictionary messages. */
   public long framesSent() {
     return framesSent.sum();
   }
@@ -60,7 +60,7 @@ public final class SenderCounters {
     return framesReplayed.sum();
   }
 
-  /** Frames that the server acknowledged, durably where that was asked for. */
+  /** Frames that the server acknowledged, durably if that was asked for. */
   public long framesAcked() {
     return framesAcked.sum();
   }
@@ -81,7 +81,7 @@ public final class SenderCounters {
   }
 
   /**
-   * Rows in frames given up by policy, where that could be read, and rows that had become too large
+   * Rows in frames given up by policy, if that could be read, and rows that had become too large
    * for a frame.
    */
   public long rowsDropped() {

@@ -3,11 +3,11 @@ package org.questdbsf.status;
 import java.time.Instant;
 
 /**
- * How a sender does, for people and dashboards; taken at one moment, from any thread.
+ * A snapshot of a sender's health, available from any thread.
  *
  * @param kind the state
  * @param since when this state began
- * @param cause what happened last that was not right, or null
+ * @param cause the most recent problem, or null
  * @param host {@code host:port} of the server connected, or tried last; null before the first
  * @param attempts attempts to connect since the connection was lost; 0 while connected
  */

@@ -12,8 +12,8 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.SenderState.Kind;
 
 /**
- * What the send loop lets others know: how it does, its terminal error, and that acknowledgements
- * went on. The loop writes and never waits; any thread reads or waits.
+ * Publishes the send loop's state, terminal error and acknowledgement progress. The loop writes and
+ * never waits; any thread may read or wait.
  */
 public final class SenderStatus {
   private final String name;
@@ -99,7 +99,7 @@ public final class SenderStatus {
   }
 
   private void announce() {
-    // Orders what was published before the look at who waits; the other half is in await.
+    // Orders earlier writes before the read of the waiters; pairs with await.
     VarHandle.fullFence();
     if (waiters > 0) {
       synchronized (progress) {
@@ -109,7 +109,7 @@ public final class SenderStatus {
   }
 
   /**
-   * Waits until something holds, looked at after each step of the loop.
+   * Waits for a condition, which is checked after each step of the loop.
    *
    * @param nanos longest wait; below 0: no limit
    * @return whether it holds
@@ -176,7 +176,7 @@ public final class SenderStatus {
     }
   }
 
-  /** The user's handler was told of an error. */
+  /** Records that the user's handler received an error. */
   @SuppressWarnings("ReferenceEquality") // the very same error
   public void delivered(SenderError error) {
     TerminalFailure now = failure;
@@ -185,7 +185,7 @@ public final class SenderStatus {
     }
   }
 
-  /** Throws the terminal error if nobody was told of it. */
+  /** Throws the terminal error unless it was already reported. */
   public void checkUnseenError() {
     if (!failureSeen) {
       checkError();

@@ -4,7 +4,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.SenderError;
 
-/** The send loop cannot go on: what the handler is told, and what callers are thrown. */
+/** Stops the send loop. Carries the error for the handler and creates the exception for callers. */
 public final class TerminalFailure extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -23,7 +23,7 @@ public final class TerminalFailure extends Exception {
 
   /** A fresh exception for one caller: a shared one would show another thread's stack. */
   public SfException toException(String sender) {
-    // Category and policy tell about a refusal; where there was none, the code says it better.
+    // Category and policy describe a refusal; for other failures the code is clearer.
     String what = error.status() < 0 ? error.message() : error.describe();
     return new SfException(code, "sender '" + sender + "' stopped: " + what, this);
   }

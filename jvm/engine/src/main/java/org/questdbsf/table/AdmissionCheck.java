@@ -28,14 +28,14 @@ public interface AdmissionCheck {
    */
   void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException;
 
-  /** What a look at the tables found. */
+  /** The result of a table lookup. */
   enum LookResult {
-    /** All are the ones they were. */
+    /** All tables are unchanged. */
     SAME,
     /**
-     * At least one is another one, or has another structure, than when this connection began to
-     * write to it. Frames may be sent, but through a new connection only: a server loses what comes
-     * through one that has written to the old table.
+     * At least one table was replaced or altered since this connection first wrote to it. Further
+     * frames need a new connection: the server loses rows sent through one that wrote to the old
+     * table.
      */
     REPLACED,
     /** The server did not say. */
@@ -55,12 +55,12 @@ public interface AdmissionCheck {
   }
 
   /**
-   * Told of an acknowledgement that does not account for rows of a table: it was replaced, or the
-   * server has lost the rows in another way. The loop's thread.
+   * Called when an acknowledgement does not account for a table's rows: the table was replaced, or
+   * the server lost the rows in another way. Loop's thread only.
    */
   default void unproven(Endpoint endpoint, String table) {}
 
-  /** Whether {@link #admitAgain} can tell if all tables on this server are the ones they were. */
+  /** Whether {@link #admitAgain} can verify the identity of all tables on this server. */
   default boolean identifiesTables(Endpoint endpoint) {
     return false;
   }
@@ -77,7 +77,7 @@ public interface AdmissionCheck {
   }
 
   /**
-   * How old a look may be that is not made for this loop, in nanoseconds.
+   * The maximum age, in nanoseconds, of a lookup reused from another loop.
    *
    * @param quiet whether all that was sent is acknowledged
    */
@@ -88,7 +88,7 @@ public interface AdmissionCheck {
   /**
    * Called on a connection that was admitted, to see whether what was found still holds.
    *
-   * @param since the look must not have begun before, by the clock
+   * @param since the earliest acceptable start of the lookup, by the clock
    * @throws AdmissionDenied if nothing more may be sent
    */
   default LookResult admitAgain(Endpoint endpoint, long since)
@@ -96,7 +96,7 @@ public interface AdmissionCheck {
     return LookResult.SAME;
   }
 
-  /** Sets who is told what people should know; called once, before the first {@link #admit}. */
+  /** Sets the listener for notices. Called once, before the first {@link #admit}. */
   default void onNotice(Consumer<String> listener) {}
 
   /**

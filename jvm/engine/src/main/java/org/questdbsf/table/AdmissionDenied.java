@@ -4,9 +4,9 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
- * An {@link AdmissionCheck} refuses this connection. Terminal: it will not change its mind by
- * itself (a table that does not fit). Otherwise the connection is given up and the next attempt
- * asks again, paced like any other reconnect.
+ * Thrown when an {@link AdmissionCheck} refuses a connection. A terminal denial, such as an
+ * incompatible table, will not resolve itself. Otherwise the loop reconnects with the usual pacing
+ * and checks again.
  */
 public final class AdmissionDenied extends Exception {
   private static final long serialVersionUID = 1L;

@@ -15,9 +15,9 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Writes CREATE TABLE statements for QuestDB, with every name quoted. A statement travels in the
- * head of a request, for which servers have little room: where a table has very many columns, the
- * rest of them comes with the rows, or is added one by one.
+ * Builds CREATE TABLE statements for QuestDB, with every name quoted. A statement travels in the
+ * request header, whose size is limited. Columns that do not fit are created from the rows or added
+ * one by one.
  */
 public final class CreateTable {
   /** Bytes of a statement in a request; a server's head has 64 KB by default, some proxy's 16. */
@@ -92,8 +92,8 @@ public final class CreateTable {
   }
 
   /**
-   * As many columns as have room: keys in any case, then those of which a server would make another
-   * type from the rows, then the rest.
+   * Selects the columns that fit: always the keys, then those for which the server would infer
+   * another type, then the rest.
    */
   private static Set<TableSpec.Column> fitting(
       List<TableSpec.Column> columns, List<String> keys, int room) {
@@ -113,7 +113,7 @@ public final class CreateTable {
     return chosen;
   }
 
-  /** Whether a server makes just this column when the first row with it comes. */
+  /** Whether the server would create exactly this column from the first row that has it. */
   static boolean isMadeByRows(TableSpec.Column column) {
     return column.type() != QwpType.LONG_ARRAY // of which QuestDB has no column
         && column.equals(TableTypes.plain(column.name(), column.type()));
@@ -133,7 +133,7 @@ public final class CreateTable {
     return URLEncoder.encode(part.toString(), StandardCharsets.UTF_8).length() + 4;
   }
 
-  /** A statement for people: its beginning, where it is long. */
+  /** Abbreviates a long statement for display. */
   static String shown(String sql) {
     return sql.length() <= 2 * SHOWN_CHARACTERS
         ? sql

@@ -17,13 +17,13 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * Gives its dedup keys to a table that the server made anew for rows on the way, after the one with
- * the asked-for keys was dropped. Without them, rows that are sent again would be there twice.
+ * Restores the dedup keys of a table that was dropped and that the server recreated from in-flight
+ * rows. Without the keys, resent rows would be duplicated.
  *
- * <p>Only where the table was to be created with keys, this process has seen it with them, and
+ * <p>Applies only if the table was to be created with keys, this process has seen it with them, and
  * another table of that name has none at all: a table that is found without keys at first, or with
- * other keys, is somebody's own. Remembered for all lanes of a context, since a new lane may be the
- * first to meet the new table. Any thread.
+ * other keys, is left alone. The state is shared by all lanes of a context, since a new lane may be
+ * the first to meet the new table. Any thread.
  */
 final class DedupKeyRepair {
   private record At(Endpoint endpoint, String table) {}
@@ -44,14 +44,14 @@ final class DedupKeyRepair {
     this.hadKeys = HAD_KEYS.in(sql.context());
   }
 
-  /** Takes note of a table that has the keys it was to be created with. */
+  /** Records a table that has the keys it was to be created with. */
   void note(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
     if (isAskedFor(spec) && TableCompatibility.sameNames(wanted(spec, found), found.dedupKeys())) {
       hadKeys.put(at(endpoint, spec), found.identity());
     }
   }
 
-  /** Whether the table has lost its keys by being made anew. */
+  /** Whether the table lost its keys when it was recreated. */
   boolean isDue(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
     String keyed = hadKeys.get(at(endpoint, spec));
     return isAskedFor(spec)
@@ -65,8 +65,8 @@ final class DedupKeyRepair {
   }
 
   /**
-   * The asked-for keys by the names of the table that is there: the server names the designated
-   * timestamp in its own way. Empty while the table does not show a column for each.
+   * The requested keys, using the existing table's column names, since the server picks its own
+   * name for the designated timestamp. Empty until every key has a column.
    */
   static Set<String> wanted(TableSpec spec, TableLookup.Found found) {
     Set<String> there = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
@@ -79,8 +79,8 @@ final class DedupKeyRepair {
   }
 
   /**
-   * Enables the keys and waits until they show. What was just made shows its columns only after a
-   * while, too.
+   * Enables the keys and waits until they are visible. A new table's columns also appear with a
+   * delay.
    *
    * @return the table as it is then
    * @throws AdmissionDenied when the server refuses, or they do not show for 10 s
@@ -117,10 +117,10 @@ final class DedupKeyRepair {
     throw denied(false, endpoint, spec, why, null);
   }
 
-  /** What people should know afterwards. */
+  /** The notice to report after a repair. */
   static String notice(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
-    return ("table '%s' on %s was dropped while rows were on the way, and the server made it"
-            + " anew without the keys; they were enabled with %s. Names, partitioning and TTL"
+    return ("table '%s' on %s was dropped while rows were on the way, and the server recreated"
+            + " it without the keys; they were enabled with %s. Names, partitioning and TTL"
             + " are the server's choice: to have the table as asked for, stop the senders, drop"
             + " it once more, and start them again.")
         .formatted(found.table(), endpoint, statement(found.table(), wanted(spec, found)));
@@ -138,7 +138,7 @@ final class DedupKeyRepair {
         terminal,
         ErrorCode.TABLE_MISMATCH,
         spec.table(),
-        ("table '%s' on %s was dropped while rows were on the way, and the server made it anew"
+        ("table '%s' on %s was dropped while rows were on the way, and the server recreated it"
              + " without the dedup keys %s, which cannot be enabled: %s; drop the table or enable"
              + " the keys by hand before the query is started again.")
             .formatted(

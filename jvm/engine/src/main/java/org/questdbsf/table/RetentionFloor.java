@@ -40,7 +40,7 @@ public final class RetentionFloor {
     newest.set(NONE);
   }
 
-  /** Takes note of a row that was written. */
+  /** Records a row that was written. */
   public void observe(long micros) {
     if (micros > newest.get()) {
       newest.accumulateAndGet(micros, Math::max);

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * Reads what a server says when it refuses SQL. It is judged by its HTTP status and by how the text
- * begins: the rest of it holds names of users' tables and columns.
+ * Classifies a server's SQL errors by HTTP status and message prefix. The rest of a message is
+ * ignored because it contains user-defined table and column names.
  */
 final class SqlErrors {
   private static final int BAD_REQUEST = 400;
@@ -19,7 +19,7 @@ final class SqlErrors {
   private static final Pattern BEFORE =
       Pattern.compile("^(Could not create table, )?(\\[-?\\d+]: )?");
 
-  /** How texts begin that speak of the moment, not of the statement. */
+  /** Message prefixes of transient errors. */
   private static final List<String> PASSING =
       List.of(
           "No space left",
@@ -37,7 +37,7 @@ final class SqlErrors {
 
   private SqlErrors() {}
 
-  /** The server's words with its HTTP status, or ours where it said nothing. */
+  /** The server's message and HTTP status, or the client's message if there was no response. */
   static String of(SqlFailure e) {
     String said = e.serverMessage() == null ? e.getMessage() : e.serverMessage();
     return e.httpStatus() == 0 ? said : "HTTP " + e.httpStatus() + ", " + said;

@@ -12,16 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which tables are suspended, as far as the senders that share this have seen: their WAL takes rows
- * and acknowledges them, and none shows until somebody resumes it. A change is logged and told
- * once, by whichever sender sees it first, and the newest look counts for all of them. Thread-safe.
+ * Tracks suspended tables for a group of senders. The WAL of such a table acknowledges rows, but
+ * they stay invisible until it is resumed. The first sender to see a change logs and reports it
+ * once. The newest lookup applies to all senders. Thread-safe.
  */
 public final class SuspendedTables {
   private static final Logger LOG = LoggerFactory.getLogger(SuspendedTables.class);
 
   private record At(Endpoint endpoint, String table) {}
 
-  /** What was said last, and when that was heard. */
+  /** The last status and when it was observed. */
   private record Word(boolean suspended, long heard) {}
 
   /** Tables that were suspended at some time. */
@@ -29,24 +29,24 @@ public final class SuspendedTables {
 
   private final Consumer<String> noticeListener;
 
-  /** Nothing is known yet; changes are logged, and nobody else is told. */
+  /** Creates an empty tracker that only logs changes. */
   public SuspendedTables() {
     this(text -> {});
   }
 
   /**
-   * Nothing is known yet.
+   * Creates an empty tracker.
    *
-   * @param noticeListener what people should know, on the thread of a send loop; must be quick
+   * @param noticeListener receives notices on the thread of a send loop; must be quick
    */
   public SuspendedTables(Consumer<String> noticeListener) {
     this.noticeListener = noticeListener;
   }
 
   /**
-   * Takes note of what a server said of a table.
+   * Records the status that a server reported for a table.
    *
-   * @param asked when it was asked: of two looks at once one counts
+   * @param asked when it was asked: only one of two overlapping lookups counts
    * @param now when the answer is there, by the same clock
    */
   void heard(Endpoint endpoint, String table, boolean suspended, long asked, long now) {

@@ -12,11 +12,10 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.Clock;
 
 /**
- * Whether the tables of one send loop are still those that were checked. Nothing tells a client
- * that a table was dropped: the server loses the next frame and makes the table anew, without keys,
- * for the one after it. Two things give it away: an acknowledgement that does not account for its
- * frames ({@code OkAudit}), and SQL, by which servers say which table has a name at the moment.
- * Loop's thread only.
+ * Detects whether a send loop's tables were replaced after their check. Clients are not notified of
+ * a drop: the server loses the next frame and recreates the table, without keys, for the one after
+ * it. Two signals reveal this: an acknowledgement that does not account for its frames ({@code
+ * OkAudit}), and the table identity that SQL reports. Loop's thread only.
  */
 final class TableChangeDetector {
   /** What a check found under a name. */
@@ -36,7 +35,7 @@ final class TableChangeDetector {
 
   private record At(Endpoint endpoint, String table) {}
 
-  /** A pause between frames this long, and the next frame waits for a look. */
+  /** After a pause this long, the next frame waits for a lookup. */
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -60,9 +59,9 @@ final class TableChangeDetector {
   }
 
   /**
-   * @param quietNanos how old a look may be when nothing is on its way
-   * @param busyNanos how old a look may be in any case
-   * @param costFactor a look may be so many times as old as it took
+   * @param quietNanos how old a lookup may be when nothing is in flight
+   * @param busyNanos how old a lookup may be in any case
+   * @param costFactor a lookup may be so many times as old as it took
    */
   TableChangeDetector(long quietNanos, long busyNanos, int costFactor, Clock clock) {
     this.quietNanos = quietNanos;
@@ -93,12 +92,12 @@ final class TableChangeDetector {
     return absent.contains(at(endpoint, table));
   }
 
-  /** Whether a look can tell if the table is another one than at its check. */
+  /** Whether a lookup can detect that the table was replaced since its check. */
   boolean identifies(Endpoint endpoint, String table) {
     return seen(endpoint, table) != null || isAbsent(endpoint, table);
   }
 
-  /** The later of a time and the last check: an older look knows less than that check. */
+  /** The later of a time and the last check: an older lookup knows less than that check. */
   long notBefore(long since) {
     return since - checkedAt >= 0 ? since : checkedAt;
   }
@@ -121,7 +120,7 @@ final class TableChangeDetector {
     return seen.get(at(endpoint, table));
   }
 
-  /** Names of the tables that a look can tell of on a server. */
+  /** Names of the tables that a lookup can identify on a server. */
   List<String> tables(Endpoint endpoint) {
     return Stream.concat(seen.keySet().stream(), absent.stream())
         .filter(at -> at.endpoint.equals(endpoint))
@@ -142,8 +141,8 @@ final class TableChangeDetector {
   /**
    * All tables were looked at.
    *
-   * @param began when the look began, by the clock
-   * @param nanos what a look costs, as far as this one tells
+   * @param began when the lookup began, by the clock
+   * @param nanos what a lookup costs, as far as this one tells
    */
   void looked(long began, long nanos) {
     lookedAt = began;
@@ -153,7 +152,7 @@ final class TableChangeDetector {
   /**
    * Whether to look again.
    *
-   * @param quiet whether nothing is on its way
+   * @param quiet whether nothing is in flight
    */
   boolean isDue(boolean quiet, long now) {
     if (seen.isEmpty() && absent.isEmpty()) {
@@ -163,7 +162,7 @@ final class TableChangeDetector {
     return age >= mayBeOld(quiet) && age >= costFactor * cost;
   }
 
-  /** How long ago a look may have begun that another loop asked for. */
+  /** The maximum age of a lookup reused from another loop. */
   long mayBeOld(boolean quiet) {
     return quiet ? quietNanos : busyNanos;
   }

@@ -20,17 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends nothing for a table before the table was found to fit, or was created as asked for, on this
- * connection's server: otherwise the server would make it itself, without keys. One check belongs
- * to one send loop; {@link #require}, {@link #facts}, {@link #retentionFloor} and {@link
- * #suspendedTables} may be called by any thread. Results hold as long as the connection and the
- * table: {@link TableChangeDetector} says when to look whether it is still the same, {@link
- * DedupKeyRepair} mends one that the server has made anew.
+ * Holds back a table's frames until the table is known to be compatible, or has been created as
+ * requested, on the connected server. Otherwise the server would create it without keys. Each send
+ * loop has its own check; any thread may call {@link #require}, {@link #facts}, {@link
+ * #retentionFloor} and {@link #suspendedTables}. Results stay valid until the connection or the
+ * table changes. {@link TableChangeDetector} decides when to check again, and {@link
+ * DedupKeyRepair} repairs a table that the server has recreated.
  *
  * <p>Columns that the rows carry and the table lacks are legal: the server adds them. Where the
  * server gives no access to SQL (401, 403, 404, 405) there is one WARN and rows are sent unchecked,
- * unless something was asked for that only the check can keep, or the rows would spoil a table that
- * the server makes. A table that SQL cannot read is an error: rows sent to it are lost.
+ * unless a requested guarantee depends on the check, or the rows would spoil a table that the
+ * server makes. A table that SQL cannot read is an error: rows sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = LoggerFactory.getLogger(TableCheck.class);
@@ -78,27 +78,25 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   /**
-   * Adds a table, or replaces what is asked of it; takes effect before the next frame is sent. Must
-   * be called before the first frame for it is published.
+   * Adds a table, or replaces its requirements; takes effect before the next frame is sent. Must be
+   * called before the first frame for it is published.
    */
   public synchronized void require(TableSpec spec) {
     Required before = required.get(key(spec.table()));
     if (before == null || !before.spec.equals(spec)) {
-      // The table first: whoever sees the new version must find it.
+      // Add the table first: a thread that sees the new version must find it.
       long next = version.get() + 1;
       required.put(key(spec.table()), new Required(spec, next));
       version.set(next);
     }
   }
 
-  /** What is asked of the tables so far. */
+  /** The table requirements registered so far. */
   public Collection<TableSpec> required() {
     return required.values().stream().map(Required::spec).toList();
   }
 
-  /**
-   * What the table was found to be; empty before its first check and where it cannot be checked.
-   */
+  /** The table's metadata; empty before its first check or if it cannot be checked. */
   public Optional<TableFacts> facts(String table) {
     return Optional.ofNullable(facts.get(key(table)));
   }
@@ -109,8 +107,8 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   /**
-   * Which of its tables are suspended on the server it was last admitted to, as of the last look at
-   * it; names in lower case. Any thread.
+   * Which of its tables are suspended on the server it was last admitted to, as of the last lookup
+   * on it; names in lower case. Any thread.
    */
   public Set<String> suspendedTables() {
     Endpoint endpoint = admitted;
@@ -265,9 +263,9 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   /**
-   * With {@code on_missing_table=fail} a table that was gone in mid-stream ends the sender, also
-   * where the server has made it anew for rows on the way. One that somebody dropped and created
-   * again is written to like any other.
+   * With {@code on_missing_table=fail}, a table that disappears mid-stream fails the sender, even
+   * if the server recreated it from in-flight rows. A table that a user dropped and recreated is
+   * written to as usual.
    */
   private void refuseServersOwn(
       Endpoint endpoint, TableSpec spec, TableChangeDetector.Seen before, TableLookup.Found found)

@@ -13,7 +13,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 
-/** Compares a table with what is asked of it. Every difference is terminal: it stays. */
+/** Compares a table with its requirements. Every mismatch is terminal, because it will persist. */
 final class TableCompatibility {
   /** What a server calls the designated timestamp of a table that it makes. */
   private static final String SERVERS_TIMESTAMP = "timestamp";

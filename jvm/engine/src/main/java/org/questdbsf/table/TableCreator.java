@@ -12,7 +12,7 @@ import org.questdbsf.qwp.Names;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What to do about a table that is not there: have it made as asked for, or say why not. */
+/** Creates a missing table as requested, or explains why it cannot. */
 final class TableCreator {
   private static final Logger LOG = LoggerFactory.getLogger(TableCreator.class);
 
@@ -24,7 +24,7 @@ final class TableCreator {
     this.lookup = lookup;
   }
 
-  /** The table as it was made, here or meanwhile by somebody else. */
+  /** Returns the table, whether this call or a concurrent client created it. */
   TableLookup.Found create(Endpoint endpoint, TableSpec spec)
       throws AdmissionDenied, InterruptedException {
     if (spec.onMissing() == OnMissingTable.FAIL) {

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a table was found to be at its last check.
+ * A table's metadata as of its last check.
  *
  * @param table its name as the server writes it
  * @param columns type by column name, as the server writes them, in the table's order

@@ -15,23 +15,23 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * Looks at the tables of one server for all send loops of a context: at most one look at a time, on
- * a connection that is kept, and at most twenty in a second, however many loops ask. A look answers
- * all who asked before it began; who asks while it runs waits for the next, unless an older one is
- * good enough. Thread-safe.
+ * Shares table lookups on one server among all send loops of a context. Lookups run one at a time
+ * on a persistent connection, at most twenty a second. A lookup serves all callers that asked
+ * before it began. Later callers wait for the next one, unless an older result is recent enough.
+ * Thread-safe.
  *
- * <p>There is no thread behind it: of those who wait for the next look, the first makes it for all.
- * Where that one is interrupted, another takes its place.
+ * <p>There is no background thread: the first waiter runs the lookup for all. If it is interrupted,
+ * another takes its place.
  */
 final class TableLooks {
   /**
-   * What a look found.
+   * What a lookup found.
    *
    * @param began when it began, by the clock
    * @param dialed when its connection began to be made
    * @param nanos what it took
    * @param names the tables that were looked for, in lower case
-   * @param there those that are there, by these names; null where the look failed
+   * @param there those that are there, by these names; null if the lookup failed
    * @param failure why it failed, or null
    */
   record Answer(
@@ -58,7 +58,7 @@ final class TableLooks {
 
   private record Question(Set<String> tables, long since, long dialedSince) {}
 
-  /** A look that is still to be made, or runs. */
+  /** A pending or running lookup. */
   private static final class Turn {
     final Set<String> names = new HashSet<>();
     long dialedSince;
@@ -84,13 +84,13 @@ final class TableLooks {
     }
   }
 
-  /** From the beginning of one look to that of the next. */
+  /** The minimum interval between the starts of two lookups. */
   private static final long APART_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Looking takes at most a quarter of the time where the server's SQL is slow, ... */
   private static final int COST_FACTOR = 4;
 
-  /** ... but no loop waits longer than this for a look to begin. */
+  /** ... but no loop waits longer than this for a lookup to begin. */
   private static final long MOST_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Tables that nobody asked for this long are not looked at any more. */
@@ -99,7 +99,7 @@ final class TableLooks {
   private static final PerContext<Map<Object, TableLooks>> SERVERS =
       PerContext.of(ConcurrentHashMap::new);
 
-  private final SqlSession sql; // of whoever makes the look
+  private final SqlSession sql; // used by the thread that runs the lookup
   private final Clock clock;
 
   // Guarded by this.
@@ -118,12 +118,12 @@ final class TableLooks {
   }
 
   /**
-   * Looks at tables, or takes what a look found that another loop asked for.
+   * Looks up tables, or reuses the result of another loop's lookup.
    *
    * @param tables names in lower case
-   * @param since when the look must not have begun before, by the clock
-   * @param dialedSince when its connection must not have been made before: behind one address may
-   *     be one server today and another tomorrow
+   * @param since the earliest acceptable start of the lookup, by the clock
+   * @param dialedSince the earliest acceptable start of its connection, since the server behind an
+   *     address can change
    * @throws SqlFailure when the secret of the connection cannot be resolved
    */
   static Answer look(

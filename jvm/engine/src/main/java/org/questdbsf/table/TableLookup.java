@@ -17,15 +17,15 @@ import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.net.sql.SqlSession;
 
 /**
- * Asks one server about a table. Servers differ in which columns {@code tables()} has, so all are
- * read and the missing ones taken as not said.
+ * Queries one server for table metadata. The columns of {@code tables()} vary between servers, so
+ * all are read and missing ones count as unknown.
  */
 final class TableLookup {
   /**
    * What the server said.
    *
    * @param identity changes when the table is dropped and created again
-   * @param view what it is instead of a table, for people; null for a table
+   * @param view what it is instead of a table, for display; null for a table
    * @param designatedType its SQL type, or null without a designated timestamp
    * @param ttlValue 0: none
    */
@@ -47,7 +47,7 @@ final class TableLookup {
    * What the list of all tables says of one.
    *
    * @param table as the server writes it
-   * @param suspended null where this server does not say it there
+   * @param suspended null if this server does not say it there
    */
   record TableSummary(String table, String identity, Boolean suspended) {}
 
@@ -74,7 +74,7 @@ final class TableLookup {
       try {
         return Optional.of(details(endpoint, row));
       } catch (SqlFailure e) {
-        // It may have been dropped between two questions, and made anew.
+        // The table may have been dropped and recreated between two queries.
         SqlResult now = e.httpStatus() == BAD_REQUEST ? entry(endpoint, table) : row;
         if (!now.rows().isEmpty() && identity(now, 0).equals(identity(row, 0))) {
           if (SqlErrors.saysMissing(e)) {
@@ -89,7 +89,7 @@ final class TableLookup {
   }
 
   /**
-   * Which tables have these names at the moment, and how they are.
+   * Returns the current identity and status of the named tables.
    *
    * @return by name in lower case; without those that are not there
    */

@@ -6,18 +6,18 @@ import java.util.Objects;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * What a stream of rows asks of a table. Immutable.
+ * The requirements that a stream of rows places on a table. Immutable.
  *
  * @param table name of the table
  * @param columns columns that the rows carry, without the designated timestamp
- * @param designatedType TIMESTAMP or TIMESTAMP_NANOS; null where the server assigns the time
+ * @param designatedType TIMESTAMP or TIMESTAMP_NANOS; null if the server assigns the time
  * @param createDdl statement that creates the table, made by {@link CreateTable}; null if it may
  *     not be created
  * @param dedupKeys keys that {@code createDdl} gives the table; a table that is there with other
  *     keys is warned about
  * @param requireDedup whether a table without dedup keys is refused
  * @param updateKeys keys that the table must have, no more and no fewer; empty: any
- * @param onMissing what is done where the table is not there
+ * @param onMissing how to handle a missing table
  */
 public record TableSpec(
     String table,
@@ -53,7 +53,7 @@ public record TableSpec(
     }
   }
 
-  /** Nothing is asked of the table, which the server makes where it is missing. */
+  /** A spec without requirements; the server creates the table if it is missing. */
   public static TableSpec leftToServer(String table, List<Column> columns, QwpType designatedType) {
     return new TableSpec(
         table,
@@ -72,7 +72,7 @@ public record TableSpec(
         table, columns, designatedType, createDdl, dedupKeys, requireDedup, updateKeys, onMissing);
   }
 
-  /** Whether the check must be possible: without it, what was asked for cannot be kept. */
+  /** Whether the check is mandatory because a requested guarantee depends on it. */
   boolean mustBeChecked() {
     return onMissing == OnMissingTable.CREATE || requireDedup || !updateKeys.isEmpty();
   }

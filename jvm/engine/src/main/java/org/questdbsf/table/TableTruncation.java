@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 public final class TableTruncation {
   private static final Logger LOG = LoggerFactory.getLogger(TableTruncation.class);
 
-  /** Looks at whether the table is empty yet, and the pause between two of them. */
+  /** How often to poll for an empty table, and the pause between polls. */
   private static final int LOOKS = 200;
 
   private static final long PAUSE_MILLIS = 50;
@@ -58,8 +58,8 @@ public final class TableTruncation {
   }
 
   /**
-   * Until the server has applied what it took, within bounds: before that, a look at the table
-   * still finds the old newest row, and by it rows would be refused that the TTL keeps.
+   * Waits, for a bounded time, until the server has applied the truncation. Until then a lookup
+   * finds the old newest row, and rows that the TTL keeps would be refused.
    */
   private static void awaitApplied(SqlOverHttp sql, Endpoint host, String table)
       throws InterruptedException {

@@ -13,9 +13,9 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * Wire types and QuestDB's column types: which type a new column gets, and which existing column
  * takes a value unchanged.
  *
- * <p>A server converts far more than fits here, often without a word: a LONG in a DOUBLE column
- * loses digits, nanoseconds in a TIMESTAMP column lose three, a text in a CHAR column loses all but
- * its first character. So a pair fits only if every value of the wire type reads back as the same
+ * <p>A server converts far more than fits here, often silently: a LONG in a DOUBLE column loses
+ * digits, nanoseconds in a TIMESTAMP column lose three, a text in a CHAR column loses all but its
+ * first character. So a pair fits only if every value of the wire type reads back as the same
  * value. A number written out as text does not: it was a number.
  */
 public final class TableTypes {

@@ -1,5 +1,5 @@
 /**
- * What is asked of tables, by SQL, before rows are sent to them.
+ * Checks and creates tables by SQL before rows are sent to them.
  *
  * <p>Read in this order: {@link org.questdbsf.table.AdmissionCheck} (what a send loop asks) and
  * {@link org.questdbsf.table.AdmissionDenied}, {@link org.questdbsf.table.TableSpec} (what rows
@@ -8,9 +8,9 @@
  * {@link org.questdbsf.table.TableFacts} and {@link org.questdbsf.table.RetentionFloor} (what was
  * found); {@code TableCreator} with {@link org.questdbsf.table.CreateTable}; then {@code
  * TableChangeDetector}, {@code TableLooks} and {@code DedupKeyRepair} for tables that are dropped
- * while rows are on the way, {@link org.questdbsf.table.SuspendedTables}, and {@link
- * org.questdbsf.table.TableTruncation} for a write that replaces all rows. {@code SqlErrors} reads
- * what a server says to SQL.
+ * while rows are in flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
+ * org.questdbsf.table.TableTruncation} for a write that replaces all rows. {@code SqlErrors}
+ * classifies SQL errors.
  *
  * <p>May depend on: {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code error},
  * {@code runtime}. Must not depend on: settings, slots, a loop.

@@ -19,17 +19,17 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.table.TableSpec;
 
 /**
- * Where the frames of a slot are to go: the content of {@code .target}, written and forced before
- * the first frame, read by whoever adopts the slot later. Immutable; holds no secret.
+ * The destination of a slot's frames, stored in {@code .target}. It is written and forced before
+ * the first frame, and read when the slot is adopted. Immutable; holds no secret.
  *
  * @param targetId {@code target_id} of the sender
  * @param user identity of the sender: {@code basic:NAME}, {@code token} or {@code none}. A token
  *     has no name that may be written down
  * @param hosts servers of the sender
- * @param tables what was asked of the tables, so that an adopter asks the same
- * @param batchCap smallest cap of a server that was seen, in bytes; 0 where none was
- * @param application what wrote the slot, for people
- * @param writtenOn host that wrote it, for people
+ * @param tables the table requirements, which an adopter also enforces
+ * @param batchCap smallest cap of a server that was seen, in bytes; 0 if none was
+ * @param application what wrote the slot, for display
+ * @param writtenOn host that wrote it, for display
  */
 public record SlotTarget(
     Optional<String> targetId,

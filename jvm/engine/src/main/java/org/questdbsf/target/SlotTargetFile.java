@@ -49,14 +49,13 @@ public final class SlotTargetFile {
     return target.batchCap();
   }
 
-  /** What is asked of the tables of the slot's frames. */
+  /** The table requirements of the slot's frames. */
   public synchronized List<TableSpec> tables() {
     return target.tables();
   }
 
   /**
-   * Notes what is asked of tables, before the first frame of a new one, so that an adopter asks the
-   * same.
+   * Records the table requirements for a later adopter. Call it before a new table's first frame.
    *
    * @throws SfException DISK_FAILED
    */
@@ -69,7 +68,7 @@ public final class SlotTargetFile {
     target = wider;
   }
 
-  /** Notes a cap; that this fails costs no row. */
+  /** Records a batch cap. A failure here loses no rows. */
   public synchronized void rememberCap(int cap) {
     if (!readable) {
       return;

@@ -198,7 +198,7 @@ class AckAuditTest {
       sender.awaitAcked(Senders.publish(sender, "t", 0, 1));
       server.transactions.remove("t");
       Senders.publish(sender, "t", 1, 2);
-      assertTrueEventually(() -> sender.counters().acksRejected() == 1, "counts anew");
+      assertTrueEventually(() -> sender.counters().acksRejected() == 1, "counts from the start");
     }
   }
 

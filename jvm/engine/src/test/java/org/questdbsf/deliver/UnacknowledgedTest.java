@@ -79,7 +79,7 @@ class UnacknowledgedTest {
     }
   }
 
-  /** Nor does a sender wait for ever for a server that makes nothing durable. */
+  /** Nor does a sender wait indefinitely for a server that makes nothing durable. */
   @Test
   void aServerThatMakesNothingDurableIsLeftInTheEnd() throws Exception {
     Recorder recorder = new Recorder((session, sequence, n, message) -> session.ok(sequence));

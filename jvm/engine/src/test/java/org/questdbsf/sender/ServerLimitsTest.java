@@ -86,7 +86,7 @@ class ServerLimitsTest {
     assertEquals(7, dictionary.idOf("s7"));
   }
 
-  /** Another client's slot may have more: its frames are sent, and new ones begin anew. */
+  /** Another client's slot may have more: its frames are sent, and new ones start over. */
   @Test
   void aLargerRecoveredDictionaryIsNotCarriedOn() {
     RecoveredSymbols recovered = new RecoveredSymbols();

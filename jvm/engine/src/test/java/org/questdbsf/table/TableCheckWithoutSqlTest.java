@@ -189,8 +189,8 @@ class TableCheckWithoutSqlTest {
   }
 
   /**
-   * Sent unchecked, its rows would make it anew, without keys. Servers may list a table for a
-   * moment after it was dropped.
+   * Sent unchecked, its rows would recreate it, without keys. Servers may list a table for a moment
+   * after it was dropped.
    */
   @ParameterizedTest
   @CsvSource(

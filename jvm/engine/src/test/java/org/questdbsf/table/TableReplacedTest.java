@@ -33,7 +33,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.testserver.CutRule;
 
-/** A table is dropped under a live connection. The server makes it anew for the next frame. */
+/** A table is dropped under a live connection. The server recreates it for the next frame. */
 @Timeout(300)
 class TableReplacedTest extends WithTestServer {
   private static final long NEVER = Long.MAX_VALUE;
@@ -146,7 +146,7 @@ class TableReplacedTest extends WithTestServer {
   }
 
   /**
-   * Drops the table under two frames, of which the server loses the first and makes the table anew
+   * Drops the table under two frames, of which the server loses the first and recreates the table
    * for the second; nothing is acknowledged.
    */
   private void dropUnderTwoFrames(Sender sender, int frame) throws Exception {
@@ -155,7 +155,7 @@ class TableReplacedTest extends WithTestServer {
     Senders.publish(sender, table, frame * 10L, frame * 10L + 10);
     Senders.publish(sender, table, frame * 10L + 10, frame * 10L + 20);
     server.awaitRows(table, 10);
-    assertEquals(Set.of(), keys(), "the server has made it anew");
+    assertEquals(Set.of(), keys(), "the server has recreated it");
   }
 
   @ParameterizedTest
