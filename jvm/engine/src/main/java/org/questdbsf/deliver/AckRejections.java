@@ -60,7 +60,7 @@ final class AckRejections {
     }
     if (nameless) {
       if (activity.foundNameless()) {
-        tellNameless(endpoint);
+        reportNameless(endpoint);
       }
       return OkAudit.Verdict.PROVEN;
     }
@@ -77,7 +77,7 @@ final class AckRejections {
     return context.ring().ackedFsn() + 1;
   }
 
-  private void tellNameless(Endpoint endpoint) {
+  private void reportNameless(Endpoint endpoint) {
     String text =
         ("Server %s acknowledges rows without naming their tables. Its word is taken for it: rows"
                 + " that it loses when a table is dropped, renamed or recreated are not noticed.")

@@ -106,7 +106,7 @@ final class DeliveryOpener {
             counters,
             engine);
     if (slot != null) {
-      slot.report().missing().forEach(frames -> tell(frames, slot, inbox, counters));
+      slot.report().missing().forEach(frames -> reportMissing(frames, slot, inbox, counters));
     }
     return new SendLoopContext(
         engine,
@@ -126,7 +126,7 @@ final class DeliveryOpener {
         slot == null ? note -> {} : slot::noteOutage);
   }
 
-  private void tell(
+  private void reportMissing(
       RecoveryReport.Missing frames, Slot slot, ErrorInbox inbox, SenderCounters counters) {
     counters.framesMissing.add(frames.toFsn() - frames.fromFsn() + 1);
     inbox.offer(

@@ -32,7 +32,7 @@ final class FrameTransmitter {
   private static final long CLOSE_MILLIS = 1000;
 
   /** Servers acknowledge what one read brought at once; one that does not is not waited for. */
-  private static final long PATIENCE = TimeUnit.SECONDS.toNanos(1);
+  private static final long ACK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long DISCARD_MILLIS = 250;
 
@@ -326,7 +326,7 @@ final class FrameTransmitter {
           && audit.shouldWait()
           && !context.admission().identifiesTables(connection.endpoint())) {
         waitFor = inFlight.lastSequence();
-        waitUntil = clock.nanoTime() + PATIENCE;
+        waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
         return null;
       }
       if (catchUp != null && inFlight.fresh()) {

@@ -20,10 +20,10 @@ final class KeepaliveMonitor {
 
   static final int DURABLE_FACTOR = 10;
 
-  private static final long PATIENCE = TimeUnit.SECONDS.toNanos(1);
+  private static final long IDLE_BEFORE_PING = TimeUnit.SECONDS.toNanos(1);
   private static final long FOREVER = TimeUnit.SECONDS.toNanos(3600);
 
-  private final long patience;
+  private final long idleBeforePing;
   private final long ackTimeout;
   private final long keepalive;
   private boolean waiting;
@@ -35,7 +35,7 @@ final class KeepaliveMonitor {
 
   KeepaliveMonitor(long ackTimeoutMillis, long keepaliveMillis, long now) {
     this.ackTimeout = TimeUnit.MILLISECONDS.toNanos(ackTimeoutMillis);
-    this.patience = Math.min(PATIENCE, ackTimeout / 2);
+    this.idleBeforePing = Math.min(IDLE_BEFORE_PING, ackTimeout / 2);
     this.keepalive = TimeUnit.MILLISECONDS.toNanos(keepaliveMillis);
     this.lastOutbound = now;
     this.lastPing = now;
@@ -101,7 +101,7 @@ final class KeepaliveMonitor {
       if (now - waitingSince >= ackTimeout) {
         return Verdict.DEAD;
       }
-      if (now - later(lastPing, waitingSince) >= patience) {
+      if (now - later(lastPing, waitingSince) >= idleBeforePing) {
         return Verdict.PING;
       }
     }
@@ -114,7 +114,7 @@ final class KeepaliveMonitor {
   long nanosToNextCheck(long now, boolean confirmationsPending) {
     long next = FOREVER;
     if (waiting) {
-      long ping = later(lastPing, waitingSince) + patience;
+      long ping = later(lastPing, waitingSince) + idleBeforePing;
       next = Math.min(ping - now, waitingSince + ackTimeout - now);
     }
     if (confirmationsPending) {

@@ -11,13 +11,13 @@ public final class ReconnectPacer {
   public static final int MOST_A_SECOND = 20;
 
   private static final long SECOND = SECONDS.toNanos(1);
-  private static final long PATIENCE = SECONDS.toNanos(10);
+  private static final long SLOW_DOWN_AFTER = SECONDS.toNanos(10);
 
   private final int most;
   private final long[] attempts;
   private int made;
-  private boolean fruitless;
-  private long fruitlessSince;
+  private boolean noProgress;
+  private long noProgressSince;
   private long lastRound;
 
   public ReconnectPacer(int mostASecond) {
@@ -31,7 +31,7 @@ public final class ReconnectPacer {
     if (made >= most) {
       wait = attempts[made % most] + SECOND - now;
     }
-    if (firstOfRound && fruitless && now - fruitlessSince >= PATIENCE) {
+    if (firstOfRound && noProgress && now - noProgressSince >= SLOW_DOWN_AFTER) {
       wait = Math.max(wait, lastRound + SECOND - now);
     }
     return Math.max(0, wait);
@@ -45,14 +45,14 @@ public final class ReconnectPacer {
     if (firstOfRound) {
       lastRound = now;
     }
-    if (!fruitless) {
-      fruitless = true;
-      fruitlessSince = now;
+    if (!noProgress) {
+      noProgress = true;
+      noProgressSince = now;
     }
   }
 
   /** Frames were acknowledged. */
   void progressed() {
-    fruitless = false;
+    noProgress = false;
   }
 }

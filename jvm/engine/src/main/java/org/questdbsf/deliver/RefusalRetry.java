@@ -127,7 +127,7 @@ final class RefusalRetry {
   private void count(long head, String text, String host) throws TerminalFailure {
     long now = context.clock().nanoTime();
     int ends = unanswered.ended(head, now);
-    String told =
+    String description =
         ends
             + " connections in a row ended after this frame was sent, and it was not acknowledged;"
             + " it is kept and sent again. Look at the server's log, and at proxies on the way;"
@@ -137,14 +137,14 @@ final class RefusalRetry {
       throw context.failure(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
           Category.OUTAGE,
-          told + " (reconnect_max_duration_millis)",
+          description + " (reconnect_max_duration_millis)",
           host,
           null);
     }
-    if (ends >= UnansweredEnds.FIRST_TOLD) {
-      SenderError error = ofHead(head, told, host);
+    if (ends >= UnansweredEnds.FIRST_REPORT) {
+      SenderError error = ofHead(head, description, host);
       context.status().rejecting(error.describe(), host);
-      if (unanswered.toBeTold()) {
+      if (unanswered.isReportDue()) {
         context.inbox().offer(error);
       }
     }

@@ -46,7 +46,7 @@ public final class DrainCommand {
   private static final String ANY_TARGET = "--any-target";
   private static final String OUTAGE_MILLIS = "300000";
   private static final long LOOK_MILLIS = 50;
-  private static final long TELL_NANOS = 2_000_000_000L;
+  private static final long REPORT_NANOS = 2_000_000_000L;
   private static final Set<ErrorCode> REFUSALS =
       Set.of(
           ErrorCode.SLOT_REFUSED,
@@ -183,7 +183,7 @@ public final class DrainCommand {
   }
 
   private void await(Drainer drainer) throws InterruptedException {
-    long told = context.clock().nanoTime() - TELL_NANOS;
+    long reportedAt = context.clock().nanoTime() - REPORT_NANOS;
     while (true) {
       acked = drainer.ackedFsn();
       published = drainer.publishedFsn();
@@ -195,8 +195,8 @@ public final class DrainCommand {
       if (acked >= published) {
         return;
       }
-      if (context.clock().nanoTime() - told >= TELL_NANOS) {
-        told = context.clock().nanoTime();
+      if (context.clock().nanoTime() - reportedAt >= REPORT_NANOS) {
+        reportedAt = context.clock().nanoTime();
         progress.println(
             "frame " + acked + " of " + published + " acknowledged; " + describe(drainer.state()));
       }

@@ -205,7 +205,7 @@ public final class DrainerPool implements AutoCloseable {
   private void end(Drainer drainer, Runnable how) {
     synchronized (this) {
       if (starting.contains(drainer.name()) && !closed || !active.remove(drainer)) {
-        return; // it is yet to be told that it started, or somebody else ends it
+        return; // its start is not reported yet, or another thread is ending it
       }
       ending.add(drainer.name());
     }
@@ -373,8 +373,8 @@ public final class DrainerPool implements AutoCloseable {
       opening.add(Thread.currentThread());
     }
     try {
-      SenderErrorHandler told = errors.apply(orphan.name());
-      return Drainer.open(orphan, config, deadLetters, told, suspended, keeper, context);
+      SenderErrorHandler handler = errors.apply(orphan.name());
+      return Drainer.open(orphan, config, deadLetters, handler, suspended, keeper, context);
     } finally {
       synchronized (this) {
         opening.remove(Thread.currentThread());

@@ -46,8 +46,8 @@ public final class DrainerPoolBuilder {
     return this;
   }
 
-  public DrainerPoolBuilder listener(DrainListener told) {
-    this.listener = told;
+  public DrainerPoolBuilder listener(DrainListener listener) {
+    this.listener = listener;
     return this;
   }
 

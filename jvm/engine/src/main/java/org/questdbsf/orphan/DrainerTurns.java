@@ -27,7 +27,7 @@ final class DrainerTurns implements AutoCloseable {
    * @param workers give threads for turns
    * @param work one turn; throws nothing
    * @param untilNextMillis time to the next, asked for after each
-   * @param complain told why there was no thread
+   * @param complain receives the reason if no thread is available
    */
   DrainerTurns(
       DrainerThreads threads,

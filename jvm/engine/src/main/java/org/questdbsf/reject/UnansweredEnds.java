@@ -8,11 +8,11 @@ package org.questdbsf.reject;
  */
 public final class UnansweredEnds {
   /** Reports after this many consecutive disconnects, then after twice as many, and so on. */
-  public static final int FIRST_TOLD = 5;
+  public static final int FIRST_REPORT = 5;
 
   private long suspect = -1;
   private int ends;
-  private int nextTold;
+  private int nextReport;
   private long firstEnd;
 
   /**
@@ -26,7 +26,7 @@ public final class UnansweredEnds {
       suspect = headFsn;
       firstEnd = now;
       ends = 0;
-      nextTold = FIRST_TOLD;
+      nextReport = FIRST_REPORT;
     }
     return ++ends;
   }
@@ -37,11 +37,11 @@ public final class UnansweredEnds {
   }
 
   /** Whether to report this disconnect. */
-  public boolean toBeTold() {
-    if (ends < nextTold) {
+  public boolean isReportDue() {
+    if (ends < nextReport) {
       return false;
     }
-    nextTold *= 2;
+    nextReport *= 2;
     return true;
   }
 }

@@ -22,10 +22,10 @@ public final class SuspendedTables {
   private record At(Endpoint endpoint, String table) {}
 
   /** The last status and when it was observed. */
-  private record Word(boolean suspended, long heard) {}
+  private record Status(boolean suspended, long observedAt) {}
 
   /** Tables that were suspended at some time. */
-  private final Map<At, Word> words = new ConcurrentHashMap<>();
+  private final Map<At, Status> words = new ConcurrentHashMap<>();
 
   private final Consumer<String> noticeListener;
 
@@ -49,17 +49,17 @@ public final class SuspendedTables {
    * @param asked when it was asked: only one of two overlapping lookups counts
    * @param now when the answer is there, by the same clock
    */
-  void heard(Endpoint endpoint, String table, boolean suspended, long asked, long now) {
+  void observe(Endpoint endpoint, String table, boolean suspended, long asked, long now) {
     AtomicBoolean changed = new AtomicBoolean();
     words.compute(
         new At(endpoint, key(table)),
         (at, before) -> {
           boolean known = before == null ? !suspended : before.suspended == suspended;
-          if (known || before != null && asked - before.heard < 0) {
+          if (known || before != null && asked - before.observedAt < 0) {
             return before;
           }
           changed.set(true);
-          return new Word(suspended, now);
+          return new Status(suspended, now);
         });
     if (!changed.get()) {
       return;

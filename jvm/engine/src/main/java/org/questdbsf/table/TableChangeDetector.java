@@ -142,7 +142,7 @@ final class TableChangeDetector {
    * All tables were looked at.
    *
    * @param began when the lookup began, by the clock
-   * @param nanos what a lookup costs, as far as this one tells
+   * @param nanos what a lookup costs, estimated from this one
    */
   void looked(long began, long nanos) {
     lookedAt = began;

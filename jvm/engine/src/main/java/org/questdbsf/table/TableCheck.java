@@ -186,7 +186,7 @@ public final class TableCheck implements AdmissionCheck {
         }
         if (now != null && before.identity().equals(now.identity())) {
           if (now.suspended() != null) {
-            suspended.heard(endpoint, now.table(), now.suspended(), began, clock.nanoTime());
+            suspended.observe(endpoint, now.table(), now.suspended(), began, clock.nanoTime());
           }
         } else {
           check(endpoint, table.spec);
@@ -257,7 +257,7 @@ public final class TableCheck implements AdmissionCheck {
       LOG.warn("{}", text);
       noticeListener.accept(text);
     }
-    suspended.heard(endpoint, there.table(), there.suspended(), asked, clock.nanoTime());
+    suspended.observe(endpoint, there.table(), there.suspended(), asked, clock.nanoTime());
     warnAboutKeys(endpoint, spec, there);
     return replaced || repaired;
   }

@@ -45,7 +45,7 @@ final class TableCreator {
           endpoint,
           CreateTable.shown(spec.createDdl()));
     } catch (SqlFailure e) {
-      refused = e; // perhaps another lane was quicker: the second look tells
+      refused = e; // perhaps another lane was quicker: the second lookup will show
     }
     try {
       Optional<TableLookup.Found> found = lookup.find(endpoint, spec.table());

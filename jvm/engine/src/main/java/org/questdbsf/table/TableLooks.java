@@ -85,7 +85,7 @@ final class TableLooks {
   }
 
   /** The minimum interval between the starts of two lookups. */
-  private static final long APART_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Looking takes at most a quarter of the time where the server's SQL is slow, ... */
   private static final int COST_FACTOR = 4;
@@ -220,7 +220,7 @@ final class TableLooks {
       running = null;
       long nanos = clock.nanoTime() - turn.began;
       long rest = Math.min(COST_FACTOR * nanos, nanos + MOST_REST_NANOS);
-      lookAt = turn.began + Math.max(APART_NANOS, rest);
+      lookAt = turn.began + Math.max(MIN_INTERVAL_NANOS, rest);
     }
     if (turn.answer != null && turn.answer.failure == null) {
       last = turn.answer;

@@ -171,9 +171,9 @@ final class TableLookup {
 
   private boolean suspended(Endpoint endpoint, SqlResult row, String name)
       throws SqlFailure, InterruptedException {
-    Object told = said(row, SUSPENDED);
-    if (told != null) {
-      return Boolean.TRUE.equals(told);
+    Object reported = said(row, SUSPENDED);
+    if (reported != null) {
+      return Boolean.TRUE.equals(reported);
     }
     SqlResult wal =
         sql.query(

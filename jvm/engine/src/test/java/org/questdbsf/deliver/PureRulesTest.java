@@ -121,13 +121,13 @@ class PureRulesTest {
     List<Integer> told = new ArrayList<>();
     for (int n = 1; n <= 100; n++) {
       assertEquals(n, unanswered.ended(7, 0));
-      if (unanswered.toBeTold()) {
+      if (unanswered.isReportDue()) {
         told.add(n);
       }
     }
     assertEquals(List.of(5, 10, 20, 40, 80), told);
     assertEquals(1, unanswered.ended(8, 0), "another frame starts afresh");
-    assertFalse(unanswered.toBeTold());
+    assertFalse(unanswered.isReportDue());
   }
 
   @Test

@@ -121,7 +121,7 @@ class UnacknowledgedTest {
       SfException end = assertThrows(SfException.class, () -> sender.awaitAcked(0));
       assertEquals(ErrorCode.OUTAGE_BUDGET_EXHAUSTED, end.code());
       assertTrue(end.getMessage().contains("no acknowledgement for 50 ms"), end.getMessage());
-      assertTrue(silent.all().size() >= UnansweredEnds.FIRST_TOLD, silent.all().toString());
+      assertTrue(silent.all().size() >= UnansweredEnds.FIRST_REPORT, silent.all().toString());
       assertEquals(Category.OUTAGE, sender.terminalError().orElseThrow().category());
       sender.close();
     }

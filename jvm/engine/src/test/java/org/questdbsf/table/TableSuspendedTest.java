@@ -172,12 +172,12 @@ class TableSuspendedTest extends WithTestServer {
   void anAnswerThatComesLateIsNoChange() {
     Endpoint endpoint = new Endpoint("127.0.0.1", 1);
     long asked = System.nanoTime();
-    known.heard(endpoint, table, true, asked, System.nanoTime());
-    known.heard(endpoint, table, false, asked, System.nanoTime());
+    known.observe(endpoint, table, true, asked, System.nanoTime());
+    known.observe(endpoint, table, false, asked, System.nanoTime());
     assertEquals(named(), known.among(named(), endpoint));
-    known.heard(endpoint, table, false, System.nanoTime(), System.nanoTime());
+    known.observe(endpoint, table, false, System.nanoTime(), System.nanoTime());
     assertEquals(Set.of(), known.among(named(), endpoint));
-    known.heard(endpoint, table, true, asked, System.nanoTime());
+    known.observe(endpoint, table, true, asked, System.nanoTime());
     assertTold(2);
   }
 }
