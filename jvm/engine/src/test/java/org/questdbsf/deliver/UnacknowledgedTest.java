@@ -79,7 +79,7 @@ class UnacknowledgedTest {
     }
   }
 
-  /** Nor does a sender wait for ever for a server that makes nothing durable. */
+  /** Nor does a sender wait indefinitely for a server that makes nothing durable. */
   @Test
   void aServerThatMakesNothingDurableIsLeftInTheEnd() throws Exception {
     Recorder recorder = new Recorder((session, sequence, n, message) -> session.ok(sequence));
@@ -121,7 +121,7 @@ class UnacknowledgedTest {
       SfException end = assertThrows(SfException.class, () -> sender.awaitAcked(0));
       assertEquals(ErrorCode.OUTAGE_BUDGET_EXHAUSTED, end.code());
       assertTrue(end.getMessage().contains("no acknowledgement for 50 ms"), end.getMessage());
-      assertTrue(silent.all().size() >= UnansweredEnds.FIRST_TOLD, silent.all().toString());
+      assertTrue(silent.all().size() >= UnansweredEnds.FIRST_REPORT, silent.all().toString());
       assertEquals(Category.OUTAGE, sender.terminalError().orElseThrow().category());
       sender.close();
     }
