@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Hex;
-import org.questdbsf.fixture.Json;
 import org.questdbsf.fixture.Rendered;
+import org.questdbsf.net.sql.JsonReader;
 import org.questdbsf.qwp.decode.ConnectionSymbols;
 import org.questdbsf.qwp.decode.MessageDecoder;
 import org.questdbsf.qwp.decode.QwpMessage;
@@ -308,7 +308,8 @@ class RecordedFramesTest {
 
   private static Map<String, Object> read(String name) throws Exception {
     Path file = Path.of(RecordedFramesTest.class.getResource("/frames/" + name + ".json").toURI());
-    return cast(Json.parse(Files.readString(file)));
+    // Python writes Infinity, which is not JSON; 1e999 reads as the same double.
+    return cast(JsonReader.read(Files.readString(file).replaceAll("(?<=: -?)Infinity", "1e999")));
   }
 
   @SuppressWarnings("unchecked")

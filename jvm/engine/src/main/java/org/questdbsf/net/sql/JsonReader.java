@@ -11,10 +11,10 @@ import java.util.Map;
  * no comments, no lone surrogates, no deeper than 64. Our own, because no JSON library may come
  * onto a cluster's class path.
  */
-final class JsonReader {
+public final class JsonReader {
 
   /** Text that is not JSON; the message names the place. */
-  static final class MalformedJsonException extends Exception {
+  public static final class MalformedJsonException extends Exception {
     private static final long serialVersionUID = 1L;
 
     MalformedJsonException(String message) {
@@ -32,7 +32,8 @@ final class JsonReader {
     this.text = text;
   }
 
-  static Object read(String text) throws MalformedJsonException {
+  /** Reads a text that holds exactly one value. */
+  public static Object read(String text) throws MalformedJsonException {
     JsonReader reader = new JsonReader(text);
     reader.skipSpace();
     Object value = reader.readValue();
