@@ -125,7 +125,7 @@ class OptionFields:
 
     on_missing_table: Literal["fail", "create"] | None = None
     """What to do where the table is not there, also in mid-stream, and where it was dropped
-    under rows on the way (the server makes it anew, without keys): fail ends the query; create
+    under rows on the way (the server recreates it, without keys): fail ends the query; create
     makes it as asked for, or enables dedup_keys where the server was quicker. Default: create
     with create_table=on, else fail.
     """
@@ -358,17 +358,17 @@ class MetricFields:
     """
 
     acks_rejected: int = 0
-    """Acknowledgements that did not account for their rows (a table was dropped, renamed or made
-    anew); the frames were sent again through a new connection. (acknowledgements)
+    """Acknowledgements that did not account for their rows (a table was dropped, renamed or
+    recreated); the frames were sent again through a new connection. (acknowledgements)
     """
 
     reconnect_attempts: int = 0
     """Attempts to connect again, failed ones included: all but a lane's first, and those that
-    only begin a symbol dictionary anew. (attempts)
+    only start a new symbol dictionary. (attempts)
     """
 
     reconnects_succeeded: int = 0
-    """Connections made after one was lost; not those that only begin a symbol dictionary anew.
+    """Connections made after one was lost; not those that only start a new symbol dictionary.
     (connections)
     """
 

@@ -4,7 +4,7 @@ package org.questdbsf.net;
 public final class Authorization {
   private Authorization() {}
 
-  /** The value for one connect; fails where it cannot be had or cannot be sent. */
+  /** The value for one connect; fails if it cannot be had or cannot be sent. */
   public static String resolve(Endpoint endpoint, Credentials credentials) throws ConnectFailure {
     String value;
     try {

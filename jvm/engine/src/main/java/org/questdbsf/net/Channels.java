@@ -6,7 +6,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
 import java.util.concurrent.ExecutionException;
 
-/** Small things done to channels and their failures. */
+/** Helpers for channels and their failures. */
 public final class Channels {
   private Channels() {}
 
@@ -40,7 +40,7 @@ public final class Channels {
     return cause;
   }
 
-  /** What a failure says, for people. */
+  /** Describes a failure for display. */
   public static String describe(Throwable t) {
     Throwable cause = root(t);
     String message = cause.getMessage();

@@ -3,8 +3,8 @@ package org.questdbsf.net;
 import java.util.Objects;
 
 /**
- * Why an endpoint did not give a connection. The message is for people: endpoint, what happened,
- * the server's words where there were any, what to look at. It never holds a credential.
+ * A failed attempt to connect. The message gives the endpoint, what happened, the server's text if
+ * any, and what to check. It never holds a credential.
  */
 public final class ConnectFailure extends Exception {
   private static final long serialVersionUID = 1L;

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * All that a connection needs to know, the same for every endpoint.
+ * Connection settings shared by all endpoints.
  *
  * @param endpoints the servers, in the user's order; at least one
  * @param tls true for {@code wss}

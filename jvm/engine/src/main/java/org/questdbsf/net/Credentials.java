@@ -10,8 +10,8 @@ public interface Credentials {
   Credentials NONE = () -> null;
 
   /**
-   * The header's value, or null for no header. Called anew at each connect, so that a rotated token
-   * or password needs no restart. Called on the connecting thread; may read a small file.
+   * The header's value, or null for no header. Called at each connect, so that a rotated token or
+   * password needs no restart. Called on the connecting thread; may read a small file.
    *
    * @throws RuntimeException when it cannot be resolved; the connect attempt then fails with this
    *     as its cause and is tried again like any other

@@ -6,11 +6,14 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,8 +27,8 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * From an endpoint to a TCP connection on which an {@link HttpExchange} has begun. One for each
- * context; any thread.
+ * Opens a TCP connection to an endpoint and starts an {@link HttpExchange} on it. One per context;
+ * any thread.
  */
 public final class Dialer implements AutoCloseable {
   private static final PerContext<Dialer> SHARED = PerContext.with(Dialer::new);
@@ -36,15 +39,23 @@ public final class Dialer implements AutoCloseable {
 
   private static final int MAX_WRITES_PER_FLUSH = 64;
 
+  /** Event loops shared by all connections: daemon threads, started on first use. */
+  private static final int THREADS =
+      Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
+
   private final Clock clock;
-  private final EventLoops eventLoops = new EventLoops();
+
+  // NioEventLoopGroup is deprecated in 4.2, whose replacement is not in 4.1
+  private final EventLoopGroup eventLoops =
+      new NioEventLoopGroup(THREADS, new DefaultThreadFactory("questdb-sf-net", true));
+
   private final HostLookup hosts = new HostLookup();
 
   private Dialer(EngineContext context) {
     this.clock = context.clock();
   }
 
-  /** The one of a context. */
+  /** Returns the context's dialer. */
   public static Dialer of(EngineContext context) {
     return SHARED.in(context);
   }
@@ -53,7 +64,7 @@ public final class Dialer implements AutoCloseable {
    * Looks the host up and tries its addresses in turn, all within the connect time-out.
    *
    * @param exchanges makes the exchange, one for each address tried
-   * @return the exchange whose connection stands; TLS and HTTP are its business
+   * @return the exchange that connected; it handles TLS and HTTP
    */
   public <X extends HttpExchange<?>> X dial(
       Endpoint endpoint, ConnectSettings settings, Supplier<X> exchanges)
@@ -133,7 +144,7 @@ public final class Dialer implements AutoCloseable {
       HttpExchange<?> exchange,
       int connectMillis) {
     return new Bootstrap()
-        .group(eventLoops.group())
+        .group(eventLoops)
         .channel(NioSocketChannel.class)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
         .option(ChannelOption.TCP_NODELAY, true)
@@ -161,6 +172,6 @@ public final class Dialer implements AutoCloseable {
   /** Ends the event loops, and with them every connection. */
   @Override
   public void close() {
-    eventLoops.close();
+    eventLoops.shutdownGracefully();
   }
 }

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Makes texts of a server or a proxy fit for exceptions, logs and screens: what we logged in with
- * is cut out, since some repeat the request in their answer, and control characters become spaces.
+ * Sanitizes text from a server or proxy for exceptions, logs and screens. Removes credentials,
+ * since some responses echo the request, and replaces control characters with spaces.
  */
 public final class ForeignText {
   /** Instead of a secret. */
@@ -22,7 +22,7 @@ public final class ForeignText {
 
   private static final String BASIC = "Basic ";
 
-  /** A shorter secret is cut out where it stands by itself only: it may be a part of many words. */
+  /** A shorter secret is removed only if it stands alone, since it may be part of many words. */
   private static final int LONG = 8;
 
   /** Longest first: some hold others. */
@@ -46,7 +46,7 @@ public final class ForeignText {
   /**
    * For answers to a request.
    *
-   * @param authorization the request's header, or null where it had none
+   * @param authorization the request's header, or null if it had none
    */
   public static ForeignText of(String authorization) {
     Set<String> secrets = new LinkedHashSet<>();

@@ -68,7 +68,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   /** The exception for {@link #await}'s caller; {@code what} is a clause for people. */
   protected abstract Exception failure(String what, Throwable cause);
 
-  /** As {@link #failure}, where the settings or the server have to change first. */
+  /** Like {@link #failure}, for errors that need a change of the settings or the server. */
   protected Exception misconfigured(String what, Throwable cause) {
     return failure(what, cause);
   }
@@ -186,7 +186,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     }
   }
 
-  /** What the server said, fit for people. */
+  /** The server's text, sanitized for display. */
   protected final String clean(String said) {
     return foreign.clean(said);
   }
@@ -280,7 +280,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     }
   }
 
-  /** A server that wants TLS answers an alert to what is none, or nothing. */
+  /** A TLS server answers plain text with an alert, or not at all. */
   private String orTls() {
     return tls ? "" : "; if this port speaks TLS, use wss:: (tls=on)";
   }

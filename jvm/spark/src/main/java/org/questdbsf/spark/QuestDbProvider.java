@@ -1,6 +1,6 @@
 package org.questdbsf.spark;
 
-/** The same under a name that SQL takes without quotes: {@code format("questdb")}. */
+/** The sink under a name that SQL accepts without quotes: {@code format("questdb")}. */
 public final class QuestDbProvider extends QuestDbSfProvider {
 
   @Override

@@ -29,7 +29,7 @@ final class SfBatchWrite implements BatchWrite {
     this.overwrite = overwrite;
   }
 
-  /** Called once, when what the rows need of other jobs is there, and before the first task. */
+  /** Called once, after the jobs that the rows depend on and before the first task. */
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
     run = table.beginBatch(settings);

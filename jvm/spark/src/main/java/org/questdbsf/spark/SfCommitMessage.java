@@ -30,7 +30,7 @@ final class SfCommitMessage implements WriterCommitMessage {
     this.bytes = buffer.toByteArray();
   }
 
-  /** What the tasks of one batch said; entries may be null. */
+  /** Returns the task reports of one batch; messages may be null. */
   static List<TaskReport> reports(WriterCommitMessage[] messages) {
     return Arrays.stream(messages)
         .filter(SfCommitMessage.class::isInstance)

@@ -9,7 +9,7 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One micro-batch on the driver. Its rows are where they belong when its tasks have committed. */
+/** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
 final class SfStreamingWrite implements StreamingWrite {
   private static final Logger LOG = LoggerFactory.getLogger(SfStreamingWrite.class);
 
@@ -39,7 +39,7 @@ final class SfStreamingWrite implements StreamingWrite {
     table.ledger().commit(SfCommitMessage.reports(messages));
   }
 
-  /** Never throws. What tasks committed stays, and comes again when the query starts again. */
+  /** Never throws. Committed rows stay, and are written again when the query restarts. */
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {

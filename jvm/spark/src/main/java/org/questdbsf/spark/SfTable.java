@@ -29,8 +29,8 @@ import org.questdbsf.spark.plan.SchemaCheck;
 
 /**
  * One run of one query: Spark asks for a table once per run, and for a write once per micro-batch.
- * Options and schema are checked when it is made, so that what is wrong is said by {@code start()};
- * what needs a server or the query's mode is checked at the first write.
+ * The constructor checks options and schema, so {@code start()} reports their errors. Checks that
+ * need a server or the output mode run at the first write.
  */
 public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
   private static final Set<TableCapability> CAPABILITIES =

@@ -7,8 +7,8 @@ import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
 
 /**
- * Builds a write: an append, an update where rows replace by key, or an overwrite, which a stream
- * in complete mode is to Spark as well. {@link SfWrite} knows which of the two it is.
+ * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode
+ * as an overwrite; {@link SfWrite} distinguishes the two.
  */
 final class SfWriteBuilder implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
   private final SfTable table;

@@ -8,22 +8,22 @@
  * org.questdbsf.spark.QuestDbProvider}, its other name), {@link org.questdbsf.spark.SfTable} (one
  * run of a query), {@code SfWriteBuilder}, {@code SfWrite}, {@code SfStreamingWrite} and {@code
  * SfBatchWrite}. On the executors: {@code SfWriterFactory}, {@code SfDataWriter} (one task). Back
- * to the driver: {@code SfCommitMessage}; between commits {@link org.questdbsf.spark.SfPlugin},
- * where it is on.
+ * to the driver: {@code SfCommitMessage}; between commits {@link org.questdbsf.spark.SfPlugin}, if
+ * enabled.
  *
- * <p>The rooms, each of which knows only those before it:
+ * <p>The rooms, each depending only on those before it:
  *
  * <ul>
  *   <li>{@code options}: what users set.
  *   <li>{@code plan}: options and schema become a plan that travels to the executors.
  *   <li>{@code encode}: Spark's rows become columns of a frame. Executors.
- *   <li>{@code report}: what executors tell the driver. Knows none of the others.
+ *   <li>{@code report}: the executors' reports to the driver. Depends on no other room.
  *   <li>{@code lane}: senders, lent to one task at a time. Executors.
- *   <li>{@code driver}: checks at start, counters and events of queries. Knows neither {@code lane}
- *       nor {@code encode}.
+ *   <li>{@code driver}: checks at start, counters and events of queries. Depends on neither {@code
+ *       lane} nor {@code encode}.
  * </ul>
  *
- * <p>Only classes that implement a Spark interface belong here: what a query or a task does is in
- * the rooms. None of them knows this package. {@code abort} never throws.
+ * <p>Only classes that implement a Spark interface belong here; the logic is in the rooms. None of
+ * them depends on this package. {@code abort} never throws.
  */
 package org.questdbsf.spark;

@@ -226,7 +226,7 @@ class LanePoolTest {
     LanePools.Loan loan = LanePools.borrow(settings(true, update));
     loan.pool().giveBack(loan.lane());
     Files.createDirectories(dir.resolve("pooled-7").resolve(".target"));
-    String[] another = Arrays.copyOf(update, update.length + 2); // another pool, which looks anew
+    String[] another = Arrays.copyOf(update, update.length + 2); // another pool, which checks again
     another[update.length] = "frame_rows";
     another[update.length + 1] = "7";
     Errors.of(
@@ -236,7 +236,7 @@ class LanePoolTest {
         "cannot be looked at");
   }
 
-  /** What a lane knows of tables, it keeps while it lives: it does not live for ever. */
+  /** A lane caches table state for its lifetime, so that lifetime is bounded. */
   @Test
   void aLaneOfManyTablesIsReplaced() throws Exception {
     LaneSettings settings = onDisk(true);

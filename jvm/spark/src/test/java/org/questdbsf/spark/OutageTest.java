@@ -231,7 +231,7 @@ class OutageTest {
     Path failed = sfDir.resolve("aside-0").resolve(".failed");
     TestSpark.await("the slot is set aside", () -> Files.exists(failed));
     Errors.says(Files.readString(failed), "never this frame");
-    write.run(); // its first attempt is told of the refused rows, the second writes
+    write.run(); // its first attempt fails on the refused rows, the second writes
     TestSpark.awaitIds("aside_t", 100);
     assertTrue(Files.exists(sfDir.resolve("aside-1")));
   }

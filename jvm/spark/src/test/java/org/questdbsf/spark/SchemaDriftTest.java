@@ -96,7 +96,7 @@ class SchemaDriftTest {
     }
   }
 
-  /** The rows that the new type cannot carry are the checkpoint's until somebody mends them. */
+  /** The rows that the new type cannot carry are the checkpoint's until somebody fixes them. */
   @Test
   void aTypeThatChangesBetweenRunsLosesNoRow() throws Exception {
     create("drift_restart", "INT");

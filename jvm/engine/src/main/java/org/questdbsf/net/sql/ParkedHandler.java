@@ -6,7 +6,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** On a kept connection between two exchanges. Closes it when it is not used for long. */
+/** Watches a kept connection between exchanges, and closes it after an idle timeout. */
 final class ParkedHandler extends ChannelInboundHandlerAdapter {
   static final String NAME = "parked";
 
@@ -24,7 +24,7 @@ final class ParkedHandler extends ChannelInboundHandlerAdapter {
     idle.cancel(false);
   }
 
-  /** Nobody asked: whatever it is, it must not be taken for the next answer. */
+  /** Unsolicited data must not be mistaken for the next response. */
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ReferenceCountUtil.release(message);

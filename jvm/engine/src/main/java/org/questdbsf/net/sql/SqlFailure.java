@@ -33,19 +33,19 @@ public final class SqlFailure extends Exception {
   }
 
   /**
-   * The server's own words, to be judged and never shown; null when it said nothing that could be
-   * read, and where the exception comes from another process.
+   * The server's raw text, for classification and never for display; null if it was unreadable or
+   * the exception comes from another process.
    */
   public String words() {
     return words;
   }
 
-  /** The server's words, fit to be shown; null when it said nothing that could be read. */
+  /** The server's text, sanitized for display; null if there was no readable text. */
   public String serverMessage() {
     return serverMessage;
   }
 
-  /** Where in the SQL text, counted in characters from 0; −1 when not said. */
+  /** The position in the SQL text, in characters from 0; −1 if not given. */
   public int position() {
     return position;
   }

@@ -6,9 +6,9 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ForeignText;
 
 /**
- * Queries of one server, one after the other, on a connection that is kept between them for some
- * seconds. For statements that may run twice: where the server has ended the connection meanwhile,
- * a query is asked again on a fresh one. One thread at a time.
+ * Runs queries in sequence on one server, keeping the connection for some seconds between them.
+ * Only for statements that may run twice: if the server has closed the connection, the query is
+ * retried on a new one. One thread at a time.
  */
 public final class SqlSession {
   private final SqlOverHttp sql;

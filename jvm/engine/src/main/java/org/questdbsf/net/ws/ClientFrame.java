@@ -6,10 +6,10 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * A message made a masked binary WebSocket frame (RFC 6455, section 5.2) where it lies: the header
- * goes into room kept before it, and the payload is masked in place, eight bytes at a time. Netty's
- * encoder passes such bytes on; for its own frames it asks for each long of a buffer by a call that
- * checks bounds and references, which cost more than all else that is done to a message here.
+ * Turns a message into a masked binary WebSocket frame (RFC 6455, section 5.2) in place. The header
+ * goes into reserved space, and the payload is masked eight bytes at a time. Netty's encoder passes
+ * these bytes through. Its own masking checks bounds and references for each long, which costs more
+ * than all other work on a message here.
  */
 final class ClientFrame {
   /** The longest header: two bytes, a length of eight, a mask of four. */

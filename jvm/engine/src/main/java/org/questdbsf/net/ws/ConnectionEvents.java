@@ -1,8 +1,8 @@
 package org.questdbsf.net.ws;
 
 /**
- * What a {@link QwpConnection} reports. All calls come from one event-loop thread that other
- * connections share: an implementation only enqueues, never blocks, never throws.
+ * Callbacks of a {@link QwpConnection}. All calls come from one event-loop thread that other
+ * connections share: an implementation must only enqueue, and never block or throw.
  *
  * <p>Calls may come before {@link QwpConnection#open} has returned (a server may close at once). If
  * {@code open} throws, none ever comes.

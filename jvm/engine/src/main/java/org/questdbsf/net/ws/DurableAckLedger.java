@@ -12,7 +12,7 @@ import java.util.Map;
  * the transaction it names. One per connection, one thread.
  *
  * <p>The transactions of a table that OKs name go up. An OK that names a lower one than an OK
- * before it is about a table that counts anew: the old one was dropped, and its watermark says
+ * before it is about a table whose count restarted: the old one was dropped, and its watermark says
  * nothing about the new one. A watermark that overtakes an OK counts.
  *
  * <p>Grows with the OKs that wait, of which there are no more than unacknowledged frames, and with

@@ -1,6 +1,6 @@
 package org.questdbsf.net.ws;
 
-/** Bytes from the server that are no reply of the protocol; the connection cannot go on. */
+/** The server sent bytes that are not a valid reply; the connection cannot continue. */
 final class MalformedReplyException extends Exception {
   private static final long serialVersionUID = 1L;
 

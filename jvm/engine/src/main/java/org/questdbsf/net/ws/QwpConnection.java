@@ -72,7 +72,7 @@ public final class QwpConnection implements AutoCloseable {
    * Connects, blocking. Look-up and TCP are bounded by the connect time-out, TLS and upgrade by the
    * auth time-out.
    *
-   * @param events told of everything; see there for the thread and the order
+   * @param events receives all events; its type documents the thread and the order
    * @param context whose network it is
    * @throws ConnectFailure when the endpoint gives no connection; no event comes then
    * @throws InterruptedException when interrupted; nothing is left behind and no event comes
@@ -107,7 +107,9 @@ public final class QwpConnection implements AutoCloseable {
     return endpoint;
   }
 
-  /** Largest message the server takes, in bytes ({@code X-QWP-Max-Batch-Size}); 0: not said. */
+  /**
+   * Largest message the server accepts, in bytes ({@code X-QWP-Max-Batch-Size}); 0 if not given.
+   */
   public int maxBatchBytes() {
     return maxBatchBytes;
   }
@@ -117,7 +119,7 @@ public final class QwpConnection implements AutoCloseable {
     return durableAck;
   }
 
-  /** The server's role ({@code X-QuestDB-Role}); empty when not said. */
+  /** The server's role ({@code X-QuestDB-Role}); empty if not given. */
   public String role() {
     return role;
   }
@@ -179,7 +181,7 @@ public final class QwpConnection implements AutoCloseable {
     }
   }
 
-  /** On the event loop only, so that the last look decides. */
+  /** Runs on the event loop only, so that the latest check wins. */
   private void readOrNot() {
     channel.config().setAutoRead(waiting.get() <= MOST_WAITING);
   }

@@ -63,7 +63,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection> {
     this.durableAckAsked = settings.requestDurableAck();
     this.events = events;
     this.buffers = buffers;
-    // the overload that can leave Origin out: a server answers 400 to one it was not told of
+    // the overload that can leave Origin out: a server answers 400 to an unknown one
     this.handshaker =
         WebSocketClientHandshakerFactory.newHandshaker(
             PATH,

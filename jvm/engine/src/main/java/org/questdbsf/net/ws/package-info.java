@@ -4,9 +4,8 @@
  * org.questdbsf.net.ws.ServerReply}).
  *
  * <p>Behind it, in the order of a connection: {@code UpgradeHandler}, {@code FrameHandler}, {@code
- * ClientFrame} (a message made ready where it lies, in {@code MessageBuffers}), {@code
- * ReplyDecoder}. {@link org.questdbsf.net.ws.DurableAckLedger} is a plain state machine without a
- * socket.
+ * ClientFrame} (a message framed in place, in {@code MessageBuffers}), {@code ReplyDecoder}. {@link
+ * org.questdbsf.net.ws.DurableAckLedger} is a plain state machine without a socket.
  *
  * <p>May depend on: {@code net}, {@code runtime}. This room does not know what a message contains,
  * what a slot is, or who sends.

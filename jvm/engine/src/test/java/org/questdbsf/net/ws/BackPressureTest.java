@@ -88,7 +88,7 @@ class BackPressureTest {
         .array();
   }
 
-  /** Megabytes wait in this process for the socket: whoever says they arrived does not know. */
+  /** Megabytes wait in this process for the socket: they cannot have arrived yet. */
   @Test
   void anOkForWhatOnlyWaitsToBeSentEndsTheConnection() throws Exception {
     RecordedEvents events = new RecordedEvents();

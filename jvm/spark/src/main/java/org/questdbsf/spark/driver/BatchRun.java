@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One batch write from before its first task to its end, which it tells in the log and to handlers:
- * what was written, or why not. Used by the thread that runs the job.
+ * Tracks one batch write and reports its outcome to the log and to handlers. Used by the thread
+ * that runs the job.
  */
 public final class BatchRun {
   private static final Logger LOG = LoggerFactory.getLogger(BatchRun.class);
@@ -61,7 +61,7 @@ public final class BatchRun {
     QueryRegistry.end(queryId, run.ledger(), SfEvent.Kind.ENDED, message, summary);
   }
 
-  /** The job failed: what is to be told is told when Spark has said why. Never throws. */
+  /** Reports the job's failure once Spark has given the reason. Never throws. */
   public void aborted(List<TaskReport> reports) {
     run.ledger().commit(reports);
     ended();

@@ -15,8 +15,8 @@ import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * What a driver JVM has once, whatever sessions and queries it runs. What each field means is said
- * by the class named above it, which alone uses it.
+ * State shared by all sessions and queries of a driver JVM. The class named above each field
+ * documents it and is its only user.
  */
 final class DriverJvm {
   /** The engine of this JVM. */

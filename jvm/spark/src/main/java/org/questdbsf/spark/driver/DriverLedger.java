@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the driver knows of one query run from the messages of its tasks: counters, gauges, and
- * which rows are committed but not yet acknowledged, by slot and FSN. Thread-safe.
+ * The driver's view of one query run, built from task reports: counters, gauges, and the rows that
+ * are committed but not yet acknowledged, by slot and FSN. Thread-safe.
  */
 public final class DriverLedger {
   private static final Logger LOG = LoggerFactory.getLogger(DriverLedger.class);
@@ -36,7 +36,7 @@ public final class DriverLedger {
   /** Rows of one task, in frames up to this FSN. */
   private record Committed(long fsn, long rows) {}
 
-  /** What is known of one executor. */
+  /** The last known state of one executor. */
   private static final class ExecutorState {
     final long[] counters = new long[SfMetric.values().length];
     long[] gauges = new long[SfMetric.values().length];
@@ -49,7 +49,7 @@ public final class DriverLedger {
 
     long value(SfMetric metric, long now) {
       if (metric == SfMetric.SUSPENDED_TABLES && now - at > SEEN_NANOS) {
-        return 0; // an executor that is gone would say it for ever
+        return 0; // a removed executor's value would never clear
       }
       return metric.kind() == SfMetric.Kind.COUNTER
           ? counters[metric.ordinal()]
@@ -110,19 +110,19 @@ public final class DriverLedger {
     this.queryId = query;
   }
 
-  /** No server was reached at the start: what is known until executors say more. */
+  /** Records that no server was reached at the start. Applies until executors report. */
   public synchronized void waitsFor(String cause) {
     SenderState.Kind kind = SenderState.Kind.RECONNECTING;
     healthAtStart = kind.name().toLowerCase(Locale.ROOT) + " since " + clock.now() + ": " + cause;
-    tellHealth(null, null, healthAtStart);
+    emitHealth(null, null, healthAtStart);
   }
 
-  /** Takes over what the tasks of one batch said. */
+  /** Merges the task reports of one batch. */
   public synchronized void commit(List<TaskReport> reports) {
     reports.forEach(this::take);
   }
 
-  /** Takes over what a task or an executor said. */
+  /** Merges a report from a task or an executor. */
   public synchronized void take(TaskReport report) {
     ExecutorId executor = new ExecutorId(report.host(), report.executorId());
     ExecutorState state =
@@ -151,7 +151,7 @@ public final class DriverLedger {
                       && lane.slot().equals(slot.slot())
                       && lane.incarnation() < slot.incarnation());
     }
-    report.events().forEach(this::tell);
+    report.events().forEach(this::emit);
   }
 
   private void await(String host, TaskReport.Part part) {
@@ -183,17 +183,17 @@ public final class DriverLedger {
     boolean other = !health.split(" ", 2)[0].equals(state.health.split(" ", 2)[0]);
     state.health = health;
     if (other) {
-      tellHealth(executor.id(), executor.host(), health);
+      emitHealth(executor.id(), executor.host(), health);
     }
   }
 
-  private void tellHealth(String executor, String host, String health) {
+  private void emitHealth(String executor, String host, String health) {
     SfHandlers.fire(
         new SfEvent(SfEvent.Kind.HEALTH, clock.now(), queryId, executor, host, health, null, null),
         SfRegistration.OutcomeCounter.NONE);
   }
 
-  private void tell(SfEvent event) {
+  private void emit(SfEvent event) {
     if (event.error() == null) {
       SfHandlers.fire(event, SfRegistration.OutcomeCounter.NONE);
       return;
@@ -288,8 +288,8 @@ public final class DriverLedger {
   }
 
   /**
-   * An executor is gone: what it counted stays; what holds now of it does not, also where a task
-   * that it finished is committed later.
+   * Keeps a removed executor's counters and drops its gauges, even if one of its tasks is committed
+   * later.
    */
   synchronized void gone(String executorId) {
     gone.add(executorId);
@@ -302,7 +302,7 @@ public final class DriverLedger {
         });
   }
 
-  /** Says at the end of a query what is still to be delivered, and from where. */
+  /** At the end of a query, reports the undelivered rows and their location. */
   void logEnd(String queryId) {
     Map<String, Long> bySlot = undeliveredBySlot();
     if (!bySlot.isEmpty()) {

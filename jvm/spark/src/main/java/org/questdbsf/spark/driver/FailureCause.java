@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 
 /** Finds the one sentence in a stack trace that says why Spark gave up. */
 final class FailureCause {
-  /** How a trace tells of the sink's errors, also in the middle of a message of Spark's. */
+  /** Matches a sink error in a stack trace, even inside one of Spark's messages. */
   private static final Pattern OURS = Pattern.compile("\\borg\\.questdbsf\\.[\\w.]+: (.*)");
 
   private static final String CAUSED_BY = "Caused by: ";

@@ -16,8 +16,8 @@ import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 
 /**
- * The driver's first connect of a run: one attempt at each server within a few seconds. Tells a
- * server that is down, which is an outage, from settings with which no attempt can ever succeed.
+ * The driver's first connect of a run: one attempt per server within a few seconds. Distinguishes
+ * an outage from settings that can never work.
  */
 final class FirstConnect {
   private static final long ATTEMPT_MILLIS = 5000;
@@ -63,8 +63,8 @@ final class FirstConnect {
   }
 
   /**
-   * A port with TLS may end a plain connection without a word, as a server that stops does: only a
-   * handshake tells them apart. No credential is sent to a server that is not verified.
+   * A TLS port may close a plain connection silently, as a stopping server does; only a handshake
+   * distinguishes them. No credential is sent to an unverified server.
    */
   private boolean speaksTls(ConnectFailure failure, int shares) throws InterruptedException {
     boolean ended =
@@ -88,14 +88,14 @@ final class FirstConnect {
         endpoint, "cannot use " + endpoint + ": this port speaks TLS; use wss:: (tls=on)", failure);
   }
 
-  /** What each server said, in one line. */
+  /** Each server's answer, in one line. */
   String failures() {
     return failures.stream().map(ConnectFailure::getMessage).collect(Collectors.joining("; "));
   }
 
   /**
-   * The error where waiting is no use: a login that is refused, durable acknowledgements that no
-   * server grants, and, unless it is to wait, settings that fit no server.
+   * Returns the error if waiting cannot help: a refused login, durable acknowledgements that no
+   * server grants, or (unless configured to wait) settings that fit no server.
    */
   Optional<SfException> hopeless(boolean waits) {
     Optional<ConnectFailure> login =
@@ -126,7 +126,7 @@ final class FirstConnect {
 
   private static String withAdvice(String fault) {
     return fault.replaceFirst("\\.$", "")
-        + ". To start all the same, and wait until a server can be reached, set"
+        + ". To start anyway and wait until a server can be reached, set"
         + " initial_connect=wait.";
   }
 }

@@ -4,7 +4,7 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 
-/** Notices that an executor is gone, which says nothing more of itself. One for an application. */
+/** Listens for removed executors, which send no further reports. One per application. */
 public final class GoneExecutors extends SparkListener {
   private GoneExecutors() {}
 

@@ -7,7 +7,7 @@ import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerJobEnd;
 import org.apache.spark.scheduler.SparkListenerJobStart;
 
-/** Learns why the job of one batch write failed, which the sink itself is not told. */
+/** Finds out why the job of a batch write failed. Spark does not pass the reason to the sink. */
 final class JobFailure extends SparkListener {
   /** A property of the job, with the id of the write. */
   static final String PROPERTY = "questdb-sf.write";
@@ -24,8 +24,8 @@ final class JobFailure extends SparkListener {
   }
 
   /**
-   * One sentence, as soon as Spark has told of the failure: perhaps after the write's abort. Also
-   * where it never does: the job never began, or Spark lost the event.
+   * Gives the reason in one sentence once Spark reports the failure, possibly after the write's
+   * abort. Also answers if Spark never does, because the job never began or the event was lost.
    */
   CompletableFuture<String> cause() {
     return cause.completeOnTimeout(

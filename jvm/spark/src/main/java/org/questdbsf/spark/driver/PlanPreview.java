@@ -9,7 +9,7 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.report.JsonObject;
 
 /**
- * Which column becomes which type, before anything is written.
+ * Shows the type that each column will get, without writing anything.
  *
  * @param table {@link #THERE}, {@link #MISSING} or {@link #UNKNOWN}
  * @param note the server that was asked, or why the table was not looked at

@@ -6,7 +6,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
 import org.questdbsf.spark.report.SfEvent;
 
-/** Notices the end of a query, and why it came; the sink is not told of it. */
+/** Listens for the end of a query and its cause, which Spark does not pass to the sink. */
 public final class QueryEndListener extends StreamingQueryListener {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -44,8 +44,8 @@ public final class QueryEndListener extends StreamingQueryListener {
   }
 
   /**
-   * The stack trace in the event's JSON, empty if the query was stopped. (The event itself tells it
-   * as a class of Scala's library, of which there are two.)
+   * The stack trace in the event's JSON, empty if the query was stopped. The event's own accessor
+   * returns a Scala class, which would tie the jar to one Scala version.
    */
   static String trace(String json) {
     try {

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queries of this driver that write through the sink: those that run, and the last that ended.
- * What executors tell between commits finds its ledger here. Thread-safe.
+ * This driver's running and recently ended queries that use the sink. Routes reports that executors
+ * send between commits to the right ledger. Thread-safe.
  */
 public final class QueryRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(QueryRegistry.class);

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
-/** One run of one query: what is known of it, brought up to date before it is shown. */
+/** The state of one query run, refreshed before it is shown. */
 public final class QueryRun {
   private final SfOptions options;
   private final DriverLedger ledger;
@@ -23,7 +23,7 @@ public final class QueryRun {
     this.refresh = refresh;
   }
 
-  /** What tasks and executors told. */
+  /** The ledger of task and executor reports. */
   public DriverLedger ledger() {
     return ledger;
   }
@@ -51,7 +51,7 @@ public final class QueryRun {
     return options.commitOn().onDisk();
   }
 
-  /** Where rows go, for people. */
+  /** The destination of the rows, for display. */
   String target() {
     return options.target();
   }
@@ -62,7 +62,7 @@ public final class QueryRun {
     return ledger.json(earlier).put("commit_on", options.commitOn().word()).toString();
   }
 
-  /** Where its slots are; empty where it has none. */
+  /** Where its slots are; empty if it has none. */
   String sfDir() {
     return options.text(SfOption.SF_DIR).orElse("");
   }

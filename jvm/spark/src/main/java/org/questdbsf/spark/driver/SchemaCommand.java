@@ -29,9 +29,9 @@ import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
 
 /**
- * {@code questdb-sf check --schema}: as {@link org.questdbsf.check.CheckCommand}, and which column
- * of a DataFrame becomes which type, by the code that a query runs at its start. Needs Spark's
- * classes and no session.
+ * {@code questdb-sf check --schema}: runs {@link org.questdbsf.check.CheckCommand} and shows the
+ * type of each DataFrame column, using the code that a query runs at its start. Needs Spark's
+ * classes but no session.
  *
  * <pre>
  * QDB_CLIENT_CONF='ws::addr=HOST:9000;' java -cp ... SchemaCommand TABLE SCHEMA_FILE [key=value ...]
@@ -148,7 +148,7 @@ public final class SchemaCommand {
     return there ? "" : ", a column that the server adds to the table";
   }
 
-  /** What only all columns together show. */
+  /** Runs the checks that need all columns together. */
   private void whole(SenderConfig config, Endpoint server, TableFacts live)
       throws InterruptedException {
     try {

@@ -3,8 +3,8 @@ package org.questdbsf.spark.driver;
 import org.questdbsf.spark.report.SfEvent;
 
 /**
- * Is told of events on the driver; see {@link SfHandlers}. Called one event at a time, on a thread
- * of its own: it may be slow, throw, and use Spark.
+ * Receives events on the driver; see {@link SfHandlers}. Called for one event at a time on its own
+ * thread, so it may be slow, throw, and use Spark.
  */
 @FunctionalInterface
 public interface SfEventHandler {

@@ -16,7 +16,7 @@ public final class SfHandlers {
   /**
    * Adds a handler.
    *
-   * @param errorsOnly whether it is told of {@link SfEvent.Kind#ERROR} only
+   * @param errorsOnly whether it receives {@link SfEvent.Kind#ERROR} only
    * @param capacity events that wait for it at most, at least 1
    * @throws SfException SPARK_UNSUPPORTED where no Spark application runs in this JVM
    */
@@ -49,7 +49,7 @@ public final class SfHandlers {
   }
 
   /**
-   * Tells all handlers that want to know; never waits.
+   * Queues the event for all interested handlers; never waits.
    *
    * @return how many there are
    */

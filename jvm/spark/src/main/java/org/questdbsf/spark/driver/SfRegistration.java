@@ -6,13 +6,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One handler with its queue and its daemon thread. When the queue is full the oldest event goes:
- * counters only grow, and the newest says most. Thread-safe.
+ * One handler with its queue and daemon thread. A full queue drops its oldest event, since counters
+ * only grow and newer events supersede it. Thread-safe.
  */
 public final class SfRegistration implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SfRegistration.class);
 
-  /** Is told what became of an event, besides this registration's own counts. */
+  /** Receives the outcome of an event, in addition to this registration's own counters. */
   interface OutcomeCounter {
     OutcomeCounter NONE = (delivered, dropped) -> {};
 
@@ -105,7 +105,7 @@ public final class SfRegistration implements AutoCloseable {
       return;
     }
     if (failed++ == 0) {
-      LOG.warn("A handler of events threw; the next events go to it all the same.", thrown);
+      LOG.warn("A handler of events threw; it still receives the next events.", thrown);
     }
     lastFailure = thrown.toString();
   }

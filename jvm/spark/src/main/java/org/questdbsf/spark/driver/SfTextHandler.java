@@ -1,6 +1,6 @@
 package org.questdbsf.spark.driver;
 
-/** As {@link SfEventHandler}, for Python: one crossing brings the whole event. */
+/** Like {@link SfEventHandler}, for Python: a single call carries the whole event. */
 @FunctionalInterface
 public interface SfTextHandler {
   /**

@@ -2,7 +2,7 @@ package org.questdbsf.spark.driver;
 
 import org.questdbsf.error.SfException;
 
-/** A write that cannot be, as its options, its rows, its table or its servers are. */
+/** A write refused because of its options, rows, table or servers. */
 public final class SinkArgumentException extends IllegalArgumentException implements SinkException {
   private static final long serialVersionUID = 1L;
 

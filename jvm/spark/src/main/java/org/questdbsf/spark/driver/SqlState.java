@@ -2,7 +2,7 @@ package org.questdbsf.spark.driver;
 
 import org.questdbsf.error.ErrorCode;
 
-/** The SQLSTATE of each error code, for programs that go by it. */
+/** Maps each error code to its SQLSTATE. */
 public final class SqlState {
   private SqlState() {}
 

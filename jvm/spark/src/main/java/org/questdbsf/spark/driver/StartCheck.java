@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the driver does before the first row of a query run: checks the options and the schema, and
- * makes one bounded attempt to reach a server. What a server says against the query is an error,
- * and so are settings that fit none; that none answers is one WARN, and the query goes on.
+ * Runs on the driver before the first row of a query run: checks the options and the schema, and
+ * makes one bounded attempt to reach a server. Fails if a server refuses the query or the settings
+ * fit no server. If no server answers, it logs one warning and the query continues.
  */
 public final class StartCheck {
   private static final Logger LOG = LoggerFactory.getLogger(StartCheck.class);
@@ -137,7 +137,7 @@ public final class StartCheck {
     }
     TableCheck check = new TableCheck(new SqlOverHttp(connect.bounded(1)));
     try {
-      Optional<TableFacts> live = look(check, reached.get(), plan.table());
+      Optional<TableFacts> live = readTable(check, reached.get(), plan.table());
       if (live.isPresent()) {
         plan = SchemaCheck.plan(options, schema, live.get());
         check.require(SenderSettings.table(options, plan, plan.table(), OnMissingTable.FAIL));
@@ -201,7 +201,7 @@ public final class StartCheck {
     TableCheck check = new TableCheck(new SqlOverHttp(settings));
     RowPlan fitted = plan;
     try {
-      Optional<TableFacts> live = look(check, endpoint, plan.table());
+      Optional<TableFacts> live = readTable(check, endpoint, plan.table());
       if (live.isPresent()) {
         fitted = SchemaCheck.plan(options, schema, live.get());
       }
@@ -221,8 +221,8 @@ public final class StartCheck {
     }
   }
 
-  /** The table as it is, which a look without demands tells; empty if it is not there. */
-  private static Optional<TableFacts> look(TableCheck check, Endpoint endpoint, String table)
+  /** Reads the live table without checking requirements; empty if it does not exist. */
+  private static Optional<TableFacts> readTable(TableCheck check, Endpoint endpoint, String table)
       throws AdmissionDenied, InterruptedException {
     TableSpec noDemands = TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build();
     check.require(noDemands);

@@ -15,13 +15,13 @@ import org.questdbsf.spark.options.SfOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which uses of Spark this sink refuses, each with a sentence that says what to do. */
+/** Refuses unsupported uses of Spark, each with a message that says what to do. */
 public final class StreamRules {
   private static final Logger LOG = LoggerFactory.getLogger(StreamRules.class);
 
   private StreamRules() {}
 
-  /** What Spark says about a running query; a null where it does not say. */
+  /** Spark's description of a running query; unknown values are null. */
   record Running(String outputMode, String trigger) {}
 
   /** Why a continuous trigger is refused. */
@@ -43,8 +43,8 @@ public final class StreamRules {
   }
 
   /**
-   * Looks the query up, which the interfaces for sinks do not allow: it is the only way to tell
-   * append from update. What is looked at is there in Spark 3.5 to 4.3.
+   * Looks the query up outside the sink interfaces, the only way to distinguish append from update.
+   * Uses internals that exist in Spark 3.5 to 4.3.
    */
   static Running running(String queryId) {
     try {

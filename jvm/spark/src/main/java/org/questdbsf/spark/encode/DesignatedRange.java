@@ -16,7 +16,7 @@ public final class DesignatedRange {
   private static final long NANOS_IN_MICRO = 1000;
   private static final long MICROS_IN_SECOND = 1_000_000;
 
-  /** Rows after which the clock and other lanes' rows are looked at anew. */
+  /** The number of rows between checks of the clock and other lanes' rows. */
   private static final int REFRESH_ROWS = 1024;
 
   /** By how much less than the newest row the floor may rise, since months differ. */
@@ -79,7 +79,7 @@ public final class DesignatedRange {
     }
   }
 
-  /** Whether the rows since the last look may have lifted the floor above this one. */
+  /** Whether the rows since the last check may have raised the floor above this one. */
   private boolean floorMayReach(long micros) {
     return known
         && newest > newestOfFloor

@@ -3,6 +3,7 @@ package org.questdbsf.spark.encode;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
+import java.nio.ByteBuffer;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.types.Decimal;
@@ -17,8 +18,12 @@ import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.QuestDbType;
 import org.questdbsf.spark.plan.SparkType;
 
-/** Makes the {@link FieldWriter} of a column from its types; numbers are written here. */
+/**
+ * Makes the {@link FieldWriter} of a column from its types; numbers and binary are written here.
+ */
 public final class FieldWriters {
+  private static final int UUID_BYTES = 16;
+  private static final int LONG256_BYTES = 32;
   private static final int MAX_LONG_DIGITS = 18;
 
   private FieldWriters() {}
@@ -56,7 +61,7 @@ public final class FieldWriters {
       case DOUBLE -> floating((row, i) -> row.getDouble(i), target, sentinelIsNull);
       case DECIMAL -> decimal((DecimalType) column.source(), target);
       case STRING -> TextWriters.of(column.target(), sentinelIsNull);
-      case BINARY -> BinaryWriters.of(target);
+      case BINARY -> binary(target);
       case TIMESTAMP,
           TIMESTAMP_NTZ,
           TIMESTAMP_LTZ_NANOS,
@@ -201,5 +206,34 @@ public final class FieldWriters {
 
   public static SfException invalid(String message) {
     return new SfException(ErrorCode.VALUE_INVALID, message);
+  }
+
+  /** Writes Spark's binary to BINARY, UUID (16 bytes) or LONG256 (32 bytes), big-endian. */
+  private static FieldWriter binary(QwpType target) {
+    return switch (target) {
+      case UUID ->
+          (row, i, out) -> {
+            ByteBuffer bytes = sized(row.getBinary(i), UUID_BYTES, "UUID");
+            out.putUuid(bytes.getLong(0), bytes.getLong(8));
+          };
+      case LONG256 ->
+          (row, i, out) -> {
+            ByteBuffer bytes = sized(row.getBinary(i), LONG256_BYTES, "LONG256");
+            out.putLong256(
+                bytes.getLong(24), bytes.getLong(16), bytes.getLong(8), bytes.getLong(0));
+          };
+      default ->
+          (row, i, out) -> {
+            byte[] bytes = row.getBinary(i);
+            out.putBytes(bytes, 0, bytes.length);
+          };
+    };
+  }
+
+  private static ByteBuffer sized(byte[] bytes, int size, String type) {
+    if (bytes.length != size) {
+      throw invalid(bytes.length + " bytes are not " + type + ", which has " + size + " bytes");
+    }
+    return ByteBuffer.wrap(bytes);
   }
 }

@@ -28,7 +28,7 @@ import org.questdbsf.spark.plan.SparkType;
  * YearMonthInterval its months.
  */
 public final class JsonText implements FieldWriter {
-  /** What becomes of a text that is not UTF-8, which Spark lets pass. */
+  /** How to handle invalid UTF-8, which Spark allows. */
   public enum Invalid {
     /** The value is refused, as in a column of text. */
     REFUSED,
@@ -135,7 +135,7 @@ public final class JsonText implements FieldWriter {
     to.append('}');
   }
 
-  /** What is not UTF-8 would become replacement characters: another text. */
+  /** Invalid UTF-8 would become replacement characters and change the text. */
   private static void text(StringBuilder to, UTF8String value, Invalid invalid) {
     String text = value.toString();
     if (text.indexOf('\ufffd') < 0 || UTF8String.fromString(text).equals(value)) {

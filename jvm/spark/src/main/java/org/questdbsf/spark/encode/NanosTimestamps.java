@@ -52,7 +52,7 @@ final class NanosTimestamps {
               .findGetter(value, "nanosWithinMicro", short.class)
               .asType(MethodType.methodType(int.class, Object.class)));
     } catch (ReflectiveOperationException e) {
-      return null; // getter() says so to whoever asks
+      return null; // getter() reports this to its caller
     }
   }
 

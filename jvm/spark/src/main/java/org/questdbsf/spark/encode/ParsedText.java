@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import org.questdbsf.error.SfException;
 
 /**
- * Values in text form, from their UTF-8 bytes. Strict: what is not exactly in the form that is
- * named is an error that shows the text.
+ * Parses values from UTF-8 text. Strict: any deviation from the documented form is an error that
+ * quotes the text.
  */
 final class ParsedText {
   private static final int UUID_LENGTH = 36;

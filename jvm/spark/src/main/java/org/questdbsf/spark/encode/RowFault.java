@@ -13,7 +13,7 @@ public final class RowFault extends SfException {
   /**
    * A fault of a row.
    *
-   * @param column its name, or null where it is the whole row
+   * @param column its name, or null if it is the whole row
    * @param message with table and column in it
    */
   public RowFault(ErrorCode code, String table, String column, String message, SfException cause) {

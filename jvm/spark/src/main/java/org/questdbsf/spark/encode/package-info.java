@@ -5,7 +5,7 @@
  * <p>Reading order: {@link org.questdbsf.spark.encode.RowEncoder} with {@link
  * org.questdbsf.spark.encode.RowFault}; {@code FieldWriter} and {@code FieldWriters}, which choose
  * one function for each column; {@code TimeWriters} with {@code NanosTimestamps}, {@code
- * TextWriters} with {@code ParsedText}, {@code BinaryWriters}, {@code ArrayWriter}, {@link
+ * TextWriters} with {@code ParsedText}, {@code ArrayWriter}, {@link
  * org.questdbsf.spark.encode.JsonText}; {@link org.questdbsf.spark.encode.DesignatedRange}, which
  * knows the times that a table takes.
  *

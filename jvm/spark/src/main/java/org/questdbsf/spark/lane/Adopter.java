@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the slots that ended processes left in {@code sf_dir}, and remembers which; and what was
- * refused of them, until a pool takes it to the driver. Thread-safe.
+ * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their rejections
+ * until a pool reports them to the driver. Thread-safe.
  */
 final class Adopter implements DrainListener {
   private static final Logger LOG = LoggerFactory.getLogger(Adopter.class);
@@ -40,7 +40,7 @@ final class Adopter implements DrainListener {
   private final ArrayDeque<LaneReport> drained = new ArrayDeque<>();
   private final ArrayDeque<Function<String, SfEvent>> events = new ArrayDeque<>();
 
-  /** Slots whose end was told of in the server's own words. */
+  /** Slots whose terminal error was already reported. */
   private final Set<String> ended = new HashSet<>();
 
   private final LongAdder serverErrors = new LongAdder();
@@ -92,7 +92,7 @@ final class Adopter implements DrainListener {
     note(queryId -> SfEvent.of(SfErrorEvent.of(error, directory, RowRange.UNKNOWN, queryId)));
   }
 
-  /** The end of a slot's sending is told of once: by the sender, or here where there was none. */
+  /** A slot's terminal error is reported once: by its sender, or here if it had none. */
   @Override
   public void failed(String slot, SfException error, boolean givenUp) {
     synchronized (events) {
@@ -109,7 +109,7 @@ final class Adopter implements DrainListener {
     note(queryId -> SfEvent.ofTable(at, queryId, text));
   }
 
-  /** Remembers an event; the oldest goes where there are too many. */
+  /** Queues an event; drops the oldest if there are too many. */
   private void note(Function<String, SfEvent> event) {
     synchronized (events) {
       if (events.size() >= MAX_REMEMBERED) {

@@ -7,11 +7,11 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
- * Opens a lane away from the task's thread: an interrupt there would close files under the work. A
- * task that is interrupted goes; what it asked for is finished, and told to whoever takes it.
+ * Opens a lane off the task's thread, because an interrupt would close files in use. If the task is
+ * interrupted, the open continues and a callback gets the result.
  */
 final class AsyncLaneOpener {
-  /** The task was interrupted; who opens the lane goes on. */
+  /** The task was interrupted; the open continues. */
   static final class AbandonedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -3,9 +3,9 @@ package org.questdbsf.spark.lane;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * Hands out what counters grew by, each increment to one claimant only. Lanes count between tasks,
- * and Spark forgets the metrics of failed tasks: what one task could not report, the next one
- * claims. Thread-safe.
+ * Hands out each counter increment to exactly one caller. Lanes count between tasks, and Spark
+ * discards the metrics of failed tasks, so the next task claims the unreported increments.
+ * Thread-safe.
  */
 final class CounterDeltas {
   private final long[] claimed = new long[SfMetric.values().length];

@@ -43,7 +43,7 @@ final class DeadLetterFiles {
         null);
   }
 
-  /** A file name made of what may hold other characters than a path takes. */
+  /** Makes a file name from text that may contain characters not allowed in a path. */
   static String safe(String name) {
     return name.replaceAll("[^A-Za-z0-9._-]", "_");
   }

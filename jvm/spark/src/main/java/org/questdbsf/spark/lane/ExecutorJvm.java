@@ -18,8 +18,8 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TelemetryMessage;
 
 /**
- * What an executor JVM has once, whatever queries it works for: Spark hands a task nothing that
- * outlives it. What each field means is said by the class named above it, which alone uses it.
+ * State shared by all queries of an executor JVM, since Spark gives a task nothing that outlives
+ * it. The class named above each field documents it and is its only user.
  */
 final class ExecutorJvm {
   /** The engine of this JVM. */
@@ -32,7 +32,7 @@ final class ExecutorJvm {
   final Map<String, SegmentBudget> budgets = new ConcurrentHashMap<>();
   final long[] countedByClosedPools = new long[SfMetric.values().length];
   final Map<String, Adopter> adopters = new ConcurrentHashMap<>();
-  final AtomicBoolean keptUp = new AtomicBoolean();
+  final AtomicBoolean housekeepingStarted = new AtomicBoolean();
   volatile long drainMillis;
 
   // Lane

@@ -6,8 +6,8 @@ import java.util.Optional;
 import org.questdbsf.spark.report.RowRange;
 
 /**
- * Which rows of which task went into which frames of a lane, so that an error about a frame can
- * name them. Written by the lane's borrower, read by whoever is told of an error. Thread-safe.
+ * Maps a lane's frames to task rows, so that an error about a frame can name its rows. Written by
+ * the lane's borrower, read by the thread that reports an error. Thread-safe.
  */
 final class FrameRows {
   /** Entries of acknowledged frames that stay: an error about them may still be on its way. */

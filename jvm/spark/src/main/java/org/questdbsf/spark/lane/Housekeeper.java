@@ -10,10 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background threads of the sink in an executor JVM. One does what is due now and then, and
- * waits for nothing. Opening a slot, which no task thread may do, and closing a lane may wait, for
- * a disk or for a server, and have a thread each while they last, so that no lane waits for
- * another.
+ * The sink's background threads in an executor JVM. One runs periodic work and never blocks.
+ * Opening a slot (which task threads must not do) and closing a lane may block on a disk or a
+ * server. Each gets its own thread, so no lane waits for another.
  */
 final class Housekeeper {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
@@ -34,18 +33,18 @@ final class Housekeeper {
   }
 
   /** Runs work that may wait, now or as soon as a thread is to be had; a failure is logged. */
-  static void apart(Runnable work) {
-    apart(ExecutorJvm.here().workers, work);
+  static void runAsync(Runnable work) {
+    runAsync(ExecutorJvm.here().workers, work);
   }
 
-  static void apart(Executor workers, Runnable work) {
+  static void runAsync(Executor workers, Runnable work) {
     try {
       workers.execute(() -> guarded(work));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
       LOG.warn("No thread is to be had for the lanes; asked for again in {} ms", AGAIN_MILLIS, e);
       ExecutorJvm.here()
           .timer
-          .schedule(() -> apart(workers, work), AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+          .schedule(() -> runAsync(workers, work), AGAIN_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -58,7 +57,7 @@ final class Housekeeper {
             () -> {
               try {
                 result.complete(work.call());
-              } catch (Throwable e) { // whoever waits must hear of it, whatever it is
+              } catch (Throwable e) { // the waiting thread must see every failure
                 result.completeExceptionally(new CompletionException(e));
               }
             });

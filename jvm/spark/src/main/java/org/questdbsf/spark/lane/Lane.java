@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class Lane {
   private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
 
-  /** What only an operator can mend. */
+  /** Errors that only an operator can fix. */
   private static final Set<ErrorCode> REFUSED =
       Set.of(ErrorCode.SERVER_REJECTED, ErrorCode.POISON_FRAME);
 
@@ -140,7 +140,7 @@ public final class Lane {
     }
   }
 
-  /** Ends the lane; what is not acknowledged stays in its slot. */
+  /** Closes the lane; unacknowledged frames stay in its slot. */
   void end() {
     try {
       sender.close();
@@ -149,7 +149,7 @@ public final class Lane {
     }
   }
 
-  /** What ended the sender, or null. */
+  /** The sender's terminal error, or null. */
   SfException terminal() {
     try {
       sender.checkError();

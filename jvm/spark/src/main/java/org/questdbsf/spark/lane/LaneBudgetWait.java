@@ -8,14 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for room in the budget that all lanes of a JVM share. Lanes of other queries that are idle
- * and hold nothing end at once; what is full of rows makes room when they are acknowledged, which
- * is waited for without a deadline, as in a full ring.
+ * Waits for space in the budget that all lanes of a JVM share. Idle, empty lanes of other queries
+ * close at once. Otherwise it waits without a deadline for acknowledgements to free space, as with
+ * a full ring.
  */
 final class LaneBudgetWait {
   private static final Logger LOG = LoggerFactory.getLogger(LaneBudgetWait.class);
 
-  /** A lane that is lent frees no budget when it becomes idle: looked at anew after this long. */
+  /** The polling interval: a borrowed lane frees no budget when it becomes idle. */
   private static final long LOOK_MILLIS = 100;
 
   static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(5);

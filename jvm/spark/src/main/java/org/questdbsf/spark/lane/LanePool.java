@@ -66,7 +66,7 @@ public final class LanePool {
   /**
    * Borrows a lane; null when this pool was closed, and the caller should ask for the pool again.
    *
-   * @throws SfException an error of an earlier task's rows that nobody was told of yet, or why no
+   * @throws SfException an error of an earlier task's rows that was not reported yet, or why no
    *     lane can be opened
    */
   public Lane borrow() throws InterruptedException {
@@ -104,8 +104,7 @@ public final class LanePool {
   private Lane opened() throws InterruptedException {
     boolean handed = false;
     try {
-      Lane lane =
-          LaneBudgetWait.await(opener, opener.usesDisk() ? this::openElsewhere : opener::open);
+      Lane lane = LaneBudgetWait.await(opener, opener.usesDisk() ? this::openAsync : opener::open);
       handed = true;
       enter(lane, false);
       return lane;
@@ -119,8 +118,8 @@ public final class LanePool {
     }
   }
 
-  /** A lane that came after its task had gone is the next one's. */
-  private Lane openElsewhere() {
+  /** A lane that opens after its task was interrupted goes to the next task. */
+  private Lane openAsync() {
     return AsyncLaneOpener.open(
         opener,
         (lane, failure) -> {
@@ -210,7 +209,7 @@ public final class LanePool {
     }
   }
 
-  /** Puts a failed lane away; on disk its rows were committed, so somebody must be told. */
+  /** Sets a failed lane aside. On disk its rows were committed, so the failure must be reported. */
   private void bury(Lane lane) {
     telemetry.departed(lane);
     SfException error = lane.terminal();
@@ -224,13 +223,10 @@ public final class LanePool {
                   .formatted(lane.slot(), error.detail()),
               error));
     }
-    Housekeeper.apart(lane::bury);
+    Housekeeper.runAsync(lane::bury);
   }
 
-  /**
-   * Has lanes closed that are idle for long, or retired, once what they hold is acknowledged. Waits
-   * for none of them.
-   */
+  /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
   void tidy() {
     List<Lane> ended = new ArrayList<>();
     lock.lock();
@@ -247,7 +243,7 @@ public final class LanePool {
     } finally {
       lock.unlock();
     }
-    ended.forEach(lane -> Housekeeper.apart(() -> end(lane)));
+    ended.forEach(lane -> Housekeeper.runAsync(() -> end(lane)));
   }
 
   private void end(Lane lane) {
@@ -285,7 +281,7 @@ public final class LanePool {
     }
   }
 
-  /** Whether the driver was told everything by now, also how the last lanes ended. */
+  /** Whether everything was reported to the driver, including how the last lanes ended. */
   boolean quiet() {
     lock.lock();
     try {
@@ -322,7 +318,7 @@ public final class LanePool {
     }
   }
 
-  /** Lanes that are not lent: what an ending JVM may drain. */
+  /** Lanes that are not borrowed, which the JVM may drain at shutdown. */
   List<Lane> unlent() {
     lock.lock();
     try {
@@ -354,7 +350,7 @@ public final class LanePool {
     }
   }
 
-  /** What holds now over all lanes, by ordinal of {@code SfMetric}. */
+  /** The current gauges over all lanes, by ordinal of {@code SfMetric}. */
   public long[] gauges() {
     lock.lock();
     try {
@@ -369,12 +365,12 @@ public final class LanePool {
     return settings.options().text(SfOption.SF_DIR).orElse("");
   }
 
-  /** What was told to whom. */
+  /** The pool's counters, events and reporting state. */
   public LaneTelemetry telemetry() {
     return telemetry;
   }
 
-  /** Tells the driver of an error, at once where that can be. */
+  /** Reports an error to the driver, immediately if possible. */
   public void tell(SfErrorEvent error) {
     telemetry.note(SfEvent.of(error));
     TelemetryPublisher.publish(this);

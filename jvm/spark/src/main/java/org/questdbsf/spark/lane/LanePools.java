@@ -34,8 +34,8 @@ public final class LanePools {
   private LanePools() {}
 
   /** With the first pool, not with this class: an executor without one may be ending already. */
-  private static void keepUp() {
-    if (ExecutorJvm.here().keptUp.compareAndSet(false, true)) {
+  private static void startHousekeeping() {
+    if (ExecutorJvm.here().housekeepingStarted.compareAndSet(false, true)) {
       Housekeeper.every(TIDY_MILLIS, LanePools::tidy);
       Housekeeper.every(PUSH_MILLIS, LanePools::pushAll);
       Runtime.getRuntime()
@@ -48,8 +48,8 @@ public final class LanePools {
   }
 
   /**
-   * Makes the directory of the slots, as the first task would: where tasks run in this JVM, a
-   * directory that cannot be used is said before any begins.
+   * Creates the slot directory as the first task would. If tasks run in this JVM, an unusable
+   * directory is then reported before any task starts.
    *
    * @throws SfException DISK_FULL, DISK_FAILED, SLOT_FILESYSTEM
    */
@@ -98,11 +98,11 @@ public final class LanePools {
     }
   }
 
-  /** A lane and where it goes back to. */
+  /** A borrowed lane and its pool. */
   public record Loan(LanePool pool, Lane lane) {}
 
   private static LanePool create(LaneSettings settings) {
-    keepUp();
+    startHousekeeping();
     SfOptions options = settings.options();
     int lanes = TaskSlots.lanes(options);
     SenderConfig config = settings.senderConfig(lanes);
@@ -145,7 +145,7 @@ public final class LanePools {
       Lane lane = pool.giveUpIdle(asking);
       if (lane != null) {
         CountDownLatch ended = new CountDownLatch(1);
-        Housekeeper.apart(
+        Housekeeper.runAsync(
             () -> {
               try {
                 lane.end();
@@ -174,7 +174,7 @@ public final class LanePools {
             });
   }
 
-  /** Tells the driver how all pools are, where there is a way. */
+  /** Reports the state of all pools to the driver, if there is a channel to it. */
   static void pushAll() {
     for (LanePool pool : pools().values()) {
       if (!pool.quiet()) {

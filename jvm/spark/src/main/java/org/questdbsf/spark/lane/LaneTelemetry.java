@@ -20,9 +20,9 @@ import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
 
 /**
- * What a {@link LanePool} has to tell: counters and reports, of lanes that ended as well, and
- * events that the engine told of; and what of it was told already. Thread-safe; the pool holds its
- * own lock where lanes must not come and go meanwhile.
+ * The counters, reports and events of one {@link LanePool}, closed lanes included, and which of
+ * them were already reported. Thread-safe; the pool holds its own lock when the set of lanes must
+ * not change.
  */
 public final class LaneTelemetry {
   private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -84,7 +84,7 @@ public final class LaneTelemetry {
     return adopter != null;
   }
 
-  /** Takes over what a lane counted that leaves the pool. */
+  /** Keeps the counters of a lane that leaves the pool. */
   synchronized void departed(Lane lane) {
     lastDeparture = clock.nanoTime();
     departed.addLast(lane.report());
@@ -116,7 +116,7 @@ public final class LaneTelemetry {
     return totals;
   }
 
-  /** What holds now; {@code buried} slots were set aside by this pool. */
+  /** The current gauges; {@code buried} slots were set aside by this pool. */
   long[] gauges(Collection<Lane> lanes, int buried) {
     long[] gauges = new long[SfMetric.values().length];
     Set<String> tables = new HashSet<>(); // by name: four lanes of one table see one
@@ -139,12 +139,12 @@ public final class LaneTelemetry {
         .orElse(null);
   }
 
-  /** What the SQL tab was told. */
+  /** Tracks the increments reported to the SQL tab. */
   CounterDeltas sqlTabDeltas() {
     return sqlTabDeltas;
   }
 
-  /** What the driver was told. */
+  /** Tracks the increments reported to the driver. */
   CounterDeltas driverDeltas() {
     return driverDeltas;
   }
@@ -170,7 +170,7 @@ public final class LaneTelemetry {
     return bytes.sum();
   }
 
-  /** Remembers an event; the oldest goes where there are too many. */
+  /** Queues an event; drops the oldest if there are too many. */
   public synchronized void note(SfEvent event) {
     events.addLast(event);
     dropOldest();

@@ -19,10 +19,10 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * Rows of one task that could not be encoded, as lines of JSON that need nothing beside them: when,
- * table, column, code and reason, query, batch, partition and row number, which columns are the
- * designated timestamp and the table's name, and the row. The file shows under its name when the
- * task commits; an aborted task takes it away, also where it was aborted after that. One thread.
+ * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
+ * query, batch, partition, row number, the columns holding the designated timestamp and the table
+ * name, and the row. The file gets its final name when the task commits. An abort deletes it, even
+ * after the commit. One thread.
  */
 public final class RowDeadLetters {
   private final String dir;
@@ -94,7 +94,7 @@ public final class RowDeadLetters {
     return rows;
   }
 
-  /** What is to be told of a committed file; empty without one. */
+  /** The report about the committed file; empty if there is none. */
   public Optional<SfEvent> event() {
     return shown == null
         ? Optional.empty()
@@ -126,7 +126,7 @@ public final class RowDeadLetters {
     }
   }
 
-  /** Deletes also where the stream cannot be closed, as on a full disk. */
+  /** Deletes the file even if the stream cannot be closed, as on a full disk. */
   private void closeAndDelete(Path file) throws IOException {
     try {
       if (out != null) {

@@ -10,7 +10,7 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 
-/** What one task reports: to the SQL tab while it writes, and to the driver when it commits. */
+/** Reports a task's metrics: to the SQL tab while it writes, and to the driver when it commits. */
 public final class TaskMetrics {
   private final LanePool pool;
   private final long[] claimed = new long[SfMetric.values().length];
@@ -48,12 +48,12 @@ public final class TaskMetrics {
     java.util.Arrays.fill(claimed, 0);
   }
 
-  /** What a pool has to tell without a task. */
+  /** Builds a pool's report outside any task. */
   public static TaskReport report(LanePool pool) {
     return new TaskMetrics(pool).report(List.of(), 0, 0, 0);
   }
 
-  /** What the driver is told. */
+  /** Builds the report for the driver. */
   public TaskReport report(List<TaskReport.Part> parts, long rows, long bytes, long rowsDropped) {
     ExecutorId here = ExecutorId.here();
     List<LaneReport> lanes = pool.reports();

@@ -123,7 +123,7 @@ public final class TaskRows {
   }
 
   /**
-   * Now and then publishes what is gathered, waiting for room.
+   * Periodically publishes the buffered rows, waiting for space.
    *
    * @throws SfException the sender's terminal error, or FRAME_TOO_LARGE for an earlier row, where
    *     the servers have come to take less
@@ -137,7 +137,7 @@ public final class TaskRows {
     }
   }
 
-  /** Publishes a block that is full; else guesses when to look again. */
+  /** Publishes a full block; otherwise estimates when to check again. */
   private void publishIfFull(TableBuffer buffer, int rows) throws InterruptedException {
     long bytes = buffer.block.encodedBytes();
     long symbolsNow = dictionaryBytes();
@@ -225,8 +225,8 @@ public final class TaskRows {
   }
 
   /**
-   * Whether the lane has so many symbols that the rest of the task should go to another one; what
-   * was added so far is then to be made safe by {@link #commit}.
+   * Whether the lane has so many symbols that the task should switch lanes. If so, call {@link
+   * #commit} first for the rows added so far.
    */
   public boolean wantsNewLane() {
     return lanesSymbolsFull;
@@ -270,7 +270,7 @@ public final class TaskRows {
     return ackWaitNanos;
   }
 
-  /** What is known of this task's rows about an error: the range that the frame held. */
+  /** The range of this task's rows in the frame that an error refers to. */
   public String rangeOf(SfException e) {
     return sender
         .terminalError()

@@ -9,10 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings reports of this JVM's pools to the driver between commits: directly where this is the
- * driver's JVM (local mode), else through {@code SfPlugin} where it is on. Otherwise they wait for
- * the next commit message. Each increment and each event is reported once, by whichever way comes
- * first.
+ * Sends the reports of this JVM's pools to the driver between commits: directly in local mode, or
+ * through {@code SfPlugin} if it is enabled. Otherwise they wait for the next commit message. Each
+ * increment and event is reported once, by whichever route comes first.
  */
 public final class TelemetryPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(TelemetryPublisher.class);
@@ -20,7 +19,7 @@ public final class TelemetryPublisher {
 
   private TelemetryPublisher() {}
 
-  /** The driver is in this JVM: here is who takes its reports. */
+  /** Registers the receiver of reports when the driver is in this JVM. */
   public static void connect(Consumer<TelemetryMessage> driver) {
     ExecutorJvm.here().ownDriver = driver;
   }
@@ -30,7 +29,7 @@ public final class TelemetryPublisher {
     ExecutorJvm.here().plugin = context;
   }
 
-  /** The executor ends: tells what there is to tell. */
+  /** Sends the remaining reports when the executor shuts down. */
   public static void disconnect() {
     LanePools.pushAll();
     ExecutorJvm.here().plugin = null;

@@ -23,9 +23,9 @@ final class UpdateModeGuard {
   private UpdateModeGuard() {}
 
   /**
-   * Looks, where the stream updates and has an {@code sf_dir}. The disk is read by the {@link
-   * Housekeeper}. Of what cannot be looked at only the slots of the same sender_id count: anything
-   * may lie in {@code sf_dir}.
+   * Checks a stream in update mode that has an {@code sf_dir}. The {@link Housekeeper} reads the
+   * disk. Unreadable entries count only if they are slots of the same sender_id, since {@code
+   * sf_dir} may contain anything.
    *
    * @throws SfException CONFIG_CONFLICT naming the slot
    */
@@ -52,7 +52,7 @@ final class UpdateModeGuard {
       if (slot.problem().isPresent() && slot.isOf(settings.senderId())) {
         throw OptionRules.conflict(
             ("outputMode(\"update\"): %s cannot be looked at (%s), and may hold rows for the"
-                    + " same target that were not sent yet. Mend its permissions, or move it out of"
+                    + " same target that were not sent yet. Fix its permissions, or move it out of"
                     + " sf_dir, then start the query again.")
                 .formatted(slot.directory(), slot.problem().get()));
       }

@@ -5,18 +5,18 @@
  * lane) with {@code FrameRows} (which rows are in which frame); {@link
  * org.questdbsf.spark.lane.LanePools}, {@link org.questdbsf.spark.lane.LanePool}, {@link
  * org.questdbsf.spark.lane.Lane}; {@code LaneOpener} with {@code LaneBudgetWait}, {@code
- * AsyncLaneOpener} and {@code UpdateModeGuard}; {@code Adopter} (slots of ended processes). What is
- * told: {@link org.questdbsf.spark.lane.TaskMetrics}, {@link
+ * AsyncLaneOpener} and {@code UpdateModeGuard}; {@code Adopter} (slots of ended processes).
+ * Reporting: {@link org.questdbsf.spark.lane.TaskMetrics}, {@link
  * org.questdbsf.spark.lane.LaneTelemetry}, {@link org.questdbsf.spark.lane.TelemetryPublisher}, and
- * {@code CounterDeltas}, so that each increment is told once. What is dropped: {@link
+ * {@code CounterDeltas}, so that each increment is reported once. Dead letters: {@link
  * org.questdbsf.spark.lane.RowDeadLetters}, {@code FrameDeadLetters}, both over {@code
  * DeadLetterFiles}.
  *
- * <p>What this room has once in a JVM is in {@code ExecutorJvm}.
+ * <p>Per-JVM state is in {@code ExecutorJvm}.
  *
  * <p>Threads: tasks wait interruptibly and touch no file of a slot; {@code Housekeeper} has the
- * threads: one for what is quick, and one for each lane while it is opened or closed.
+ * threads: one for quick work, and one for each lane while it is opened or closed.
  *
- * <p>Must not depend on: what only the driver has (a session, a query's ledger, handlers).
+ * <p>Must not depend on: driver state (a session, a query's ledger, handlers).
  */
 package org.questdbsf.spark.lane;

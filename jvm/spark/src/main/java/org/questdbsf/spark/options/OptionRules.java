@@ -7,7 +7,7 @@ import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** What the options must satisfy together. Each message names both sides and what to do. */
+/** Rules for combinations of options. Each message names both sides and says what to do. */
 public final class OptionRules {
   private static final List<SfOption> SERVER_POLICIES =
       List.of(
@@ -21,7 +21,7 @@ public final class OptionRules {
 
   private OptionRules() {}
 
-  /** What holds for streams and batch writes alike. */
+  /** Checks the rules common to streams and batch writes. */
   static void check(SfOptions options) {
     where(options);
     table(options);
@@ -33,7 +33,7 @@ public final class OptionRules {
     }
   }
 
-  /** What a stream needs besides. */
+  /** Checks the additional rules for a stream. */
   public static void checkStream(SfOptions options) {
     checkKind(options, SfOption.Where.BATCH, "in a batch write only; drop it from the stream.");
     if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
@@ -44,7 +44,7 @@ public final class OptionRules {
     }
   }
 
-  /** What a batch write needs besides. */
+  /** Checks the additional rules for a batch write. */
   public static void checkBatch(SfOptions options) {
     checkKind(options, SfOption.Where.STREAM, "on a stream only; drop it from the batch write.");
     boolean slots =
@@ -58,7 +58,7 @@ public final class OptionRules {
     }
   }
 
-  /** What a batch write that replaces a table's rows needs besides. */
+  /** Checks the additional rules for an overwrite. */
   public static void checkOverwrite(SfOptions options) {
     if (!options.on(SfOption.ALLOW_TRUNCATE)) {
       throw new SfException(

@@ -112,7 +112,7 @@ public enum SfOption {
       words("fail", "create"),
       null,
       "What to do where the table is not there, also in mid-stream, and where it was dropped under"
-          + " rows on the way (the server makes it anew, without keys): fail ends the query;"
+          + " rows on the way (the server recreates it, without keys): fail ends the query;"
           + " create makes it as asked for, or enables dedup_keys where the server was quicker."
           + " Default: create with create_table=on, else fail."),
   REQUIRE_DEDUP(bool(), "off", "Refuse a table without DEDUP UPSERT KEYS."),
@@ -277,7 +277,7 @@ public enum SfOption {
       "Distinct symbol values after which a lane begins a new connection or slot."),
   MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN, "Longest table and column name, in bytes of UTF-8.");
 
-  /** Where an option has an effect. Set where it has none, it is an error. */
+  /** The scope of an option. Setting it outside its scope is an error. */
   public enum Where {
     ANY,
     /** On a stream, not in a batch write. */
@@ -381,7 +381,7 @@ public enum SfOption {
     return type;
   }
 
-  /** The default as users would write it; null where there is none or it depends (see the doc). */
+  /** The default as users would write it; null if there is none or it depends (see the doc). */
   public String defaultValue() {
     return defaultValue;
   }

@@ -28,14 +28,14 @@ public final class SfOptions implements Serializable {
   private static final long serialVersionUID = 1L;
   private static final Logger LOG = LoggerFactory.getLogger(SfOptions.class);
 
-  /** What Spark itself puts among the options of a sink, in lower case. */
+  /** Keys that Spark adds to a sink's options, in lower case. */
   private static final Set<String> SPARK_KEYS =
       Set.of("path", "checkpointlocation", "queryname", "outputmode", "checkpointpath");
 
   /** Spark's own options of asynchronous progress tracking; no option of the sink begins so. */
   private static final String ASYNC_PROGRESS = "asyncprogresstracking";
 
-  /** What Spark adds to the options where it makes a table in its own catalog. */
+  /** Keys that Spark adds when it creates a table in its own catalog. */
   private static final Set<String> CATALOG_KEYS =
       Set.of("owner", "provider", "location", "is_managed_location", "external", "comment");
 
@@ -198,7 +198,7 @@ public final class SfOptions implements Serializable {
     return values.containsKey(option);
   }
 
-  /** The text, or the default's text; empty where there is neither. */
+  /** The text, or the default's text; empty if there is neither. */
   public Optional<String> text(SfOption option) {
     return Optional.ofNullable(values.getOrDefault(option, option.defaultValue()));
   }
@@ -217,12 +217,12 @@ public final class SfOptions implements Serializable {
     return (Boolean) option.type().parse(option.key(), word(option));
   }
 
-  /** The value of a number, size or time; empty where it is not set and has no default. */
+  /** The value of a number, size or time; empty if it is not set and has no default. */
   public Optional<Long> number(SfOption option) {
     return text(option).map(text -> ((Number) option.type().parse(option.key(), text)).longValue());
   }
 
-  /** The entries of a list; empty where it is not set. */
+  /** The entries of a list; empty if it is not set. */
   public List<String> list(SfOption option) {
     return text(option)
         .map(
@@ -243,7 +243,7 @@ public final class SfOptions implements Serializable {
     return on(SfOption.CREATE_TABLE) || is(SfOption.ON_MISSING_TABLE, "create");
   }
 
-  /** What the user set of the engine's keys, by key; secrets included. */
+  /** The engine keys that the user set, secrets included. */
   public Map<ConnectKey, String> connectKeys() {
     EnumMap<ConnectKey, String> keys = new EnumMap<>(engineOnly);
     values.forEach((option, text) -> option.connectKey().ifPresent(key -> keys.put(key, text)));

@@ -1,5 +1,5 @@
 /**
- * What users set: the table of options, their values, and what these must satisfy together.
+ * The sink's options: their definitions, values, and rules for combinations.
  *
  * <p>Reading order: {@link org.questdbsf.spark.options.SfOption} (the table), {@link
  * org.questdbsf.spark.options.SfOptions} (the values of one query), {@link

@@ -8,7 +8,7 @@ import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableSpec;
 
 /**
- * What a task needs to know to borrow a lane. Travels to the executors.
+ * The settings that a task needs to borrow a lane. Sent to the executors.
  *
  * @param options the options of the query
  * @param plan how rows are written
@@ -48,7 +48,7 @@ public record LaneSettings(
         + plan;
   }
 
-  /** The same for a table that was emptied: what its TTL kept is of rows that are gone. */
+  /** Returns these settings for a truncated table, whose old TTL floor no longer applies. */
   public LaneSettings forEmptied() {
     return new LaneSettings(
         options, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE, true);
@@ -59,7 +59,7 @@ public record LaneSettings(
     return SenderSettings.of(options, streaming, senderId, lanes);
   }
 
-  /** What a table must be for these rows. */
+  /** The requirements on a table for these rows. */
   public TableSpec table(String name) {
     return SenderSettings.table(options, plan, name, onMissing);
   }

@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
  * How the rows of one query are written: made once by {@link SchemaCheck} on the driver, used by
  * every task.
  *
- * @param table the table, or null where a column names it
+ * @param table the table, or null if a column names it
  * @param tableOrdinal place of the column that names the table, or −1
- * @param designated the designated timestamp, or null where the server sets it
+ * @param designated the designated timestamp, or null if the server sets it
  * @param columns all others that are written
  * @param skipped columns that are not written, with their types, for people
  */

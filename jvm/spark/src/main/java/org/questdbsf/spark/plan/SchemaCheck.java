@@ -22,9 +22,8 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.TableFacts;
 
 /**
- * Turns the rows' schema, the options and, where it could be asked for, the live table into a
- * {@link RowPlan}, and refuses at start whatever can be known to fail before a row is sent. Runs on
- * the driver.
+ * Builds a {@link RowPlan} from the schema, the options and, if available, the live table. Refuses
+ * at the start anything that is known to fail. Runs on the driver.
  */
 public final class SchemaCheck {
   /** Key in a column's metadata that names its QuestDB type. */
@@ -57,7 +56,7 @@ public final class SchemaCheck {
   /**
    * Checks and plans.
    *
-   * @param live the table as the server has it, or null where that is not known
+   * @param live the table as the server has it, or null if that is not known
    * @throws SfException CONFIG_*, NAME_INVALID, TYPE_UNSUPPORTED, TABLE_MISMATCH, LIMIT_EXCEEDED
    */
   public static RowPlan plan(SfOptions options, StructType schema, TableFacts live) {
@@ -67,7 +66,7 @@ public final class SchemaCheck {
   /**
    * What becomes of one column.
    *
-   * @param target its type in QuestDB, or null where it is not written
+   * @param target its type in QuestDB, or null if it is not written
    * @param fault why it cannot be written, or null
    */
   public record Fit(StructField column, QuestDbType target, SfException fault) {}

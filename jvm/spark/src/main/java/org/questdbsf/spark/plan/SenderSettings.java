@@ -108,7 +108,7 @@ public final class SenderSettings {
     return derived;
   }
 
-  /** What a table must be for these rows. */
+  /** The requirements on a table for these rows. */
   public static TableSpec table(
       SfOptions options, RowPlan plan, String table, OnMissingTable onMissing) {
     TableSpec.Builder spec = TableSpec.builder(table);

@@ -29,7 +29,7 @@ import org.apache.spark.sql.types.YearMonthIntervalType;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * What a Spark type is to the sink, and which QuestDB types it may be written to. A pair is here
+ * Classifies Spark types and lists the QuestDB types that each may be written to. A pair is listed
  * only if every value either arrives unchanged or is refused.
  */
 public enum SparkType {
@@ -40,7 +40,7 @@ public enum SparkType {
   LONG(Sets.LONGS),
   FLOAT(QwpType.FLOAT, QwpType.DOUBLE),
   DOUBLE(QwpType.DOUBLE, QwpType.FLOAT),
-  /** DOUBLE only where {@code decimals_double} names the column. */
+  /** DOUBLE only if {@code decimals_double} names the column. */
   DECIMAL(QwpType.DECIMAL64, QwpType.DECIMAL128, QwpType.DECIMAL256, QwpType.DOUBLE),
   STRING(
       QwpType.VARCHAR,
@@ -108,7 +108,7 @@ public enum SparkType {
     this.targets.addAll(Set.of(targets));
   }
 
-  /** The kind of a Spark type; {@link #UNKNOWN} where we know none. */
+  /** The kind of a Spark type, or {@link #UNKNOWN}. */
   public static SparkType of(DataType type) {
     if (type instanceof BooleanType) {
       return BOOLEAN;
@@ -205,7 +205,7 @@ public enum SparkType {
     return targets.contains(target);
   }
 
-  /** What it may be written to, as DDL has it, for messages. */
+  /** The allowed target types in DDL form, for messages. */
   List<String> targets() {
     return targets.stream().map(SparkType::ddl).distinct().toList();
   }

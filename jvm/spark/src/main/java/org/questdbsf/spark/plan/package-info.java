@@ -1,5 +1,5 @@
 /**
- * What is decided before a row is written, from options and schema, and travels to the executors.
+ * The write plan: derived from options and schema before the first row, and sent to the executors.
  *
  * <p>Reading order: {@link org.questdbsf.spark.plan.SchemaCheck} with {@code ColumnTypes}, {@link
  * org.questdbsf.spark.plan.SparkType} and {@link org.questdbsf.spark.plan.QuestDbType}; its result

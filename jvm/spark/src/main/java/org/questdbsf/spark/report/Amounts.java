@@ -3,7 +3,7 @@ package org.questdbsf.spark.report;
 import java.util.List;
 import java.util.Locale;
 
-/** Numbers for people. */
+/** Formats numbers for display. */
 public final class Amounts {
   private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB");
   private static final int STEP = 1024;

@@ -3,7 +3,7 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 
 /**
- * How far one lane is when the report is made.
+ * A lane's progress at the time of a report.
  *
  * @param slot directory of the slot, or the lane's name in memory
  * @param incarnation tells apart lanes that used the same slot one after the other

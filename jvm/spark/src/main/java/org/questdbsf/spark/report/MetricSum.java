@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One value of a metric out of several: added up, or the highest, or, where all of one place count
- * the same slots, one for each place. Not thread-safe.
+ * Aggregates a metric: the sum, the maximum, or one value per location if all its reporters count
+ * the same slots. Not thread-safe.
  */
 public final class MetricSum {
   private final SfMetric metric;

@@ -4,7 +4,7 @@ package org.questdbsf.spark.report;
  * Rows of a task.
  *
  * @param task which
- * @param table the table that they go to, or null where they are not known
+ * @param table the table that they go to, or null if they are not known
  * @param fromRow number of the first one in its task, from 1; 0 where they are not known
  * @param toRow number of the last one
  */

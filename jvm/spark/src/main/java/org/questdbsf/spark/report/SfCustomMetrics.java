@@ -8,8 +8,8 @@ import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 
 /**
- * The metrics of the SQL tab, in words and with units. Spark makes them by class name on whoever
- * shows them, hence one public class with a public constructor for each.
+ * The metrics of the SQL tab, with labels and units. Spark instantiates them by class name in the
+ * process that shows them, so each needs a public class and constructor.
  */
 public final class SfCustomMetrics {
   private static final int PLACES = 32;

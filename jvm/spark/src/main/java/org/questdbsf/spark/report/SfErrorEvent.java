@@ -16,7 +16,7 @@ import org.questdbsf.runtime.EngineContext;
  * @param policy what was done about it, a name of {@link Policy}
  * @param status status byte of the server's error frame, −1 where the error was made here
  * @param message the server's words, or ours
- * @param table the table, or null where it is not known
+ * @param table the table, or null if it is not known
  * @param fromFsn first frame, −1 for none
  * @param toFsn last frame, −1 for none
  * @param fromRow first row by its number in the task, from 1; 0 where it is not known
@@ -27,7 +27,7 @@ import org.questdbsf.runtime.EngineContext;
  * @param executorId Spark's id of the executor, "driver" in local mode
  * @param host the executor's host
  * @param slot directory of the slot, or the lane's name in memory
- * @param server {@code host:port}, or null where none was connected
+ * @param server {@code host:port}, or null if none was connected
  * @param at when it was noticed
  * @param deadLetter where a dropped frame is kept, or null
  */
@@ -52,7 +52,7 @@ public record SfErrorEvent(
     String deadLetter)
     implements Serializable {
 
-  /** What the engine said of a lane; if it is about frames, with the rows that they hold. */
+  /** Converts a lane's engine error; an error about frames includes their rows. */
   public static SfErrorEvent of(SenderError error, String slot, RowRange rows, String queryId) {
     boolean aboutFrames = error.toFsn() >= error.fromFsn();
     RowRange known = aboutFrames ? rows : RowRange.UNKNOWN;

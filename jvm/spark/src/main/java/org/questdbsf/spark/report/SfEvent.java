@@ -5,15 +5,15 @@ import java.time.Instant;
 import org.questdbsf.runtime.EngineContext;
 
 /**
- * Something that handlers on the driver are told of.
+ * An event for handlers on the driver.
  *
  * @param kind what it is
  * @param at when
  * @param queryId Spark's id of the query
- * @param executorId Spark's id of the executor, or null where it is about the query
+ * @param executorId Spark's id of the executor, or null if it is about the query
  * @param host the executor's host, or null
  * @param message one line for people
- * @param error the error, or null where {@code kind} is another
+ * @param error the error, or null if {@code kind} is another
  * @param write what a batch write did that ended, or null for anything else
  */
 public record SfEvent(
@@ -61,13 +61,13 @@ public record SfEvent(
         null);
   }
 
-  /** Said by this executor. */
+  /** Returns a copy attributed to this executor. */
   public static SfEvent ofTable(Instant at, String queryId, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(Kind.TABLE, at, queryId, here.id(), here.host(), message, null, null);
   }
 
-  /** Said by this executor, of a task that committed. */
+  /** Returns a copy attributed to this executor and a committed task. */
   public static SfEvent ofDeadLetters(String queryId, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(

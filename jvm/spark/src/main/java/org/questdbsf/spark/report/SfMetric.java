@@ -35,19 +35,19 @@ public enum SfMetric {
       "acknowledgements",
       Kind.COUNTER,
       "acknowledgements rejected",
-      "Acknowledgements that did not account for their rows (a table was dropped, renamed or made"
-          + " anew); the frames were sent again through a new connection."),
+      "Acknowledgements that did not account for their rows (a table was dropped, renamed or"
+          + " recreated); the frames were sent again through a new connection."),
   RECONNECT_ATTEMPTS(
       "attempts",
       Kind.COUNTER,
       "attempts to reconnect",
       "Attempts to connect again, failed ones included: all but a lane's first, and those that only"
-          + " begin a symbol dictionary anew."),
+          + " start a new symbol dictionary."),
   RECONNECTS_SUCCEEDED(
       "connections",
       Kind.COUNTER,
       "reconnected",
-      "Connections made after one was lost; not those that only begin a symbol dictionary anew."),
+      "Connections made after one was lost; not those that only start a new symbol dictionary."),
   SERVER_ERRORS(
       "errors", Kind.COUNTER, "frames refused by the server", "Frames that the server refused."),
   ERROR_NOTIFICATIONS_DELIVERED(
@@ -125,7 +125,7 @@ public enum SfMetric {
     return kind;
   }
 
-  /** Whether of several values the highest tells; others are added up. */
+  /** Whether values aggregate by maximum rather than by sum. */
   boolean isHighest() {
     return kind == Kind.GAUGE && unit.equals("milliseconds") || this == SUSPENDED_TABLES;
   }

@@ -22,7 +22,7 @@ public final class SqlTab {
 
   private SqlTab() {}
 
-  /** Never throws: where Spark is another one than we know, the tab lacks what a commit counts. */
+  /** Never throws. On an unknown Spark version, the tab misses the counts of the commit. */
   public static void show(TaskContext context, CustomTaskMetric[] values) {
     Map<String, Long> byType = new HashMap<>();
     for (CustomTaskMetric value : values) {

@@ -3,7 +3,7 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 
 /**
- * Which task rows are of.
+ * Identifies the task that wrote some rows.
  *
  * @param queryId Spark's id of the query, or of the batch write
  * @param batch the micro-batch, −1 in a batch write

@@ -4,7 +4,7 @@ import java.io.Serializable;
 import java.util.List;
 
 /**
- * What a task tells the driver when it commits; outside of a commit: the same without rows.
+ * A task's report to the driver at commit. Reports between commits have no rows.
  *
  * @param host the executor's host
  * @param executorId Spark's id of the executor

@@ -3,7 +3,7 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 
 /**
- * What an executor tells the driver outside of a task's commit: the same report, for a query.
+ * An executor's report about a query, sent to the driver between commits.
  *
  * @param queryId Spark's id of the query that used the pool last
  */

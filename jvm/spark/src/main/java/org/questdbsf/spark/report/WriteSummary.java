@@ -4,7 +4,7 @@ import java.io.Serializable;
 import java.util.Map;
 
 /**
- * What one batch write did, when it has ended.
+ * The outcome of a finished batch write.
  *
  * @param target the table, or the column that names it, for people
  * @param streamId Spark's id of the streaming query whose {@code foreachBatch} made it, or null

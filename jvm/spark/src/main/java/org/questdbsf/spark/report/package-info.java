@@ -11,7 +11,7 @@
  * org.questdbsf.spark.report.SfCustomMetrics} and {@link org.questdbsf.spark.report.SqlTab} for
  * Spark's SQL tab.
  *
- * <p>Values only: what counts on an executor is in {@code lane}, what adds up on the driver in
- * {@code driver}, and this room knows neither.
+ * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this room
+ * depends on neither.
  */
 package org.questdbsf.spark.report;

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.report.SfMetric;
 
-/** Each increment of a counter is told once, whoever asks. */
+/** Each increment of a counter is reported once, to one caller. */
 class CounterDeltasTest {
   private static final int FRAMES = SfMetric.FRAMES_WRITTEN.ordinal();
 

@@ -32,7 +32,7 @@ class HousekeeperTest {
                 goOn.await();
                 return lane;
               }));
-      Housekeeper.apart(
+      Housekeeper.runAsync(
           () -> {
             waiting.countDown();
             awaitQuietly(goOn);
@@ -42,7 +42,7 @@ class HousekeeperTest {
     waiting.await();
     assertEquals("opened", Housekeeper.call(() -> "opened").get());
     CountDownLatch others = new CountDownLatch(2);
-    Housekeeper.apart(others::countDown);
+    Housekeeper.runAsync(others::countDown);
     Housekeeper.soon(others::countDown);
     others.await();
     goOn.countDown();
@@ -52,7 +52,7 @@ class HousekeeperTest {
     closed.await();
   }
 
-  /** Whoever asks has taken the lane out of its pool: nobody would close it later. */
+  /** The caller has taken the lane out of its pool: nobody would close it later. */
   @Test
   void aThreadThatIsNotToBeHadIsAskedForAgain() throws Exception {
     AtomicInteger asked = new AtomicInteger();
@@ -62,11 +62,11 @@ class HousekeeperTest {
           switch (asked.getAndIncrement()) {
             case 0 -> throw new OutOfMemoryError("unable to create native thread");
             case 1 -> throw new RejectedExecutionException("no more");
-            default -> Housekeeper.apart(task);
+            default -> Housekeeper.runAsync(task);
           }
         };
-    Housekeeper.apart(few, closed::countDown);
-    Housekeeper.apart(few, closed::countDown);
+    Housekeeper.runAsync(few, closed::countDown);
+    Housekeeper.runAsync(few, closed::countDown);
     closed.await();
     assertEquals(4, asked.get());
   }

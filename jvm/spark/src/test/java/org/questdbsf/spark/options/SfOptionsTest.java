@@ -84,7 +84,7 @@ class SfOptionsTest {
         "true");
   }
 
-  /** Nothing would find the slots of a family that is named anew by each write. */
+  /** Nothing would find the slots of a family that gets a new name with each write. */
   @Test
   void aBatchWriteWithSlotsNeedsTheirName() {
     for (String mode : List.of("ack", "store")) {
