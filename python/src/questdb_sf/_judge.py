@@ -245,7 +245,7 @@ def _end(published: int, clues: Clues, missing: list[Missing]) -> str | None:
         how = "written, and the host is up since" if witness.same_boot else "forced to disk"
         return (
             f"frames {first} to {witness.promised} are missing at the end: {WITNESS} says they were {how}. If another "
-            "client emptied the slot and began anew, 'questdb-sf slots repair' takes it as it is"
+            "client emptied the slot and began again, 'questdb-sf slots repair' takes it as it is"
         )
     else:
         why = "were written, not forced to disk, and are lost"

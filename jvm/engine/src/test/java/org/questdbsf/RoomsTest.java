@@ -19,7 +19,6 @@ class RoomsTest {
       """
       error
       qwp            error
-      qwp.decode     qwp
       qwp.encode     error qwp
       slot.io
       runtime        slot.io
@@ -37,7 +36,7 @@ class RoomsTest {
       reject         config net net.ws runtime
       status         config error reject runtime
       replay         error qwp qwp.encode slot.log
-      ack            net.ws qwp qwp.decode replay
+      ack            net.ws qwp replay
       deliver        ack config error net net.ws qwp qwp.encode reject replay runtime slot.dir slot.log slot.recovery status table target
       orphan         config deliver error net net.sql reject runtime slot.dir slot.io slot.log status table target
       sender         config deliver error net.sql orphan qwp qwp.encode reject replay runtime slot.log status table target

@@ -5,10 +5,6 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.qwp.MessageHeader;
-import org.questdbsf.qwp.decode.ConnectionSymbols;
-import org.questdbsf.qwp.decode.DecodedTable;
-import org.questdbsf.qwp.decode.MalformedMessageException;
-import org.questdbsf.qwp.decode.MessageDecoder;
 import org.questdbsf.replay.FramePeek;
 
 /**
@@ -33,7 +29,7 @@ final class FrameCommits {
   /** Servers commit so many rows of a table at once, whatever the frame says, and name nothing. */
   private static final int ROWS_COMMITTED_EARLY = 1_000_000;
 
-  private final FramePeek look = new FramePeek();
+  private final FramePeek peek = new FramePeek();
   private final IntQueue commits = new IntQueue();
   private final IntQueue sentMillis = new IntQueue();
   private final ArrayDeque<int[]> several = new ArrayDeque<>();
@@ -79,7 +75,7 @@ final class FrameCommits {
     frame = bytes;
     offset = from;
     length = size;
-    look.read(bytes, from, size);
+    peek.read(bytes, from, size);
   }
 
   /**
@@ -87,15 +83,15 @@ final class FrameCommits {
    * #SEVERAL} where it belongs to a group or has more than one table.
    */
   int tableOfNext() {
-    boolean alone = group.isEmpty() && !isDeferred() && look.tableCount() < 2 && !look.broken();
+    boolean alone = group.isEmpty() && !isDeferred() && peek.tableCount() < 2 && !peek.broken();
     if (!alone) {
       return SEVERAL;
     }
-    if (look.rows() == 0) {
+    if (peek.rows() == 0) {
       return NOTHING;
     }
-    int table = tables.of(frame, look.nameAt(), look.nameLength());
-    return look.rows() < ROWS_COMMITTED_EARLY ? table : NOTHING;
+    int table = tables.of(frame, peek.nameAt(), peek.nameLength());
+    return peek.rows() < ROWS_COMMITTED_EARLY ? table : NOTHING;
   }
 
   /** Whether the next frame belongs to a group that has begun. */
@@ -140,16 +136,14 @@ final class FrameCommits {
 
   /** Adds the tables of the frame to those that wait for a commit. */
   private void gather() {
-    if (look.hasOneTable()) {
-      gather(tables.of(frame, look.nameAt(), look.nameLength()), look.rows());
-    } else if (look.tableCount() > 1) {
-      try {
-        MessageDecoder decoder = new MessageDecoder(new ConnectionSymbols());
-        for (DecodedTable table : decoder.decode(frame, offset, length).tables()) {
-          gather(tables.add(table.name()), table.rows());
-        }
-      } catch (MalformedMessageException e) {
-        // It is for the server to refuse; what it would commit cannot be told.
+    if (peek.hasOneTable()) {
+      gather(tables.of(frame, peek.nameAt(), peek.nameLength()), peek.rows());
+    } else if (peek.tableCount() > 1) {
+      var blocks = FrameTables.of(frame, offset, length);
+      if (blocks.isPresent()) {
+        blocks.get().forEach(table -> gather(tables.add(table.name()), table.rows()));
+      } else {
+        // The server decides whether to accept the frame. Its commits are unknown.
         group.clear();
         unreadable = true;
       }

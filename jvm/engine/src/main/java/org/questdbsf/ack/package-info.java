@@ -1,9 +1,9 @@
 /**
  * Which frame an acknowledgement refers to, and whether it proves it: {@code InFlight} (frames by
  * their number on the connection), {@code OkAudit} (whether the rows were committed) over {@code
- * FrameCommits} and {@code TableNumbers}. {@code IntQueue} avoids boxing.
+ * FrameCommits}, {@code FrameTables} and {@code TableNumbers}. {@code IntQueue} avoids boxing.
  *
  * <p>Bookkeeping for one connection, on the loop's thread. May depend on: {@code qwp}, {@code
- * qwp.decode}, {@code replay}, values of {@code net.ws}. Must not depend on: a ring, a socket.
+ * replay}, values of {@code net.ws}. Must not depend on: a ring, a socket.
  */
 package org.questdbsf.ack;

@@ -28,7 +28,7 @@ public enum ErrorCode {
       "Rename the column (`withColumnRenamed`), or the table."),
   VALUE_INVALID(
       "A value that the column cannot hold unchanged.",
-      "Mend the value, or say what shall happen: `on_row_error`, `nulls_*`, `sentinel_values`;"
+      "Fix the value, or say what shall happen: `on_row_error`, `nulls_*`, `sentinel_values`;"
           + " see `types.md`."),
   TYPE_CONFLICT(
       "A column was written with two types.", "Keep to one type for each column of a table."),
@@ -91,13 +91,13 @@ public enum ErrorCode {
       "Use `commit_on=ack`, or servers with replication to an object store."),
   OUTAGE_BUDGET_EXHAUSTED(
       "No server was there, or none took the next frame, for `reconnect_max_duration_millis`.",
-      "Bring a server back, or mend what its words in the message name, and start again; with a"
+      "Bring a server back, or fix what its words in the message name, and start again; with a"
           + " slot, its rows are still there."),
   SERVER_REJECTED(
       "The server refused a frame, and sending it again cannot help, or is not wanted"
           + " (`on_*_error`).",
       "Read the server's words in the message, and [what they"
-          + " mean](operating.md#what-the-server-refuses). Mend the table, the rows or the server;"
+          + " mean](operating.md#what-the-server-refuses). Fix the table, the rows or the server;"
           + " or have such frames kept aside with `on_*_error=drop` and a place for them"
           + " (`dead_letter_dir`, or `sf_dir` of a plain `Sender`)."),
   POISON_FRAME(

@@ -3,8 +3,8 @@ package org.questdbsf.error;
 /**
  * The one exception of this project: a stable {@link ErrorCode}, and a message that says what went
  * wrong, the value, where (table, column, slot, segment, offset, FSN) and what to do next. Messages
- * never hold a secret. Whoever throws the same error on, with more in its message, takes {@link
- * #detail} or {@link #fault} of it instead of cutting words out of the message.
+ * never hold a secret. Code that rethrows the error with a longer message takes {@link #detail} or
+ * {@link #fault} of it instead of cutting words out of the message.
  */
 public class SfException extends RuntimeException {
   private static final long serialVersionUID = 1L;

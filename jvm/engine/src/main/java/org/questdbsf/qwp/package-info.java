@@ -5,7 +5,7 @@
  * org.questdbsf.qwp.Names}), and how numbers and text are laid out ({@code LittleEndian}, {@code
  * Varint}, {@code Utf8}).
  *
- * <p>Two rooms build on it: {@code qwp.encode} writes messages, {@code qwp.decode} reads them.
+ * <p>{@code qwp.encode} writes messages. The decoder belongs to the test server.
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}.
  */

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  *   long number = NUMBERS.in(context).incrementAndGet();
  * </pre>
  *
- * <p>Made when it is first asked for. Whoever asks often keeps what it was given.
+ * <p>Created on first use. Frequent callers should cache the value.
  *
  * @param <T> thread-safe
  */

@@ -49,7 +49,7 @@ final class Session {
   private long committedSequence = -1;
   private Tally group = Tally.NONE;
   private Tally pending = Tally.NONE;
-  // The latest number, not the highest: a table that was dropped and made anew counts anew.
+  // The latest number, not the highest: a table that was dropped and recreated restarts its count.
   private Map<String, Long> pendingTables = new LinkedHashMap<>();
   private Map<String, Long> durableTables = new LinkedHashMap<>();
   private boolean failed;

@@ -12,8 +12,8 @@ import org.questdbsf.qwp.Varint;
 /**
  * Table blocks to messages with flags 0x08: a delta section, never Gorilla, never deferred
  * (docs/protocol.md, "Messages and frames"). The caller says which ids the delta section carries:
- * it must reach {@link TableBlock#symbolLimit()}, or whoever gets the message must know the ids
- * below {@code deltaStart} already.
+ * it must reach {@link TableBlock#symbolLimit()}, or the receiver must know the ids below {@code
+ * deltaStart} already.
  *
  * <p>Reusable and growing; used by one thread at a time. A message is valid until the next call.
  */

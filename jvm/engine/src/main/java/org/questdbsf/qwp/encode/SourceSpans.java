@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 
 /**
  * Values of changing length in columnar memory that is not ours: their bytes one after the other,
- * and where each ends, as Arrow's binary, text and list layouts have it. Reads its buffers anew for
- * each run of rows, and checks them then: they may come from anywhere.
+ * and where each ends, as Arrow's binary, text and list layouts have it. Reads its buffers again
+ * for each run of rows, and checks them then: they may come from anywhere.
  */
 public final class SourceSpans {
   private final ByteBuffer offsets;

@@ -135,7 +135,7 @@ public final class TableBlock {
     return columnCount() + columnsChanged != columnsNoted;
   }
 
-  /** Whoever had to know of the columns knows them. Call it between rows. */
+  /** Marks the columns as announced. Call it between rows. */
   public void noteColumns() {
     columnsNoted = columnCount() + columnsChanged;
   }
@@ -203,8 +203,8 @@ public final class TableBlock {
   }
 
   /**
-   * Takes ids from another dictionary from now on. The rows that are not published get theirs anew,
-   * in the order of rows, so that the first of them need the lowest ids.
+   * Takes ids from another dictionary from now on. The rows that are not published get new ids, in
+   * the order of rows, so that the first of them need the lowest ids.
    */
   public void moveTo(SymbolDictionary fresh) {
     if (fresh != dictionary) {

@@ -58,7 +58,7 @@ public interface DiskIo {
   /** Writes at a position, making the file if need be. */
   void write(Path file, long at, byte[] bytes) throws IOException;
 
-  /** Cuts a file, made if need be, down to nothing and writes it anew. */
+  /** Creates or truncates a file, then writes it. */
   void rewrite(Path file, byte[] bytes) throws IOException;
 
   /**

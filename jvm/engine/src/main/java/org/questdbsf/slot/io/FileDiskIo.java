@@ -55,8 +55,8 @@ final class FileDiskIo implements DiskIo {
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
   /**
-   * Opens a regular file of this user, never through a link. To open a FIFO would wait for ever,
-   * and a link or a file of another user is none that this library made.
+   * Opens a regular file of this user, never through a link. To open a FIFO would wait forever, and
+   * a link or a file of another user is none that this library made.
    */
   private static FileChannel open(Path file, Set<OpenOption> how) throws IOException {
     try {

@@ -41,7 +41,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     this.state = state;
     this.storage = state.storage;
     this.watching = !storage.durable();
-    // Whoever made the segments of a recovered slot may not have come to force their names.
+    // The previous owner of a recovered slot may not have forced the segments' names.
     this.namesDirty = state.storage.durable();
     this.syncNanos =
         state.storage.durable() && state.settings.durability() == Durability.PERIODIC

@@ -9,7 +9,7 @@ import org.questdbsf.runtime.Clock;
 /**
  * The bytes that all rings of one JVM and one set of settings may hold together (option {@code
  * sf_max_total_bytes}). Each ring opens a {@link Share}, which is guaranteed two segments: one
- * being written and one to rotate into, without which a rotation could wait for ever. What is left
+ * being written and one to rotate into, without which a rotation could wait forever. What is left
  * is handed out in the order of asking. Thread-safe.
  */
 public final class SegmentBudget {

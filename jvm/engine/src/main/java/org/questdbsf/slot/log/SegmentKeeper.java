@@ -133,7 +133,7 @@ public final class SegmentKeeper implements AutoCloseable {
         () -> {
           try {
             result.complete(work.call());
-          } catch (Throwable t) { // whoever waits for the result gets it, whatever it is
+          } catch (Throwable t) { // the waiting caller receives every failure
             result.completeExceptionally(t);
           }
         });

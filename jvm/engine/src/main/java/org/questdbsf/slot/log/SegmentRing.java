@@ -248,7 +248,7 @@ public final class SegmentRing implements AutoCloseable {
         throw new SfException(
             ErrorCode.BACKPRESSURE_TIMEOUT,
             stalls.describe(len, shortage, waited, stallDetail)
-                + "; wait longer (sf_append_deadline_millis), give more room, or mend what keeps"
+                + "; wait longer (sf_append_deadline_millis), give more room, or fix what keeps"
                 + " the server from acknowledging");
       }
       if (shortage != RingState.Shortage.NONE && !counted) {

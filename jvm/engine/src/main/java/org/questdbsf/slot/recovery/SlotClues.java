@@ -40,7 +40,7 @@ record SlotClues(
    * <p>A power cut may keep the newer witness and lose the newer watermark, as neither is forced
    * when it is written. So after one a lower watermark says nothing, and what was forced must be
    * there. A slot that another client emptied is not refused by that: it has no watermark, which no
-   * power cut takes. One that it began anew is, until it is emptied, repaired, or holds as many
+   * power cut takes. One that it began again is, until it is emptied, repaired, or holds as many
    * frames as were forced.
    */
   boolean witnessIsStale() {

@@ -153,7 +153,7 @@ final class SlotJudge {
 
   /**
    * Whether the oldest segment that is needed should lie among those that are there, and does not:
-   * a base FSN is wrong, or another client emptied the slot and began anew.
+   * a base FSN is wrong, or another client emptied the slot and began again.
    */
   private boolean headDisplaced(long published) {
     if (clues.witness().isEmpty()) {
@@ -295,8 +295,8 @@ final class SlotJudge {
     if (witness.promised() > known) {
       throw new Refusal(
           false,
-          ("frames %s to %s are missing at the end: %s says they were %s. If another client"
-                  + " emptied the slot and began anew, 'questdb-sf slots repair' takes it as it is")
+          ("frames %s to %s are missing at the end: %s says they were %s. If another client emptied"
+               + " the slot and began again, 'questdb-sf slots repair' takes it as it is")
               .formatted(
                   known + 1,
                   witness.promised(),

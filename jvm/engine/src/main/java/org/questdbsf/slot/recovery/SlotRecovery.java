@@ -24,9 +24,9 @@ import org.questdbsf.slot.recovery.SlotJudge.Found;
 /**
  * From a locked slot directory to segments that can be sent and appended to (docs/slot-format.md,
  * "Recovery"), in numbered passes. Passes 1 to 5 only look; a refusal comes from them and leaves
- * every byte as it was. {@link #takeIntoUse} changes the slot, once whoever looked into its frames
- * wants it. It never logs and carries on: what it found is in its report, what it could not do is
- * an exception.
+ * every byte as it was. {@link #takeIntoUse} changes the slot, once the caller that inspected its
+ * frames wants it. It never logs and carries on: what it found is in its report, what it could not
+ * do is an exception.
  */
 public final class SlotRecovery {
   private static final String MANIFEST = "sf-manifest.bin";

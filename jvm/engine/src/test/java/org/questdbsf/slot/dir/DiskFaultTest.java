@@ -247,7 +247,7 @@ class DiskFaultTest {
           assertThrows(SfException.class, () -> append(slot, trace, 100)).code());
       assertEquals(
           ErrorCode.DISK_FAILED,
-          assertThrows(SfException.class, () -> slot.ring().force(), "for ever").code());
+          assertThrows(SfException.class, () -> slot.ring().force(), "forever").code());
       assertTrue(slot.ring().failure().isPresent());
       check(slot, trace, "still readable");
       acknowledge(slot, trace, 0);

@@ -183,9 +183,7 @@ class SlotLockTest {
         "in a container we cannot see");
   }
 
-  /**
-   * Whoever does not get the lock is told so, whatever its owner writes or takes away meanwhile.
-   */
+  /** The loser of the lock gets an error, whatever the owner writes or deletes meanwhile. */
   @Test
   void whoLosesTheRaceIsToldSlotLocked() throws Exception {
     Files.createDirectories(fix.slot("s"));

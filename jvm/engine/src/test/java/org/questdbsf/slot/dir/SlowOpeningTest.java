@@ -66,7 +66,7 @@ class SlowOpeningTest {
     }
   }
 
-  /** Whoever gave up has not to wait for gigabytes, and keeps nobody else from the slot by them. */
+  /** A caller that gives up does not wait for the scan and does not block the slot. */
   @Test
   void ofASlotThatNobodyWaitsForNoFurtherSegmentIsRead() throws Exception {
     fill("slow", 5);

@@ -248,9 +248,9 @@ class SlotWitnessTest {
   /** The FSNs of the witness are those of other frames: none of the new ones goes by them. */
   @Test
   void aSlotThatAnotherClientBeganAnewIsSentWhole() throws Exception {
-    byte[][] anew = new byte[FRAMES + 3][];
-    for (int i = 0; i < anew.length; i++) {
-      anew[i] = frame(100 + i);
+    byte[][] rewritten = new byte[FRAMES + 3][];
+    for (int i = 0; i < rewritten.length; i++) {
+      rewritten[i] = frame(100 + i);
     }
     int n = 0;
     for (long acked : new long[] {-1, 1, 4, FRAMES - 1}) {
@@ -259,7 +259,8 @@ class SlotWitnessTest {
           for (long watermark : new long[] {-2, -1, 0, 3}) {
             String name = "s" + n++;
             Path slot = fix.slot(name);
-            byte[] segment = SlotFiles.segment(1 << 15, 0, java.util.Arrays.copyOf(anew, count));
+            byte[] segment =
+                SlotFiles.segment(1 << 15, 0, java.util.Arrays.copyOf(rewritten, count));
             SlotFiles.write(slot, SegmentFormat.fileName(0), segment);
             if (watermark > -2) {
               SlotFiles.write(slot, AckWatermark.FILE, SlotFiles.watermark(watermark));

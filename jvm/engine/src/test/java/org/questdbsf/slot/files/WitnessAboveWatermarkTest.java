@@ -23,7 +23,7 @@ import org.questdbsf.slot.recovery.RecoveryReport;
 
 /**
  * A witness that says more was acknowledged than the watermark does: another client began the slot
- * anew, the watermark is damaged, or a power cut kept the older one.
+ * again, the watermark is damaged, or a power cut kept the older one.
  */
 @Timeout(300)
 class WitnessAboveWatermarkTest {
