@@ -8,10 +8,10 @@ import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.replay.FramePeek;
 
 /**
- * Which tables each message on its way commits rows to, in the order of the messages. A frame
- * commits its own tables; the last frame of a deferred group those of the whole group; blocks
- * without rows, dictionary messages and frames inside a group commit nothing. No object is made for
- * a frame of one table, which is all that this client writes. Loop's thread only.
+ * Tracks, in send order, the tables that each in-flight message commits rows to. A frame commits
+ * its own tables. The last frame of a deferred group commits those of the whole group. Empty
+ * blocks, dictionary messages and frames inside a group commit nothing. Allocates nothing for
+ * single-table frames, the only kind this client writes. Loop thread only.
  */
 final class FrameCommits {
   /** Called for a table that a message commits rows to. */

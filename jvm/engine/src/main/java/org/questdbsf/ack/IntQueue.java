@@ -1,6 +1,6 @@
 package org.questdbsf.ack;
 
-/** A queue of ints that makes no objects once it has grown to what it holds at most. One thread. */
+/** A queue of ints that allocates only when it grows. Not thread-safe. */
 final class IntQueue {
   private int[] items = new int[64]; // a power of two
   private int first;

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Numbers the tables that frames of a connection name, from 0. Names are one table's whatever their
- * case, as servers take them. Makes objects only for a spelling it has not seen. One thread.
+ * Numbers the tables of a connection from 0. Names are case-insensitive, as on the server.
+ * Allocates only for a new spelling. Not thread-safe.
  */
 final class TableNumbers {
   private static final int NONE = -1;

@@ -5,8 +5,8 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
 
 /**
- * The block of one table, filled with as many rows at a time as make a frame: a block that the
- * publisher need not cut is measured and encoded without walking over its rows.
+ * The block of one table, filled with one frame's worth of rows at a time. The publisher then need
+ * not split it, and can measure and encode it without visiting each row.
  */
 final class FrameBlock {
   private static final int FIRST_ROWS = 2_048;

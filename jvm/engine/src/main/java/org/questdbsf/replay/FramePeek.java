@@ -4,9 +4,8 @@ import java.nio.charset.StandardCharsets;
 import org.questdbsf.qwp.MessageHeader;
 
 /**
- * Reads the little that the send loop wants to know of a message: where its dictionary section
- * starts, and which table it is for. A message that does not read well has no table: it is for the
- * server to refuse, not for us.
+ * Reads where a message's dictionary section starts and which table the message is for. A malformed
+ * message has no table; rejecting it is left to the server.
  */
 public final class FramePeek {
   /** Called for each symbol of a message. */

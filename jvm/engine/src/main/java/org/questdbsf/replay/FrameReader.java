@@ -7,7 +7,7 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.slot.log.SegmentRing;
 
-/** Reads single frames of the ring for a closer look. Loop's thread only. */
+/** Reads single frames from the ring for inspection. Loop thread only. */
 public final class FrameReader {
   private final SegmentRing ring;
   private byte[] frame = new byte[0];

@@ -7,9 +7,9 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 
 /**
- * The union of the dictionaries of a slot's last frames: a frame that gives an id another meaning
- * begins a new one. It can be carried on only where each text has one id, and where it is no larger
- * than what every server takes.
+ * The union of the dictionaries of a slot's last frames. A frame that redefines an id starts a new
+ * union. The dictionary can be continued only if each text has one id and every server accepts its
+ * size.
  */
 public final class RecoveredSymbols implements FramePeek.Symbols {
   private final List<byte[]> texts = new ArrayList<>();

@@ -12,10 +12,9 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.slot.log.SegmentRing;
 
 /**
- * What the frames that were in a slot when it was opened ask of the send loop. Other clients write
- * groups of frames of which only the last commits (flag DEFER_COMMIT): the server acknowledges only
- * that one, and a group whose end was never written is an aborted transaction that must never be
- * sent. Immutable.
+ * Describes how the send loop must replay a slot's recovered frames. Other clients write groups in
+ * which only the last frame commits (flag DEFER_COMMIT). The server acknowledges only that frame.
+ * An unfinished group is an aborted transaction and must never be sent. Immutable.
  */
 public final class ReplayPlan {
   /** Frames that stand or fall together; a frame by itself is a unit of one. */

@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 
 /**
- * The dictionaries of the frames of a ring, one after the other: where one has grown too large the
- * next frame begins an empty one. A server keeps one dictionary a connection, so that each begins a
- * connection too. The producer retires them, the loop follows.
+ * The successive dictionaries of a ring. When one grows too large, the next frame starts an empty
+ * one. A server keeps one dictionary per connection, so each needs a new connection. The producer
+ * retires dictionaries and the loop follows.
  */
 public final class SymbolEpochs {
   private record Epoch(long firstFsn, SymbolDictionary dictionary) {}

@@ -3,9 +3,8 @@ package org.questdbsf.runtime;
 import java.time.Instant;
 
 /**
- * What time it is. All of the engine and the sink ask a clock that they are given, so that a test
- * can say when a pause, a time-out or an age is over. Any thread; cheap: {@link #nanoTime} and
- * {@link #epochMillis} allocate nothing.
+ * The time source of the engine and the sink. It is injected so that tests can control pauses,
+ * timeouts and ages. Thread-safe. {@link #nanoTime} and {@link #epochMillis} allocate nothing.
  */
 public interface Clock {
   /** The system's. */

@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
- * What senders of one process share: the clock, the disk, and, by way of {@link PerContext}, the
- * threads, the network and what is known of servers. Nothing else in the engine is static and
- * changes. Any thread.
+ * Resources shared by the senders of a process: the clock, the disk and, through {@link
+ * PerContext}, threads, network and server state. The engine has no other mutable static state.
+ * Thread-safe.
  *
  * <p>A process has one, {@link #shared}; a test that wants a clock or a disk of its own, or to know
  * nothing of what other tests did, makes another and closes it.

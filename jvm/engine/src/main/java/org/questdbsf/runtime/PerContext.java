@@ -4,9 +4,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Something that there is one of in each {@link EngineContext}: threads, a registry by server, a
- * counter of names. The rooms that know its type declare it, as a constant where they would have
- * had a static variable, and the context holds it:
+ * A value that exists once per {@link EngineContext}, such as a thread pool, registry or counter.
+ * Declare it as a constant in place of a static variable; the context holds the value:
  *
  * <pre>
  *   private static final PerContext&lt;AtomicLong&gt; NUMBERS = PerContext.of(AtomicLong::new);

@@ -3,7 +3,7 @@ package org.questdbsf.runtime;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What was warned about: a hundred senders with the same trouble need one warning. Any thread. */
+/** Suppresses repeated warnings, so many senders with the same problem log it once. Thread-safe. */
 public final class WarnOnce {
   private record Warning(Class<?> by, Object of) {}
 

@@ -1,10 +1,10 @@
 /**
- * What a process has once. {@link org.questdbsf.runtime.EngineContext} owns it: the {@link
+ * Process-wide state. {@link org.questdbsf.runtime.EngineContext} owns it: the {@link
  * org.questdbsf.runtime.Clock}, the disk, {@link org.questdbsf.runtime.WarnOnce}, and whatever
  * higher rooms declare as {@link org.questdbsf.runtime.PerContext}: threads, event loops,
- * registries by server. Only here is the system asked for the time, and only here does a static
- * field hold what changes.
+ * registries by server. Only this package reads the system clock or has mutable static state.
  *
- * <p>May depend on: {@code slot.io}. Must not depend on: anything of what it holds for others.
+ * <p>May depend on: {@code slot.io}. Must not depend on: the types that it holds for other
+ * packages.
  */
 package org.questdbsf.runtime;

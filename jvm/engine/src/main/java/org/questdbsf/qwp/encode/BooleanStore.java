@@ -3,7 +3,7 @@ package org.questdbsf.qwp.encode;
 import java.nio.ByteBuffer;
 import org.questdbsf.qwp.LittleEndian;
 
-/** Booleans: a byte a slot here, a bit a value on the wire. A null row is false. */
+/** Booleans: one byte per slot in memory, one bit per value on the wire. A null row is false. */
 final class BooleanStore extends FixedStore {
   // Moves the lowest bits of eight bytes into the highest byte, first byte in the lowest bit.
   private static final long GATHER = 0x0102040810204080L;

@@ -4,7 +4,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 
-/** Where a value belongs, and what was wrong with it: the errors of a column name both. */
+/** Builds column errors that name the location of a value and its fault. */
 final class CellLocation {
   private final TableBlock block;
   private final String name;

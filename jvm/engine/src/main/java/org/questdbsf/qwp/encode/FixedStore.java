@@ -6,7 +6,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.LittleEndian;
 
-/** Values of 1, 2, 4, 8, 16 or 32 bytes, kept as the wire has them. */
+/** Values of 1, 2, 4, 8, 16 or 32 bytes, stored in wire format. */
 class FixedStore extends ColumnStore {
   private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 

@@ -4,8 +4,8 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Whole numbers that a column holds, without the one that QuestDB reads as null; empty for types
- * that are no integers, so that one comparison refuses both.
+ * The integers that a column accepts, excluding QuestDB's null sentinel. The range is empty for
+ * other types, so one comparison checks both type and value.
  */
 public record IntegerRange(long min, long max) {
   private static final IntegerRange LONGS = new IntegerRange(Long.MIN_VALUE + 1, Long.MAX_VALUE);

@@ -2,7 +2,7 @@ package org.questdbsf.qwp.encode;
 
 import java.util.List;
 
-/** Takes symbols over from one dictionary to another, where they get other ids. */
+/** Copies symbols to another dictionary and maps their old ids to the new ones. */
 final class NewIds {
   private final SymbolDictionary from;
   private final SymbolDictionary to;

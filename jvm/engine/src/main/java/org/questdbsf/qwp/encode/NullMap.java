@@ -2,7 +2,7 @@ package org.questdbsf.qwp.encode;
 
 import java.util.Arrays;
 
-/** Which slots of a column are null: one bit a slot. Untouched, and free, while nothing is null. */
+/** Marks the null slots of a column, one bit per slot. Costs nothing until the first null. */
 final class NullMap {
   private long[] words = new long[4];
   private int count;

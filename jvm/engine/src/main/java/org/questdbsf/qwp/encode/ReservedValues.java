@@ -4,8 +4,8 @@ import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Looks, in columns filled in bulk, for values that {@link ColumnBuffer} refuses one by one: what
- * QuestDB reads as null, and designated times that it does not take.
+ * Scans bulk-filled columns for values that {@link ColumnBuffer} rejects individually: null
+ * sentinels and designated timestamps that QuestDB does not accept.
  */
 final class ReservedValues {
   /** Bits of +Infinity; the sign bit and no other makes them −Infinity. */

@@ -3,8 +3,8 @@ package org.questdbsf.qwp.encode;
 import org.questdbsf.qwp.Varint;
 
 /**
- * What one row of a block takes by itself, ended or at hand. Exact where {@link
- * TableBlock#rowBytes()} is quick: it walks over all columns. Producer's thread only.
+ * Measures one finished or current row. Visits all columns, so it is exact but slower than {@link
+ * TableBlock#rowBytes()}. Producer thread only.
  */
 public final class RowSize {
   private final SymbolDictionary own = new SymbolDictionary();

@@ -4,9 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A run of rows in columnar memory that is not ours: where it begins there, how long it is, and
- * which rows are null. Nulls are told as Arrow does: one bit a row, set where there is a value,
- * first row in the lowest bit of the first byte.
+ * A run of rows in the caller's columnar memory: start, length and nulls. Uses Arrow's validity
+ * bitmap: one bit per row, lowest bit first, set if the row has a value.
  */
 public final class SourceRows {
   private final ByteBuffer validity;

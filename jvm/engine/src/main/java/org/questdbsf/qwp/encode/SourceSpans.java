@@ -3,9 +3,9 @@ package org.questdbsf.qwp.encode;
 import java.nio.ByteBuffer;
 
 /**
- * Values of changing length in columnar memory that is not ours: their bytes one after the other,
- * and where each ends, as Arrow's binary, text and list layouts have it. Reads its buffers again
- * for each run of rows, and checks them then: they may come from anywhere.
+ * Variable-length values in the caller's memory, in Arrow's binary, text or list layout:
+ * concatenated bytes and end offsets. The buffers are untrusted, so they are read and checked for
+ * each run of rows.
  */
 public final class SourceSpans {
   private final ByteBuffer offsets;

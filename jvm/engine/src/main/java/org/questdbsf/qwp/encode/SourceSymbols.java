@@ -5,9 +5,8 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * Symbols in columnar memory that is not ours, as Arrow's dictionary layout has them: an index a
- * row, and the texts. A text gets an id when the first row uses it, and another one when the rows
- * go on with another dictionary.
+ * Symbols in the caller's memory, in Arrow's dictionary layout: one index per row, plus the texts.
+ * A text gets an id on first use, and a new id if the dictionary changes.
  */
 public final class SourceSymbols {
   private static final int UNKNOWN = -1;

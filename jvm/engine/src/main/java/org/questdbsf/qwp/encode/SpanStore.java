@@ -7,7 +7,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.Utf8;
 
-/** Texts and binaries: bytes one after the other, and where each ends; a null has none. */
+/** Stores text and binary values as concatenated bytes and end offsets. A null has no bytes. */
 class SpanStore extends ColumnStore {
   private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 

@@ -4,7 +4,7 @@ import java.util.function.IntUnaryOperator;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.Varint;
 
-/** Ids of symbols: four bytes a slot here, a varint a value on the wire. */
+/** Symbol ids: four bytes per slot in memory, one varint per value on the wire. */
 final class SymbolStore extends FixedStore {
   private long bytes;
   private int highest = -1;

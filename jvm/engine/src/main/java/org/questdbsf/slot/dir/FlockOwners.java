@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Who holds a file's flock, as /proc/locks says. Looking never tries the lock: a trial would take
- * it for a moment, and its owner-to-be would be turned away.
+ * Finds the owner of a file's flock in /proc/locks. Never tries the lock: holding it even briefly
+ * could turn away a process that needs it.
  */
 final class FlockOwners {
   private static final Path PROC_LOCKS = Path.of("/proc/locks");

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories under one {@code sf_dir}: their names, what they hold, and making them.
+ * Names, inspects and creates the directories under one {@code sf_dir}.
  *
  * <pre>
  * sf_dir/

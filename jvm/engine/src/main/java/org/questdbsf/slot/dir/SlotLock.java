@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The exclusive locks of a slot: first {@code .slot-locks/<slot>.lock} beside it, as the Java and
- * Go clients, then {@code .lock} in it, as all clients. They are flock(2) locks: those of {@link
- * java.nio.channels.FileChannel} are of another kind and exclude no other client. The kernel gives
- * them back when the process ends, however it ends. The files stay; each gets a {@code .pid} beside
- * it, for people, once the slot is accepted. A slot that is not leaves no file of ours behind.
+ * The exclusive locks of a slot. Takes {@code .slot-locks/<slot>.lock} first, like the Java and Go
+ * clients, then {@code .lock} in the slot, like all clients. Uses flock(2), because {@link
+ * java.nio.channels.FileChannel} locks do not exclude other clients. The kernel releases the locks
+ * however the process ends. Once the slot is accepted, the lock files stay and each gets a {@code
+ * .pid} file for operators. A refused slot keeps none of our files.
  */
 public final class SlotLock implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SlotLock.class);

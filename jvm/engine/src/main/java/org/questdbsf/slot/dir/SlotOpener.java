@@ -17,7 +17,7 @@ import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
 import org.questdbsf.slot.recovery.SlotRecovery;
 
-/** Puts a {@link Slot} together: directory, locks, recovery, ring. Leaves nothing when it fails. */
+/** Assembles a {@link Slot}: directory, locks, recovery, ring. Cleans up if it fails. */
 final class SlotOpener {
   private final Path sfDir;
   private final String name;

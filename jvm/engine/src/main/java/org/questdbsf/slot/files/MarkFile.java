@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
- * A file of a slot that says in a few bytes how far it is. One call writes it, inside one sector.
- * Not thread-safe: the keeper is the only writer.
+ * A small file that records a slot's progress. Each write is one call within one sector. Not
+ * thread-safe: the keeper is the only writer.
  */
 final class MarkFile {
   private final Path directory;

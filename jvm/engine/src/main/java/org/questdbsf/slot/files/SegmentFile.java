@@ -6,7 +6,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Segment;
 
-/** A segment that is a mapped file with all its blocks. */
+/** A segment backed by a fully allocated, mapped file. */
 public final class SegmentFile extends Segment {
   private final Path path;
   private final DiskIo.Region region;

@@ -10,10 +10,9 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 
 /**
- * The file {@code .witness}: what a slot should hold, for the recovery that compares it with what
- * is there. Ours alone; other clients do not look at it. It is there from before the first frame
- * until the slot is drained, so that a slot without it was made by an earlier version or another
- * client.
+ * The file {@code .witness} records what a slot should hold. Recovery compares it with the actual
+ * contents; other clients ignore it. It exists from before the first frame until the slot is
+ * drained, so a slot without it comes from an earlier version or another client.
  *
  * <pre>
  *  0  u32  magic 0x31575153 "SQW1"     4  u32  reserved, 0

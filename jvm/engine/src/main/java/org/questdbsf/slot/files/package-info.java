@@ -1,6 +1,6 @@
 /**
  * The files of a slot directory, each with its bytes, as docs/slot-format.md says: segments ({@code
- * SegmentFile}, {@code DiskStorage}), how far the ring has come ({@code AckWatermark} and {@code
+ * SegmentFile}, {@code DiskStorage}), the ring's progress ({@code AckWatermark} and {@code
  * SlotWitness}, each a {@code MarkFile}), and the notes for people and adopters ({@code
  * MetadataFile}).
  *

@@ -2,7 +2,7 @@ package org.questdbsf.slot.io;
 
 import java.io.IOException;
 
-/** The file system has no room for what was to be reserved. */
+/** The file system has too little space for a reservation. */
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
 

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * Tells the files that this library may open from what else may have their names: links, FIFOs,
- * devices, directories, files of other users.
+ * Distinguishes files that this library may open from links, FIFOs, devices, directories and other
+ * users' files.
  */
 final class OwnFiles {
   private static final int TYPE = 0170000;

@@ -1,7 +1,7 @@
 package org.questdbsf.slot.log;
 
 /**
- * How far a ring is, as its slot keeps it on disk.
+ * The progress of a ring, as stored in its slot.
  *
  * @param acked highest acknowledged FSN, −1 for none
  * @param head base FSN of the oldest segment that is still needed; above {@code written} where none

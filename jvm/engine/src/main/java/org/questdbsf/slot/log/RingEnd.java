@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is left of a ring whose producer and consumer have stopped: the slot says whether its
- * segments are deleted or kept. By one thread, where disk work may be done.
+ * The segments of a ring after its producer and consumer have stopped. The slot decides whether to
+ * delete or keep them. Use from one thread that may do disk work.
  */
 public final class RingEnd {
   private final RingState state;

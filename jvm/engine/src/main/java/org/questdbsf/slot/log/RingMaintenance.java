@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the keeper does for one ring, in this order: trim, spare, force, marks. Runs on the keeper's
- * thread only.
+ * The keeper's work for one ring, in order: trim, create a spare, force, write marks. Keeper thread
+ * only.
  */
 final class RingMaintenance implements SegmentKeeper.Task {
   private static final Logger LOG = LoggerFactory.getLogger(RingMaintenance.class);

@@ -4,7 +4,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
- * What a ring needs to know.
+ * The settings of a ring.
  *
  * @param segmentBytes size of each new segment, {@value #MIN_SEGMENT_BYTES} to {@value
  *     #MAX_SEGMENT_BYTES}; recovered segments keep the size they have

@@ -7,7 +7,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
- * What producer, consumer and keeper of one ring share. Each field has one writer; producers wait
+ * State shared by a ring's producer, consumer and keeper. Each field has one writer. Producers wait
  * here for the keeper.
  */
 final class RingState {

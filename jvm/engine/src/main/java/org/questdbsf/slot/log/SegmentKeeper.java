@@ -14,12 +14,11 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * Does what producers and senders must not wait for: makes hot spares, trims acknowledged segments,
- * writes watermarks, forces files, unmaps and deletes. One daemon thread ({@code
- * questdb-sf-keeper}) looks after all rings of a context; opening and closing of a slot, which may
- * read gigabytes or meet a disk that hangs, has a thread to itself while it lasts ({@code
- * questdb-sf-slots}), so that no slot waits for another. None of them is ever interrupted: an
- * interrupt would close the file under everybody.
+ * Runs the slow work that must not block producers and senders: creates hot spares, trims
+ * acknowledged segments, writes watermarks, and forces, unmaps and deletes files. One daemon thread
+ * ({@code questdb-sf-keeper}) serves all rings of a context. Opening or closing a slot may read
+ * gigabytes or hang on the disk, so each gets its own thread ({@code questdb-sf-slots}). These
+ * threads are never interrupted, because an interrupt closes the file for all its users.
  */
 public final class SegmentKeeper implements AutoCloseable {
   private static final long SLOT_THREAD_IDLE_SECONDS = 60;

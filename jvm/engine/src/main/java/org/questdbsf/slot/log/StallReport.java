@@ -6,7 +6,7 @@ import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says why a producer has to wait for room in a ring. Producer thread only. */
+/** Explains why a producer is waiting for space in a ring. Producer thread only. */
 final class StallReport {
   /** Time after which a wait is warned about, and between two such warnings. */
   static final long WARN_MILLIS = 5000;

@@ -5,10 +5,10 @@
  * org.questdbsf.slot.log.SegmentRing} (append, read, acknowledge) with {@code RingState}, {@code
  * RingReader} and {@code RingMaintenance}, {@code Segment} (where a frame is copied in and out),
  * {@link org.questdbsf.slot.log.SegmentKeeper} (the thread that does the slow work), {@link
- * org.questdbsf.slot.log.SegmentBudget}. {@code RingSettings} and {@code Durability} are what a
- * ring is asked for, {@code Marks} is how far it has come, {@code RingEnd} is what it leaves to its
- * slot, and {@code StallReport} says why a producer waits. {@code SegmentStorage} is where segments
- * live: {@code MemoryStorage} here, files in {@code slot.files}.
+ * org.questdbsf.slot.log.SegmentBudget}. {@code RingSettings} and {@code Durability} configure a
+ * ring, {@code Marks} records its progress, {@code RingEnd} is what it leaves to its slot, and
+ * {@code StallReport} says why a producer waits. {@code SegmentStorage} is where segments live:
+ * {@code MemoryStorage} here, files in {@code slot.files}.
  *
  * <p>It does not look into frames. May depend on: {@code error}, {@code runtime}, and of {@code
  * slot.io} only the exception that says that the disk is full.

@@ -3,8 +3,7 @@ package org.questdbsf.slot.recovery;
 import java.util.List;
 
 /**
- * What recovery found in a slot. A slot that is refused is not opened, so there is no report of
- * one: the exception says why.
+ * The findings of a slot's recovery. A refused slot has no report; the exception gives the reason.
  *
  * @param slot the slot's name
  * @param verdict whether the last write was cut off

@@ -7,7 +7,7 @@ import org.questdbsf.slot.files.SlotWitness;
 import org.questdbsf.slot.files.SlotWitness.Testimony;
 
 /**
- * What is beside the segments of a slot.
+ * Evidence for recovery from the files next to a slot's segments.
  *
  * @param watermark FSN in the watermark file, empty when it holds none
  * @param witness what {@code .witness} says, empty when it says nothing

@@ -22,11 +22,10 @@ import org.questdbsf.slot.recovery.SlotJudge.Decision;
 import org.questdbsf.slot.recovery.SlotJudge.Found;
 
 /**
- * From a locked slot directory to segments that can be sent and appended to (docs/slot-format.md,
- * "Recovery"), in numbered passes. Passes 1 to 5 only look; a refusal comes from them and leaves
- * every byte as it was. {@link #takeIntoUse} changes the slot, once the caller that inspected its
- * frames wants it. It never logs and carries on: what it found is in its report, what it could not
- * do is an exception.
+ * Recovers the segments of a locked slot in numbered passes (docs/slot-format.md, "Recovery").
+ * Passes 1 to 5 only read, so a refusal leaves every byte unchanged. The caller inspects the frames
+ * and then calls {@link #takeIntoUse}, which changes the slot. Problems are never just logged:
+ * findings go into the report, and failures throw.
  */
 public final class SlotRecovery {
   private static final String MANIFEST = "sf-manifest.bin";
