@@ -270,8 +270,8 @@ public final class SegmentRing implements AutoCloseable {
    * Returns when all that was published before the call is on stable storage, names included; at
    * once for a memory ring. Producer thread only. An interrupt ends the wait and harms nothing.
    *
-   * @throws SfException {@link ErrorCode#DISK_FAILED} when the force failed, and from then on for
-   *     ever: what the system did with the pages is not known
+   * @throws SfException {@link ErrorCode#DISK_FAILED} when the force failed, and from then on
+   *     forever: what the system did with the pages is not known
    */
   public void force() throws InterruptedException {
     state.checkUsable();
