@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the keeper does for one ring, in this order: trim, spare, force, marks. Runs on the keeper's
- * thread only.
+ * The keeper's work for one ring, in order: trim, create a spare, force, write marks. Keeper thread
+ * only.
  */
 final class RingMaintenance implements SegmentKeeper.Task {
   private static final Logger LOG = LoggerFactory.getLogger(RingMaintenance.class);
@@ -41,7 +41,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     this.state = state;
     this.storage = state.storage;
     this.watching = !storage.durable();
-    // Whoever made the segments of a recovered slot may not have come to force their names.
+    // The previous owner of a recovered slot may not have forced the segments' names.
     this.namesDirty = state.storage.durable();
     this.syncNanos =
         state.storage.durable() && state.settings.durability() == Durability.PERIODIC
