@@ -101,7 +101,8 @@ public final class LanePools {
   /** A borrowed lane and its pool. */
   public record Loan(LanePool pool, Lane lane) {}
 
-  private static LanePool create(LaneSettings settings) {
+  /** A new pool. Only {@link #of} registers it for periodic reports and clean-up. */
+  static LanePool create(LaneSettings settings) {
     startHousekeeping();
     SfOptions options = settings.options();
     int lanes = TaskSlots.lanes(options);

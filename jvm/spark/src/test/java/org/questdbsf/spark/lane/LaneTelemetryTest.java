@@ -75,7 +75,7 @@ class LaneTelemetryTest {
 
   @Test
   void lanesThatLeftAreStillCounted() throws Exception {
-    LanePools.Loan loan = LanePools.borrow(Pools.settings(Pools.NOWHERE));
+    LanePools.Loan loan = Pools.borrow(Pools.settings(Pools.NOWHERE));
     Lane lane = loan.lane();
     Pools.publishRow(lane);
     assertEquals(1, telemetry.reports(List.of(lane)).get(0).unackedFrames());
@@ -99,7 +99,7 @@ class LaneTelemetryTest {
     assertFalse(telemetry.isQuiet());
     telemetry.takeEvents();
     assertTrue(telemetry.isQuiet());
-    LanePools.Loan loan = LanePools.borrow(Pools.settings(Pools.NOWHERE));
+    LanePools.Loan loan = Pools.borrow(Pools.settings(Pools.NOWHERE));
     telemetry.departed(loan.lane());
     assertFalse(telemetry.isQuiet());
     loan.pool().discard(loan.lane());

@@ -44,6 +44,12 @@ final class Pools {
         false);
   }
 
+  /** A lane of an unregistered pool: no periodic report takes its counters away from the test. */
+  static LanePools.Loan borrow(LaneSettings settings) throws InterruptedException {
+    LanePool pool = LanePools.create(settings);
+    return new LanePools.Loan(pool, pool.borrow());
+  }
+
   /** Puts one row into a lane, as a frame. */
   static void publishRow(Lane lane) throws InterruptedException {
     TableBlock block = lane.sender().newBlock("t");

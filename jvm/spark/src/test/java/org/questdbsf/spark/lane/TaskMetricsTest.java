@@ -31,7 +31,7 @@ class TaskMetricsTest {
 
   @BeforeEach
   void borrow() throws InterruptedException {
-    loan = LanePools.borrow(Pools.settings(Pools.NOWHERE));
+    loan = Pools.borrow(Pools.settings(Pools.NOWHERE));
     first = new TaskMetrics(loan.pool());
     second = new TaskMetrics(loan.pool());
     Pools.publishRow(loan.lane());
@@ -115,7 +115,7 @@ class TaskMetricsTest {
 
   @Test
   void withoutALaneAllIsWell() throws Exception {
-    LanePools.Loan gone = LanePools.borrow(Pools.settings(Pools.NOWHERE));
+    LanePools.Loan gone = Pools.borrow(Pools.settings(Pools.NOWHERE));
     gone.pool().discard(gone.lane());
     TaskReport said = TaskMetrics.report(gone.pool());
     assertEquals("ok", said.health());

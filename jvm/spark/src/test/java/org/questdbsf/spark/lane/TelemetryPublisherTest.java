@@ -42,7 +42,7 @@ class TelemetryPublisherTest {
   void borrow() throws InterruptedException {
     assertNotNull(TestSpark.SESSION, "local mode: this JVM is the driver");
     TelemetryPublisher.connect(QueryRegistry::receive);
-    loan = LanePools.borrow(settings);
+    loan = Pools.borrow(settings);
   }
 
   @AfterEach
