@@ -33,7 +33,7 @@ final class FrameTables {
     this.in = in.order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** Returns empty if the frame is malformed or continues an earlier frame's dictionary. */
+  /** Returns empty if the frame is malformed. */
   static Optional<List<Table>> of(byte[] frame, int offset, int length) {
     try {
       return Optional.of(new FrameTables(ByteBuffer.wrap(frame, offset, length)).readFrame());
@@ -51,7 +51,7 @@ final class FrameTables {
     gorilla = (flags & MessageHeader.FLAG_GORILLA) != 0;
     delta = (flags & MessageHeader.FLAG_DELTA_SYMBOL_DICT) != 0;
     if (delta) {
-      readVarint(0); // the first id
+      readVarint(QwpLimits.MAX_SYMBOLS_READ); // the first id
       skipDictionary();
     }
     List<Table> tables = new ArrayList<>();

@@ -55,7 +55,7 @@ class FrameTablesTest {
               | (delta ? MessageHeader.FLAG_DELTA_SYMBOL_DICT : 0));
       out.putShort((short) tables).putInt(0);
       if (delta) {
-        put(0, 1, 1, 's');
+        put(random.nextInt(3), 1, 1, 's');
       }
       for (int t = 0; t < tables; t++) {
         putTable('a' + t, random.nextInt(20));
@@ -145,6 +145,22 @@ class FrameTablesTest {
     return compare(frame, frame.length);
   }
 
+  /** Has 26 symbols already, as a connection does when a frame continues its dictionary. */
+  private static MessageDecoder decoderWithSymbols() throws MalformedMessageException {
+    ByteBuffer symbols = ByteBuffer.allocate(12 + 54).order(ByteOrder.LITTLE_ENDIAN);
+    symbols
+        .putInt(MessageHeader.MAGIC)
+        .put((byte) 1)
+        .put((byte) MessageHeader.FLAG_DELTA_SYMBOL_DICT);
+    symbols.putShort((short) 0).putInt(54).put(new byte[] {0, 26});
+    for (byte letter = 'a'; letter <= 'z'; letter++) {
+      symbols.put((byte) 1).put(letter);
+    }
+    MessageDecoder decoder = new MessageDecoder(new ConnectionSymbols());
+    decoder.decode(symbols.array(), 0, symbols.capacity());
+    return decoder;
+  }
+
   /** Sets the payload length to fit, so that the header does not reveal a cut. */
   private static boolean compare(byte[] frame, int length) {
     byte[] bytes =
@@ -156,10 +172,9 @@ class FrameTablesTest {
     List<FrameTables.Table> expected;
     try {
       expected =
-          new MessageDecoder(new ConnectionSymbols())
-              .decode(bytes, 3, length).tables().stream()
-                  .map(t -> new FrameTables.Table(t.name(), t.rows()))
-                  .toList();
+          decoderWithSymbols().decode(bytes, 3, length).tables().stream()
+              .map(t -> new FrameTables.Table(t.name(), t.rows()))
+              .toList();
     } catch (MalformedMessageException e) {
       expected = null;
     }
