@@ -251,6 +251,26 @@ def test_configure_appends_to_what_is_there(monkeypatch: pytest.MonkeyPatch) -> 
         configure(Builder(), jar="maven")  # type: ignore[arg-type]
 
 
+@pytest.mark.parametrize("separator", [" ", "\t", "=", " = ", ":"])
+def test_configure_keeps_spark_defaults(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, separator: str
+) -> None:
+    pytest.importorskip("pyspark")
+    monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
+    monkeypatch.setenv("SPARK_CONF_DIR", str(tmp_path))
+    assert configure(Builder())._options["spark.metrics.namespace"] == "spark"
+    (tmp_path / "spark-defaults.conf").write_text(
+        f"spark.jars{separator}file\\:/a.jar,\\\n    /b.jar\nspark.jars.ivy /ivy\n"
+        f"spark.plugins{separator}com.example.Other\n# spark.plugins com.example.Old\n"
+        f"spark.metrics.namespace{separator}billing \n"
+    )
+    assert configure(Builder())._options == {
+        "spark.jars": f"file:/a.jar,/b.jar,{jar_path()}",
+        "spark.plugins": f"com.example.Other,{PLUGIN}",
+        "spark.metrics.namespace": "billing",
+    }
+
+
 def test_configure_for_connect_says_what_the_server_needs() -> None:
     pytest.importorskip("pyspark")
     with pytest.raises(UseError, match=f"--packages .*:{__version__} --conf spark.plugins="):

@@ -25,6 +25,7 @@ PLUGIN = "org.questdbsf.spark.SfPlugin"
 """What :func:`configure` adds to ``spark.plugins``."""
 
 _COORDINATES = "org.questdbsf:questdb-sf-bundle"
+_NAMESPACE = "spark.metrics.namespace"
 _SPARK = ((3, 5), (5, 0))
 _SPARK_WORDS = "3.5 to 4.3"
 _LEAST_JAVA = 17
@@ -57,16 +58,23 @@ def configure(
     jar: Literal["wheel", "packages"] = "wheel",
     plugin: bool = True,
 ) -> SparkSession.Builder:
-    """Puts the sink on a session that is still to be built and returns the builder.
+    """Adds the sink to a session that is not built yet, and returns the builder.
 
-    ``jar="wheel"`` adds the jar in this package to ``spark.jars``; ``jar="packages"`` adds the Maven coordinates of the
-    same version to ``spark.jars.packages``, which the cluster downloads. ``plugin`` adds the sink's plugin to
-    ``spark.plugins``: executors then tell of errors at once and of counters every few seconds, and the counters are in
-    Spark's metrics system. What was set before stays. Call it before ``getOrCreate()``: a running session loads neither
-    jars nor plugins; where one runs and lacks them, or has the jar of another version, this warns or raises.
+    Call it before ``getOrCreate()``: a running session loads neither jars nor plugins. Settings from the builder,
+    ``spark-submit`` and ``spark-defaults.conf`` are kept.
 
-    From then on pyspark shows an error of the sink that comes from a task, or ended a query, as its one sentence,
-    without Java's stack traces; those come back with ``spark.sql.pyspark.jvmStacktrace.enabled=true``.
+    Afterwards PySpark prints an error of the sink as one sentence, even if it comes from a task or ends a query.
+    ``spark.sql.pyspark.jvmStacktrace.enabled=true`` brings the Java stack traces back.
+
+    :param builder: usually ``SparkSession.builder``
+    :param jar: ``"wheel"`` adds this package's jar to ``spark.jars``; ``"packages"`` adds the Maven coordinates of the
+        same version to ``spark.jars.packages``
+    :param plugin: whether to add the sink's plugin to ``spark.plugins``. Executors then report errors at once and
+        counters every few seconds, and Spark's metrics system has the counters. If ``spark.metrics.namespace`` is not
+        set, it becomes ``spark``, so that metric names survive a restart
+    :raises ~questdb_sf.errors.UseError: for an unsupported Spark, a remote Spark Connect server, or a JVM that already
+        runs without the jar
+    :raises ~questdb_sf.errors.SetupError: if PySpark, Java or the jar is missing
     """
     if jar not in ("wheel", "packages"):
         raise UseError(
@@ -90,6 +98,7 @@ def configure(
         show_sentences()
         if plugin:
             _append(builder, "spark.plugins", PLUGIN)
+            builder.config(_NAMESPACE, _option(builder, _NAMESPACE) or "spark")
     return builder
 
 
@@ -101,14 +110,28 @@ def _append(builder: SparkSession.Builder, key: str, entry: str) -> None:
 
 
 def _option(builder: SparkSession.Builder, key: str) -> str:
-    """What the builder says; under spark-submit, where it says nothing, what was submitted."""
-    said = getattr(builder, "_options", {}).get(key)
-    if said is None and "PYSPARK_GATEWAY_PORT" in os.environ and key != "spark.remote":
-        from pyspark import SparkConf, SparkContext
+    """The value that the session would get, or an empty string. What we set on the builder replaces that value."""
+    value = getattr(builder, "_options", {}).get(key)
+    if value is not None or key == "spark.remote":
+        return str(value or "")
+    if "PYSPARK_GATEWAY_PORT" not in os.environ:
+        return _spark_default(key)
+    from pyspark import SparkConf, SparkContext
 
-        SparkContext._ensure_initialized()
-        said = SparkConf().get(key)
-    return str(said or "")
+    SparkContext._ensure_initialized()  # under spark-submit the JVM has read all settings
+    return str(SparkConf().get(key) or "")
+
+
+def _spark_default(key: str) -> str:
+    """The value in ``spark-defaults.conf``, which no JVM has read yet, or an empty string."""
+    from pyspark.find_spark_home import _find_spark_home
+
+    directory = os.environ.get("SPARK_CONF_DIR") or f"{_find_spark_home()}/conf"
+    file = Path(directory) / "spark-defaults.conf"
+    text = file.read_text(encoding="utf-8", errors="replace") if file.is_file() else ""
+    joined = re.sub(r"\\\n[ \t]*", "", text)
+    values = re.findall(rf"^[ \t]*{re.escape(key)}[ \t=:]+(.*)$", joined, re.MULTILINE)
+    return re.sub(r"\\(.)", r"\1", values[-1]).strip() if values else ""
 
 
 def _check_spark() -> None:
@@ -151,8 +174,8 @@ def _check_jvm(plugin: bool) -> bool:
     if plugin and running is not None and PLUGIN not in running.getConf().get("spark.plugins", ""):
         warnings.warn(
             f"a Spark session runs already, without spark.plugins={PLUGIN}, and getOrCreate() returns it as it is: "
-            "errors and counters of executors then come with what tasks commit, not at once, and are no gauges of "
-            "Spark's. Stop it first, call configure() before the first session, or give plugin=False",
+            "errors and counters of executors then arrive only when tasks commit, and Spark's metrics lack them. "
+            "Stop it first, call configure() before the first session, or pass plugin=False",
             stacklevel=3,
         )
     if (wrong := _mismatch(SparkContext._jvm)) is not None:
@@ -196,7 +219,7 @@ def _java_class(jvm: Any, name: str) -> Any:
 
 @lru_cache(maxsize=1)
 def _mismatch(jvm: Any) -> str | None:
-    """What is to be said of the version of a JVM's jar. Asked once: neither of the two changes."""
+    """Why the JVM's jar does not match this package, or None. Cached: neither version changes."""
     return mismatch(_java_class(jvm, "sender.BuildInfo"), _ADVICE)
 
 
