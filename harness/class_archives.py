@@ -16,7 +16,9 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 ARCHIVES = REPOSITORY / "build/class-archives"
-SHORT_LIVED_JVM = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m"
+SHORT_LIVED_JVM = (
+    "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m"
+)
 """For Spark and servers, which live for seconds here: half of their time went into the compiler for long runs."""
 _QUIET = ["-Xlog:cds=off", "-Xlog:cds+dynamic=off"]
 

@@ -1,4 +1,4 @@
-"""A user-defined type of Spark, which is an array of doubles to whoever does not look."""
+"""A user-defined type of Spark that is stored as an array of doubles."""
 
 from __future__ import annotations
 

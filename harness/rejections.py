@@ -17,7 +17,7 @@ from typing import Any
 
 import requests
 
-from harness.spark import ROW, Feed, eventually, rows, write_stream
+from harness.spark import ROW, Feed, eventually, metrics_page, rows, write_stream
 
 HALTING = {"schema": 0x03, "parse": 0x05, "security": 0x08}
 RETRIED = {"write": 0x09}
@@ -97,7 +97,7 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
         if name in RETRIED:
             query.stop()
     script(address, nack={"times": 0})
-    # Attempts of tasks whose query is over tell of their errors until their executors are done with them.
+    # Attempts of tasks whose query is over report their errors until their executors are done with them.
     told["metrics"], heard_of = eventually(
         "handlers and the metrics page agree", partial(agreed, spark, errors, plugin)
     )
@@ -125,7 +125,7 @@ def ended(query: Any) -> bool:
 
 
 def heard(errors: list[Any], category: str) -> bool:
-    """Whether a handler was told of an error of this category."""
+    """Whether a handler received an error of this category."""
     return any(error.category == category for error in errors)
 
 
@@ -158,15 +158,8 @@ def script(address: str, **changes: Any) -> None:
     requests.post(f"http://{address}/qwp/script", json=changes, timeout=30).raise_for_status()
 
 
-def metrics_page(spark: Any) -> dict[str, Any]:
-    """The gauges of the plugin in /metrics/json, by their full name."""
-    port = spark.sparkContext.uiWebUrl.rsplit(":", 1)[1]
-    page = requests.get(f"http://127.0.0.1:{port}/metrics/json/", timeout=30).json()
-    return {name: one["value"] for name, one in page["gauges"].items() if ".SfPlugin." in name}
-
-
 def agreed(spark: Any, errors: list[Any], plugin: bool) -> tuple[dict[str, Any], list[Any]] | None:
-    """The metrics page and the errors that a handler was told of, once their numbers are the same."""
+    """The metrics page and the errors that a handler received, once their numbers are the same."""
     page, heard_of = metrics_page(spark), list(errors)
     shown = [value for name, value in page.items() if name.endswith(".server_errors")]
     return (page, heard_of) if not plugin or len(heard_of) in shown else None

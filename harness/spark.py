@@ -26,7 +26,7 @@ appender.file.type = File
 appender.file.name = file
 appender.file.fileName = {file}
 appender.file.layout.type = PatternLayout
-appender.file.layout.pattern = %d{{HH:mm:ss.SSS}} %p %c: %m%n%ex
+appender.file.layout.pattern = %d{{HH:mm:ss.SSS}} %p %X %c: %m%n%ex
 """
 
 
@@ -234,16 +234,24 @@ def metric(query: Any, name: str) -> int:
     return int(sink_metrics(query).get(name, 0))
 
 
-def live_metrics(spark: Any, *names: str) -> list[int]:
-    """Of the sink's metrics as its lanes in this process have them at one moment, with a local master.
-
-    Progress and the driver's own metrics are as of the last word from executors.
-    """
+def metrics_page(spark: Any) -> dict[str, int]:
+    """The plugin's counters and gauges in /metrics/json, by their full names."""
     port = spark.sparkContext.uiWebUrl.rsplit(":", 1)[1]
-    answer = requests.get(f"http://127.0.0.1:{port}/metrics/json", timeout=60)
+    answer = requests.get(f"http://127.0.0.1:{port}/metrics/json/", timeout=60)
     answer.raise_for_status()
-    gauges = answer.json()["gauges"]
-    return [int(gauges[f"plugin.org.questdbsf.spark.SfPlugin.{name}"]["value"]) for name in names]
+    page = answer.json()
+    return {
+        name: int(one[field])
+        for kind, field in (("counters", "count"), ("gauges", "value"))
+        for name, one in page[kind].items()
+        if ".SfPlugin." in name
+    }
+
+
+def live_metrics(spark: Any, *names: str) -> list[int]:
+    """Current values of metrics, with a local master. A query's progress is only as new as its last micro-batch."""
+    page = metrics_page(spark)
+    return [page[f"spark.driver.plugin.org.questdbsf.spark.SfPlugin.{name}"] for name in names]
 
 
 def sql_tab(spark: Any, after: int = -1) -> list[dict[str, Any]]:

@@ -1,7 +1,7 @@
 # Alerts for the Spark sink of QuestDB. docs/monitoring.md says how Prometheus gets these metrics and what to do.
 #
-# The names contain "spark" because of spark.metrics.namespace=spark. Spark prints every metric of the plugin as a gauge;
-# those that only grow start again at 0 with the driver, which rate() and increase() allow for.
+# The names contain "spark" because of spark.metrics.namespace=spark. Counters end in _Count, gauges in _Value.
+# Counters start again at 0 with the driver, which rate() and increase() allow for.
 groups:
   - name: questdb-sf
     rules:
@@ -18,7 +18,7 @@ groups:
           runbook: docs/monitoring.md#rows-do-not-arrive
 
       - alert: QuestdbSfServerErrors
-        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_server_errors_Value[5m]) > 0
+        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_server_errors_Count[5m]) > 0
         labels:
           severity: ticket
         annotations:
@@ -29,7 +29,7 @@ groups:
           runbook: docs/monitoring.md#the-server-refuses-frames
 
       - alert: QuestdbSfRowsDropped
-        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_rows_dropped_Value[15m]) > 0
+        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_rows_dropped_Count[15m]) > 0
         labels:
           severity: ticket
         annotations:
@@ -73,7 +73,7 @@ groups:
           runbook: docs/monitoring.md#a-table-is-suspended
 
       - alert: QuestdbSfBackpressure
-        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_backpressure_stalls_Value[5m]) > 0
+        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_backpressure_stalls_Count[5m]) > 0
         for: 10m
         labels:
           severity: ticket
@@ -84,7 +84,7 @@ groups:
           runbook: docs/monitoring.md#tasks-wait-for-room
 
       - alert: QuestdbSfReconnects
-        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_reconnects_succeeded_Value[5m]) > 0
+        expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_reconnects_succeeded_Count[5m]) > 0
         for: 15m
         labels:
           severity: ticket

@@ -23,6 +23,7 @@ SNAKE = re.compile(r"(?<![\w./${:])[a-z][a-z0-9]*(?:_[a-z0-9]+)+(?![\w/(])")
 COMMAND = re.compile(r"questdb-sf (slots|frame|dlq|doctor|check)(?: ([a-z-]+))?")
 # Snake case that is neither option nor metric: values of options, SQL, examples, and what a command prints.
 OTHERS = {
+    *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
     *("table_name", "wal_tables", "current_timestamp", "acked_fsn", "published_fsn"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),

@@ -21,7 +21,8 @@ PAGE = REPO / "docs/monitoring.md"
 DASHBOARD = REPO / "monitoring/grafana-dashboard.json"
 ALERTS = REPO / "monitoring/prometheus-alerts.yml"
 METRIC = re.compile(r"\bmetrics_\w+")
-KINDS = {f"{one['key']}_Value": one["kind"] for one in tables()["metrics"]}
+SUFFIX = {"COUNTER": "Count", "GAUGE": "Value"}
+KINDS = {f"{one['key']}_{SUFFIX[one['kind']]}": one["kind"] for one in tables()["metrics"]}
 BATCHES, SIZE = 2, 50
 
 
@@ -85,7 +86,7 @@ def test_a_running_sink_prints_what_dashboard_and_alerts_name(
     named = {name for expression in expressions() for name in METRIC.findall(expression)}
     assert len(named) > 10
     assert named <= printed.keys(), sorted(named - printed.keys())
-    (rows,) = [name for name in named if name.endswith("_rows_written_Value")]
+    (rows,) = [name for name in named if name.endswith("_rows_written_Count")]
     assert int(printed[rows]) == BATCHES * SIZE
     assert "metrics_executor_rddBlocks" in done.stdout, "the executors' own endpoint"
 

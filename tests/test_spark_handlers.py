@@ -204,6 +204,7 @@ def test_counters_and_metrics_page(applications: dict[str, Application], master:
     page = {name.rpartition(".")[2]: value for name, value in told["metrics"].items()}
     driver = [name for name in told["metrics"] if ".driver.plugin." in name]
     assert any(name.endswith(".rows_written") for name in driver)
+    assert len(driver) == len(page) == len(told["metrics"]), "each metric once"
     assert page["rows_written"] == ROWS
     assert page["server_errors"] == len(told["errors"])
 

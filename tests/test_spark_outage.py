@@ -18,7 +18,9 @@ from harness.spark import (
     eventually,
     feed,
     finish,
+    keyed,
     last_execution,
+    live_metrics,
     metric,
     missing,
     rows,
@@ -242,3 +244,49 @@ def test_a_cut_connection_shows_in_progress_and_sql_tab(
     assert sql_tab_total(executions, "rows written") == total
     assert int(shown["rows_written"]) == total
     query.stop()
+
+
+@pytest.mark.spark
+def test_batch_writes_share_one_backlog(spark: Any, new_server: NewServer, tmp_path: Path) -> None:
+    """Their lanes report to the last write only. Waiting rows count once, and not at all after the outage."""
+    server = new_server()
+    options = keyed(server.addr, tmp_path / "sf", "store", sender_id="backlog")
+
+    def write(frame: Any, batch: int) -> None:
+        frame.write.format("questdb-sf").mode("append").options(**options).save()
+
+    gauges = partial(live_metrics, spark, "undelivered_rows", "unacked_frames")
+    rows_before, frames_before = gauges()  # of other tests; these can only fall
+    writer = feed(tmp_path / "in", 3, SIZE).stream(spark).writeStream.foreachBatch(write)
+    query = writer.option("checkpointLocation", str(tmp_path / "cp")).start()
+    query.processAllAvailable()
+    assert counters(query).undelivered_rows == 3 * SIZE
+    waiting_rows, waiting_frames = gauges()
+    assert 3 * SIZE <= waiting_rows <= rows_before + 3 * SIZE
+    assert 3 <= waiting_frames <= frames_before + 3
+    server.start()
+    eventually("no row waits", lambda: gauges()[0] <= rows_before)
+    eventually("no frame waits", lambda: gauges()[1] <= frames_before)
+    eventually("the query agrees", lambda: counters(query).undelivered_rows == 0)
+    assert server.await_count("t", 3 * SIZE) == 3 * SIZE
+
+
+@pytest.mark.spark
+@pytest.mark.scripted
+def test_log_lines_carry_query_table_slot_and_code(
+    spark: Any, start_server: NewServer, spark_log: Callable[[], str], tmp_path: Path
+) -> None:
+    server = start_server()
+    server.script(nack={"status": 9, "message": "no space left", "times": 1000})
+    options = keyed(server.addr, tmp_path / "sf", "store", sender_id="logged")
+    query = write_stream(feed(tmp_path / "in", 1).stream(spark), tmp_path / "cp", options)
+    lane = f"questdb_sf_query={query.id}, questdb_sf_slot=logged-0, questdb_sf_table=t"
+
+    def logged(*parts: str) -> bool:
+        return any(all(part in line for part in parts) for line in spark_log().splitlines())
+
+    eventually("the driver's line", partial(logged, "questdb_sf_code=WRITE_ERROR", lane))
+    eventually("the send loop's line", partial(logged, "org.questdbsf.deliver.", lane))
+    eventually("the health", partial(logged, f"questdb_sf_query={query.id}", "health is re"))
+    server.script(reset=True)
+    eventually("delivery", lambda: counters(query).undelivered_rows == 0)

@@ -8,6 +8,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.PoisonDetector;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.status.TerminalFailure;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,7 +79,8 @@ public final class SendLoop {
             context, mailbox, stopSignal, pacer, outages, batchLimits, noProgress, random);
     this.transmitter =
         new FrameTransmitter(context, mailbox, stopSignal, pacer, batchLimits, noProgress, poison);
-    this.thread = new Thread(this::run, "questdb-sf-send-" + context.name());
+    LogContext log = LogContext.current().withSlot(context.name());
+    this.thread = new Thread(() -> run(log), "questdb-sf-send-" + context.name());
     this.thread.setDaemon(true);
     context.ring().onPublished(mailbox::wake);
     context.admission().onNotice(text -> context.inbox().offer(context.notice(text)));
@@ -88,8 +90,8 @@ public final class SendLoop {
     thread.start();
   }
 
-  private void run() {
-    try {
+  private void run(LogContext log) {
+    try (var scope = log.open()) {
       while (!stopSignal.stopping()) {
         shipUntilLost();
       }

@@ -4,6 +4,8 @@
  * higher rooms declare as {@link org.questdbsf.runtime.PerContext}: threads, event loops,
  * registries by server. Only this package reads the system clock or has mutable static state.
  *
+ * <p>{@link org.questdbsf.runtime.LogContext} sets the MDC fields of a thread's log lines.
+ *
  * <p>May depend on: {@code slot.io}. Must not depend on: the types that it holds for other
  * packages.
  */

@@ -5,6 +5,7 @@ import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchRun;
 import org.questdbsf.spark.driver.Overwrite;
 import org.questdbsf.spark.driver.SinkException;
@@ -56,17 +57,23 @@ final class SfBatchWrite implements BatchWrite {
 
   @Override
   public void commit(WriterCommitMessage[] messages) {
-    run.committed(SfCommitMessage.reports(messages));
+    try (var scope = logContext().open()) {
+      run.committed(SfCommitMessage.reports(messages));
+    }
   }
 
   /** Never throws. What tasks have written stays: a batch write is not undone. */
   @Override
   public void abort(WriterCommitMessage[] messages) {
-    try {
+    try (var scope = logContext().open()) {
       run.aborted(SfCommitMessage.reports(messages));
     } catch (RuntimeException e) { // thrown on, it would hide why the job failed
       LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
     }
+  }
+
+  private LogContext logContext() {
+    return LogContext.ofQuery(settings.queryId(), settings.plan().table());
   }
 
   @Override

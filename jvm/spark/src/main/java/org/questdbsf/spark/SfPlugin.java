@@ -1,8 +1,10 @@
 package org.questdbsf.spark;
 
+import com.codahale.metrics.Counter;
 import com.codahale.metrics.Gauge;
 import com.codahale.metrics.MetricRegistry;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.plugin.DriverPlugin;
@@ -16,10 +18,10 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TelemetryMessage;
 
 /**
- * Optional, {@code spark.plugins=org.questdbsf.spark.SfPlugin}: executors tell the driver of errors
- * at once and of counters every few seconds, and every {@link SfMetric} is a gauge in Spark's
- * metrics system, in the registries of the driver (all queries) and of each executor (its part).
- * Without it the sink works the same, and the driver learns at each commit.
+ * Optional, {@code spark.plugins=org.questdbsf.spark.SfPlugin}. Executors report errors to the
+ * driver at once and counters every few seconds. Every {@link SfMetric} is in Spark's metrics
+ * system: the driver has the total over all queries, and each executor its part. Without the plugin
+ * the sink works the same, and the driver gets a report with each commit.
  */
 public final class SfPlugin implements SparkPlugin {
 
@@ -35,8 +37,19 @@ public final class SfPlugin implements SparkPlugin {
 
   private static void register(MetricRegistry registry, ToLongFunction<SfMetric> value) {
     for (SfMetric metric : SfMetric.values()) {
-      registry.register(metric.key(), (Gauge<Long>) () -> value.applyAsLong(metric));
+      LongSupplier read = () -> value.applyAsLong(metric);
+      boolean counts = metric.kind() == SfMetric.Kind.COUNTER;
+      registry.register(metric.key(), counts ? counter(read) : (Gauge<Long>) read::getAsLong);
     }
+  }
+
+  private static Counter counter(LongSupplier read) {
+    return new Counter() {
+      @Override
+      public long getCount() {
+        return read.getAsLong();
+      }
+    };
   }
 
   private static final class Driver implements DriverPlugin {
@@ -46,7 +59,7 @@ public final class SfPlugin implements SparkPlugin {
       return Map.of();
     }
 
-    /** Sent, never asked: there is no answer. */
+    /** Messages are one-way, so there is no reply. */
     @Override
     public Object receive(Object message) {
       if (message instanceof TelemetryMessage telemetry) {
@@ -60,7 +73,10 @@ public final class SfPlugin implements SparkPlugin {
     @Override
     public void init(PluginContext plugin, Map<String, String> extra) {
       TelemetryPublisher.connect(plugin);
-      register(plugin.metricRegistry(), LanePools::value);
+      // In local mode these would take the driver's names and hide undelivered_rows.
+      if (!"driver".equals(plugin.executorID())) {
+        register(plugin.metricRegistry(), LanePools::value);
+      }
     }
 
     @Override

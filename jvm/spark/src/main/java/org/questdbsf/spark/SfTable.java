@@ -10,6 +10,7 @@ import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchRun;
 import org.questdbsf.spark.driver.DriverLedger;
 import org.questdbsf.spark.driver.GoneExecutors;
@@ -23,6 +24,7 @@ import org.questdbsf.spark.lane.LanePool;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.TaskMetrics;
 import org.questdbsf.spark.lane.TelemetryPublisher;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SchemaCheck;
@@ -84,7 +86,8 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
   synchronized LaneSettings start(LogicalWriteInfo info, boolean streaming, boolean overwrite) {
     if (started == null) {
       StartCheck check = new StartCheck(options, info.schema(), streaming, info.queryId());
-      try {
+      String table = options.text(SfOption.TABLE).orElse(null);
+      try (var scope = LogContext.ofQuery(info.queryId(), table).open()) {
         LaneSettings checked = check.run();
         if (session.sparkContext().isLocal()) {
           LanePools.prepareDisk(options);
@@ -93,6 +96,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
       } catch (InterruptedException e) {
         throw Overwrite.interrupted(e, "stopped while it started");
       }
+      run.usesLanes(started.identity());
       run.ledger().isOf(info.queryId());
       TelemetryPublisher.connect(QueryRegistry::receive); // in local mode, lanes of this JVM use it
       GoneExecutors.listen(session.sparkContext());

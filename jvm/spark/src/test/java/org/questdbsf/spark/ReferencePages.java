@@ -11,9 +11,9 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.spark.driver.SqlState;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.SqlState;
 
 /**
  * Makes the tables for Python ({@link PythonTables}) and the pages {@code options.md}, {@code

@@ -31,6 +31,10 @@ public final class TestSpark {
           .master("local[2,3]")
           .appName("questdb-sf tests")
           .config("spark.ui.port", "0")
+          // The default manager forks readlink several times for each checkpoint file.
+          .config(
+              "spark.sql.streaming.checkpointFileManagerClass",
+              "org.apache.spark.sql.execution.streaming.FileSystemBasedCheckpointFileManager")
           .config("spark.sql.shuffle.partitions", "2")
           .config("spark.sql.warehouse.dir", temporary("warehouse").toString())
           .config("spark.sql.session.timeZone", "America/New_York")

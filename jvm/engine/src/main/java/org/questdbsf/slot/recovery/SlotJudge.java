@@ -296,7 +296,7 @@ final class SlotJudge {
       throw new Refusal(
           false,
           ("frames %s to %s are missing at the end: %s says they were %s. If another client emptied"
-               + " the slot and began again, 'questdb-sf slots repair' takes it as it is")
+                  + " the slot and began again, 'questdb-sf slots repair' takes it as it is")
               .formatted(
                   known + 1,
                   witness.promised(),

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.driver;
 
-import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -9,13 +8,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.JsonObject;
-import org.questdbsf.spark.report.LaneReport;
-import org.questdbsf.spark.report.MetricSum;
+import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
@@ -24,48 +22,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The driver's view of one query run, built from task reports: counters, gauges, and the rows that
- * are committed but not yet acknowledged, by slot and FSN. Thread-safe.
+ * The driver's view of one query run, built from task reports: counters, health, and the {@link
+ * Backlog} of its lanes. Thread-safe.
  */
 public final class DriverLedger {
   private static final Logger LOG = LoggerFactory.getLogger(DriverLedger.class);
 
-  /** A lane: a slot on a host, and the number of its use. */
-  private record LaneKey(String host, String slot, long incarnation) {}
-
-  /** Rows of one task, in frames up to this FSN. */
-  private record Committed(long fsn, long rows) {}
-
   /** The last known state of one executor. */
   private static final class ExecutorState {
     final long[] counters = new long[SfMetric.values().length];
-    long[] gauges = new long[SfMetric.values().length];
     String health;
-    long at;
 
     ExecutorState(String health) {
       this.health = health;
-    }
-
-    long value(SfMetric metric, long now) {
-      if (metric == SfMetric.SUSPENDED_TABLES && now - at > SEEN_NANOS) {
-        return 0; // a removed executor's value would never clear
-      }
-      return metric.kind() == SfMetric.Kind.COUNTER
-          ? counters[metric.ordinal()]
-          : gauges[metric.ordinal()];
     }
   }
 
   private static final String OK = "ok";
 
-  /** For how long an executor's word on suspended tables holds. */
-  private static final long SEEN_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-  /** Lanes whose acknowledgements are remembered: a report may be quicker than the commit. */
-  private static final int MAX_LANES = 4096;
-
-  private final boolean onDisk;
   private final Clock clock;
   private final long[] counters = new long[SfMetric.values().length];
   private final Map<ExecutorId, ExecutorState> executors =
@@ -74,20 +48,10 @@ public final class DriverLedger {
   /** Ids of executors that are gone; Spark gives none of them twice. */
   private final Set<String> gone = new HashSet<>();
 
-  private final Map<LaneKey, ArrayDeque<Committed>> waiting = new LinkedHashMap<>();
-  private final Map<LaneKey, Long> acked =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<LaneKey, Long> eldest) {
-          return size() > MAX_LANES;
-        }
-      };
-
   private final LongAdder notificationsDelivered = new LongAdder();
   private final LongAdder notificationsDropped = new LongAdder();
 
+  private Backlog backlog;
   private String queryId;
   private String healthAtStart = OK;
 
@@ -101,7 +65,7 @@ public final class DriverLedger {
    * @param clock by which reports grow old
    */
   public DriverLedger(boolean onDisk, Clock clock) {
-    this.onDisk = onDisk;
+    this.backlog = new Backlog(onDisk, clock);
     this.clock = clock;
   }
 
@@ -130,37 +94,13 @@ public final class DriverLedger {
     count(counters, report);
     count(state.counters, report);
     if (!gone.contains(executor.id())) {
-      state.gauges = report.gauges();
-      state.at = clock.nanoTime();
+      backlog.setGauges(executor, report.gauges());
       if (!isUntried(state, report.health())) {
         changeHealth(executor, state, report.health());
       }
     }
-    if (onDisk) {
-      report.parts().forEach(part -> await(report.host(), part));
-    }
-    for (LaneReport lane : report.lanes()) {
-      acknowledged(new LaneKey(report.host(), lane.slot(), lane.incarnation()), lane.ackedFsn());
-    }
-    for (LaneReport slot : report.adopted()) {
-      waiting
-          .keySet()
-          .removeIf(
-              lane ->
-                  lane.host().equals(report.host())
-                      && lane.slot().equals(slot.slot())
-                      && lane.incarnation() < slot.incarnation());
-    }
+    backlog.trackRows(report);
     report.events().forEach(this::emit);
-  }
-
-  private void await(String host, TaskReport.Part part) {
-    LaneKey lane = new LaneKey(host, part.slot(), part.incarnation());
-    if (part.lastFsn() > acked.getOrDefault(lane, -1L)) {
-      waiting
-          .computeIfAbsent(lane, key -> new ArrayDeque<>())
-          .addLast(new Committed(part.lastFsn(), part.rows()));
-    }
   }
 
   private static void count(long[] counters, TaskReport report) {
@@ -183,7 +123,20 @@ public final class DriverLedger {
     boolean other = !health.split(" ", 2)[0].equals(state.health.split(" ", 2)[0]);
     state.health = health;
     if (other) {
+      logHealth(executor, health);
       emitHealth(executor.id(), executor.host(), health);
+    }
+  }
+
+  /** At WARN, the recovery too: many logs keep nothing below it. */
+  private void logHealth(ExecutorId executor, String health) {
+    try (var scope = LogContext.ofQuery(queryId, null).open()) {
+      LOG.warn(
+          "Query {}, executor {} on {}: health is {}",
+          queryId,
+          executor.id(),
+          executor.host(),
+          health);
     }
   }
 
@@ -198,9 +151,17 @@ public final class DriverLedger {
       SfHandlers.fire(event, SfRegistration.OutcomeCounter.NONE);
       return;
     }
-    LOG.warn("Executor {} on {}: {}", event.executorId(), event.host(), event.message());
+    log(event.error());
     if (SfHandlers.fire(event, this::notified) == 0) {
       notified(1, 0);
+    }
+  }
+
+  /** Writes an executor's error to the driver's log. */
+  static void log(SfErrorEvent error) {
+    try (var scope =
+        new LogContext(error.queryId(), error.table(), error.slot(), error.category()).open()) {
+      LOG.warn("Executor {} on {}: {}", error.executorId(), error.host(), error.describe());
     }
   }
 
@@ -210,48 +171,27 @@ public final class DriverLedger {
     notificationsDropped.add(dropped);
   }
 
-  private void acknowledged(LaneKey lane, long fsn) {
-    if (onDisk) {
-      acked.merge(lane, fsn, Math::max);
-    }
-    ArrayDeque<Committed> rows = waiting.get(lane);
-    if (rows == null) {
-      return;
-    }
-    while (!rows.isEmpty() && rows.peekFirst().fsn() <= fsn) {
-      rows.removeFirst();
-    }
-    if (rows.isEmpty()) {
-      waiting.remove(lane);
-    }
+  synchronized Backlog backlog() {
+    return backlog;
+  }
+
+  /** Uses the backlog of an earlier run on the same lanes. Call it before the first report. */
+  synchronized void share(Backlog earlier) {
+    backlog = earlier;
   }
 
   /** Rows that are committed and not known to be acknowledged. */
-  public synchronized long undeliveredRows() {
-    long rows = 0;
-    for (ArrayDeque<Committed> committed : waiting.values()) {
-      rows += committed.stream().mapToLong(Committed::rows).sum();
-    }
-    return rows;
+  public long undeliveredRows() {
+    return backlog().undeliveredRows();
   }
 
-  /** Such rows by host and slot, for people; empty without. */
-  synchronized Map<String, Long> undeliveredBySlot() {
-    Map<String, Long> bySlot = new TreeMap<>();
-    waiting.forEach(
-        (lane, committed) ->
-            bySlot.merge(
-                lane.host() + ":" + lane.slot(),
-                committed.stream().mapToLong(Committed::rows).sum(),
-                Long::sum));
-    return bySlot;
+  /** The undelivered rows by {@code host:slot}. */
+  Map<String, Long> undeliveredBySlot() {
+    return backlog().undeliveredBySlot();
   }
 
   /** One value of the table of metrics. */
   public synchronized long value(SfMetric metric) {
-    if (metric == SfMetric.UNDELIVERED_ROWS) {
-      return undeliveredRows();
-    }
     if (metric.kind() == SfMetric.Kind.COUNTER) {
       long onDriver =
           switch (metric) {
@@ -261,10 +201,7 @@ public final class DriverLedger {
           };
       return counters[metric.ordinal()] + onDriver;
     }
-    long now = clock.nanoTime();
-    MetricSum sum = new MetricSum(metric);
-    executors.forEach((executor, state) -> sum.add(executor.host(), state.value(metric, now)));
-    return sum.value();
+    return backlog.gauge(metric);
   }
 
   /**
@@ -293,10 +230,10 @@ public final class DriverLedger {
    */
   synchronized void gone(String executorId) {
     gone.add(executorId);
+    backlog.removeGauges(executorId);
     executors.forEach(
         (executor, state) -> {
           if (executor.id().equals(executorId)) {
-            state.gauges = new long[state.gauges.length];
             state.health = OK;
           }
         });
@@ -332,8 +269,10 @@ public final class DriverLedger {
           JsonObject one = new JsonObject().put("host", executor.host());
           one.put("health", state.health);
           for (SfMetric metric : SfMetric.values()) {
-            if (metric != SfMetric.UNDELIVERED_ROWS) {
-              one.put(metric.key(), state.value(metric, clock.nanoTime()));
+            if (metric.kind() == SfMetric.Kind.COUNTER) {
+              one.put(metric.key(), state.counters[metric.ordinal()]);
+            } else if (metric != SfMetric.UNDELIVERED_ROWS) {
+              one.put(metric.key(), backlog.gauge(metric, executor));
             }
           }
           each.put(executor.id(), one);

@@ -2,9 +2,11 @@ package org.questdbsf.spark.driver;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -34,6 +36,10 @@ public final class QueryRegistry {
   public static void begin(String queryId, QueryRun run) {
     synchronized (runs()) {
       forget(queryId);
+      runs().values().stream()
+          .filter(run::sharesLanesWith)
+          .findAny()
+          .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
       runs().put(queryId, run);
     }
     SfHandlers.fire(
@@ -76,7 +82,9 @@ public final class QueryRegistry {
    */
   static void end(
       String queryId, DriverLedger ledger, SfEvent.Kind kind, String cause, WriteSummary write) {
-    ledger.logEnd(queryId);
+    try (var scope = LogContext.ofQuery(queryId, null).open()) {
+      ledger.logEnd(queryId);
+    }
     synchronized (runs()) {
       Set<String> ended = DriverJvm.here().ended;
       if (runs().containsKey(queryId) && ended.add(queryId) && ended.size() > MAX_ENDED) {
@@ -117,7 +125,7 @@ public final class QueryRegistry {
     LOG.debug("News of query {}, which is not known here.", message.queryId());
     for (SfEvent event : message.report().events()) {
       if (event.error() != null) {
-        LOG.warn("Executor {} on {}: {}", event.executorId(), event.host(), event.message());
+        DriverLedger.log(event.error());
       }
       SfHandlers.fire(event, SfRegistration.OutcomeCounter.NONE);
     }
@@ -160,15 +168,26 @@ public final class QueryRegistry {
 
   /** One value over all queries of this driver. */
   public static long value(SfMetric metric) {
+    running().forEach(QueryRun::refresh);
     MetricSum sum = new MetricSum(metric);
     List<QueryRun> runs;
     synchronized (runs()) {
       runs = new ArrayList<>(runs().values());
       sum.add("", DriverJvm.here().countedByForgottenRuns[metric.ordinal()]);
     }
+    Set<Backlog> counted = new HashSet<>();
     for (QueryRun run : runs) {
-      sum.add(run.sfDir(), run.ledger().value(metric));
+      if (metric.kind() == SfMetric.Kind.COUNTER || counted.add(run.ledger().backlog())) {
+        sum.add(run.sfDir(), run.ledger().value(metric));
+      }
     }
     return sum.value();
+  }
+
+  private static List<QueryRun> running() {
+    synchronized (runs()) {
+      Set<String> ended = DriverJvm.here().ended;
+      return runs().keySet().stream().filter(id -> !ended.contains(id)).map(runs()::get).toList();
+    }
   }
 }

@@ -11,6 +11,7 @@ public final class QueryRun {
   private final DriverLedger ledger;
   private final Runnable refresh;
   private volatile String streamId;
+  private volatile String lanes;
 
   /**
    * A run that has not begun.
@@ -28,9 +29,25 @@ public final class QueryRun {
     return ledger;
   }
 
+  /**
+   * Names the lanes of this run by {@code LaneSettings.identity()}. Call it before the run begins.
+   */
+  public void usesLanes(String identity) {
+    lanes = identity;
+  }
+
+  boolean sharesLanesWith(QueryRun other) {
+    return lanes != null && lanes.equals(other.lanes);
+  }
+
+  /** In local mode, reads the lanes' current state into the ledger. */
+  void refresh() {
+    refresh.run();
+  }
+
   /** As the query's progress shows it. */
   public Map<String, String> metrics() {
-    refresh.run();
+    refresh();
     Map<String, String> metrics = new LinkedHashMap<>(ledger.metrics());
     metrics.put("commit_on", options.commitOn().word());
     return metrics;
@@ -58,7 +75,7 @@ public final class QueryRun {
 
   /** As {@link QueryRegistry#counters} shows it. */
   String json(long[] earlier) {
-    refresh.run();
+    refresh();
     return ledger.json(earlier).put("commit_on", options.commitOn().word()).toString();
   }
 

@@ -4,6 +4,7 @@ import java.util.function.Supplier;
 import org.apache.spark.SparkThrowable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.report.SqlState;
 
 /**
  * An error of this sink in the form in which Spark reports its own: with an error condition, {@code

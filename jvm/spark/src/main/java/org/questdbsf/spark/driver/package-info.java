@@ -8,14 +8,15 @@
  * org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
  * org.questdbsf.spark.driver.QueryRun} (one run: its ledger, refreshed before it is shown; {@code
  * SfTable.metrics()} calls it) and {@link org.questdbsf.spark.driver.DriverLedger} (its counters
- * and state); {@link org.questdbsf.spark.driver.BatchRun} (one batch write, with {@code JobFailure}
- * and {@code FailureCause} for why it failed) and {@link org.questdbsf.spark.driver.Overwrite};
- * {@link org.questdbsf.spark.driver.QueryEndListener} and {@link
+ * and health, with the {@code Backlog} behind {@code undelivered_rows}); {@link
+ * org.questdbsf.spark.driver.BatchRun} (one batch write, with {@code JobFailure} and {@code
+ * FailureCause} for why it failed) and {@link org.questdbsf.spark.driver.Overwrite}; {@link
+ * org.questdbsf.spark.driver.QueryEndListener} and {@link
  * org.questdbsf.spark.driver.GoneExecutors}, which listen to Spark; {@link
  * org.questdbsf.spark.driver.SfHandlers} and {@link org.questdbsf.spark.driver.SfRegistration},
  * which call users' handlers; {@link org.questdbsf.spark.driver.SinkException}, errors as Spark's
- * callers see them, with their {@code SqlState}. Python calls {@code QueryRegistry}, {@code
- * PlanPreview} and {@code SfHandlers} by name.
+ * callers see them. Python calls {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers}
+ * by name.
  *
  * <p>Per-JVM state is in {@code DriverJvm}.
  *

@@ -17,6 +17,7 @@ import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SfErrorEvent;
@@ -80,7 +81,9 @@ final class Adopter implements DrainListener {
   }
 
   private void refused(String slot, SenderError error) {
-    LOG.warn("Slot {}: {}", slot, error.describe());
+    try (var scope = new LogContext(null, error.table(), slot, error.category().name()).open()) {
+      LOG.warn("Slot {}: {}", slot, error.describe());
+    }
     serverErrors.add(error.status() >= 0 ? 1 : 0);
     rowsDropped.add(error.policy() == Policy.DROP ? error.rows() : 0);
     if (error.policy() == Policy.HALT) {

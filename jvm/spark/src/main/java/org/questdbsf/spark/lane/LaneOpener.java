@@ -8,6 +8,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.runtime.LogContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.slot.dir.Slot;
@@ -79,6 +80,14 @@ final class LaneOpener {
    * @throws SfException SLOT_*, DISK_*, BACKPRESSURE_TIMEOUT when the budget has no room for it
    */
   Lane open() throws InterruptedException {
+    // The send loop keeps this context. Batch writes share lanes, so theirs name no query.
+    String query = settings.streaming() ? settings.queryId() : null;
+    try (var scope = LogContext.ofQuery(query, settings.plan().table()).open()) {
+      return openLane();
+    }
+  }
+
+  private Lane openLane() throws InterruptedException {
     if (!updateModeChecked) {
       UpdateModeGuard.check(settings, config);
       updateModeChecked = true;

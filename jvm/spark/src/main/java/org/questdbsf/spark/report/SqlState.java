@@ -1,4 +1,4 @@
-package org.questdbsf.spark.driver;
+package org.questdbsf.spark.report;
 
 import org.questdbsf.error.ErrorCode;
 

@@ -1,0 +1,148 @@
+package org.questdbsf.spark.driver;
+
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.LaneReport;
+import org.questdbsf.spark.report.MetricSum;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.TaskReport;
+
+/**
+ * What waits in a set of lanes, as the driver knows it: the executors' gauges, and the committed
+ * rows that are not acknowledged yet, by slot and FSN. Batch writes that share lanes share one
+ * backlog, because the lanes report only to the write that used them last. Thread-safe.
+ */
+final class Backlog {
+  /** A lane: a slot on a host, and the number of its use. */
+  private record LaneKey(String host, String slot, long incarnation) {}
+
+  /** Rows of one task, in frames up to this FSN. */
+  private record Committed(long fsn, long rows) {}
+
+  /** An executor's gauges by ordinal of {@link SfMetric}, and when they arrived. */
+  private record Gauges(long[] values, long atNanos) {}
+
+  /** How long a report of suspended tables stays valid. */
+  private static final long SEEN_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** Lanes whose acknowledgements are remembered: a report may be quicker than the commit. */
+  private static final int MAX_LANES = 4096;
+
+  private final boolean onDisk;
+  private final Clock clock;
+  private final Map<ExecutorId, Gauges> gauges = new HashMap<>();
+  private final Map<LaneKey, ArrayDeque<Committed>> waiting = new LinkedHashMap<>();
+  private final Map<LaneKey, Long> acked =
+      new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<LaneKey, Long> eldest) {
+          return size() > MAX_LANES;
+        }
+      };
+
+  Backlog(boolean onDisk, Clock clock) {
+    this.onDisk = onDisk;
+    this.clock = clock;
+  }
+
+  synchronized void setGauges(ExecutorId executor, long[] values) {
+    gauges.put(executor, new Gauges(values, clock.nanoTime()));
+  }
+
+  synchronized void removeGauges(String executorId) {
+    gauges.keySet().removeIf(executor -> executor.id().equals(executorId));
+  }
+
+  /** A gauge over all executors. */
+  synchronized long gauge(SfMetric metric) {
+    if (metric == SfMetric.UNDELIVERED_ROWS) {
+      return undeliveredRows();
+    }
+    MetricSum sum = new MetricSum(metric);
+    gauges.keySet().forEach(executor -> sum.add(executor.host(), gauge(metric, executor)));
+    return sum.value();
+  }
+
+  synchronized long gauge(SfMetric metric, ExecutorId executor) {
+    Gauges last = gauges.get(executor);
+    if (last == null) {
+      return 0;
+    }
+    boolean expired =
+        metric == SfMetric.SUSPENDED_TABLES && clock.nanoTime() - last.atNanos() > SEEN_NANOS;
+    return expired ? 0 : last.values()[metric.ordinal()];
+  }
+
+  /** Adds the rows that a report commits, and removes those that it shows as delivered. */
+  synchronized void trackRows(TaskReport report) {
+    if (onDisk) {
+      report.parts().forEach(part -> await(report.host(), part));
+    }
+    for (LaneReport lane : report.lanes()) {
+      acknowledged(new LaneKey(report.host(), lane.slot(), lane.incarnation()), lane.ackedFsn());
+    }
+    for (LaneReport slot : report.adopted()) {
+      waiting
+          .keySet()
+          .removeIf(
+              lane ->
+                  lane.host().equals(report.host())
+                      && lane.slot().equals(slot.slot())
+                      && lane.incarnation() < slot.incarnation());
+    }
+  }
+
+  private void await(String host, TaskReport.Part part) {
+    LaneKey lane = new LaneKey(host, part.slot(), part.incarnation());
+    if (part.lastFsn() > acked.getOrDefault(lane, -1L)) {
+      waiting
+          .computeIfAbsent(lane, key -> new ArrayDeque<>())
+          .addLast(new Committed(part.lastFsn(), part.rows()));
+    }
+  }
+
+  private void acknowledged(LaneKey lane, long fsn) {
+    if (onDisk) {
+      acked.merge(lane, fsn, Math::max);
+    }
+    ArrayDeque<Committed> rows = waiting.get(lane);
+    if (rows == null) {
+      return;
+    }
+    while (!rows.isEmpty() && rows.peekFirst().fsn() <= fsn) {
+      rows.removeFirst();
+    }
+    if (rows.isEmpty()) {
+      waiting.remove(lane);
+    }
+  }
+
+  /** Rows that are committed and not known to be acknowledged. */
+  synchronized long undeliveredRows() {
+    long rows = 0;
+    for (ArrayDeque<Committed> committed : waiting.values()) {
+      rows += committed.stream().mapToLong(Committed::rows).sum();
+    }
+    return rows;
+  }
+
+  /** The undelivered rows by {@code host:slot}. */
+  synchronized Map<String, Long> undeliveredBySlot() {
+    Map<String, Long> bySlot = new TreeMap<>();
+    waiting.forEach(
+        (lane, committed) ->
+            bySlot.merge(
+                lane.host() + ":" + lane.slot(),
+                committed.stream().mapToLong(Committed::rows).sum(),
+                Long::sum));
+    return bySlot;
+  }
+}
