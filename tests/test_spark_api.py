@@ -337,7 +337,8 @@ def test_counters_are_a_table() -> None:
     now = replace(of_json(raw), at=moment("2024-01-01T00:00:05.000Z"))
     text = render(now, before)
     assert (
-        "  rows in      12,345   2,469 a second\n  acknowledged 12,340   2,468 a second\n" in text
+        "  rows in      12,345   (2,469 a second)\n  acknowledged 12,340   (2,468 a second)\n"
+        in text
     )
     assert "  behind       0 s   5 frames, 5 bytes wait\n" in text
     assert "executor 2" in text

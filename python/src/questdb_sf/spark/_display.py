@@ -100,8 +100,8 @@ def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
     rate = rate_acked = ""
     if before and (seconds := (now.at - before.at).total_seconds()) > 0:
         acked_before = before.rows_written - before.undelivered_rows
-        rate = f"   {(now.rows_written - before.rows_written) / seconds:,.0f} a second"
-        rate_acked = f"   {(acknowledged - acked_before) / seconds:,.0f} a second"
+        rate = f"   ({(now.rows_written - before.rows_written) / seconds:,.0f} a second)"
+        rate_acked = f"   ({(acknowledged - acked_before) / seconds:,.0f} a second)"
     behind = "nothing waits"
     if now.unacked_frames:
         behind = (
