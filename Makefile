@@ -1,7 +1,7 @@
 # Each target makes first what it needs and skips what is there. `make` alone says what there is.
 .DEFAULT_GOAL := help
 .PHONY: help setup build server test test-versions questdb conformance mistakes demo docker docker-stop integration kills drops torture hostile \
-  selftest audit bench docs reference format clean distclean
+  selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
 # Which server: testserver, or source, which `make questdb` builds.
@@ -21,7 +21,6 @@ server: setup ## the test server on localhost:9000, or on QUESTDB_ADDR; ARGS="--
 	@tools/server.sh $(ARGS)
 
 test: setup ## linters, Java and Python tests on Spark 4.3 and 3.5
-	@tools/setup.sh spark 3.5
 	@.venv/bin/python tools/run_tests.py $(ARGS)
 
 test-versions: build ## one jar on Spark 3.5, 4.0, 4.1, 4.2 and 4.3
@@ -76,6 +75,10 @@ bench: setup ## JMH and Arrow tables against the released client, smoke length; 
 
 docs: setup ## the pages of docs/ as HTML in build/docs; warnings are errors
 	@.venv/bin/python -m sphinx -W --keep-going -q -b html docs build/docs && echo build/docs/index.html
+
+screenshots: build docs ## the pictures in docs/images, from a stream through an outage; needs chromium and prometheus
+	@.venv/bin/python -m pip install -q -r tools/requirements-screenshots.txt
+	@.venv/bin/python tools/screenshots.py
 
 reference: setup ## pages of docs/ and tables for Python, made from the tables in the code
 	@. tools/env.sh && run_gradle -q :questdb-sf-spark:reference

@@ -1,4 +1,4 @@
-"""ruff (format and rules) and mypy over all Python of the repository; `--fix` mends what ruff can mend."""
+"""ruff (format and rules) and mypy over all Python of the repository; `--fix` applies the fixes that ruff has."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ REPO = Path(__file__).resolve().parent.parent
 CONFIG = "python/pyproject.toml"
 PLACES = (
     *("python", "harness", "demo", "tools", "tests", "torture", "conformance", "integration"),
-    "examples",
+    *("examples", "monitoring"),
 )
 FOLDERS = [folder for folder in PLACES if (REPO / folder).is_dir()]
 TYPED = ["python/src" if folder == "python" else folder for folder in FOLDERS]

@@ -57,6 +57,7 @@ def notebook(page: Any, work: Path) -> None:
     subprocess.run([*convert, REPOSITORY / "examples/notebook.ipynb"], check=True)
     page.set_viewport_size({"width": 900, "height": 1100})
     page.goto((work / "notebook.html").as_uri())
+    page.add_style_tag(content="[data-mime-type$=stderr] {display: none}")  # Spark's log
     page.locator(".jp-CodeCell", has_text="= watch(").screenshot(path=IMAGES / "notebook.png")
 
 
@@ -149,6 +150,7 @@ def outage(page: Any, server: Any, work: Path) -> None:
 
 
 def main() -> None:
+    """Takes all pictures."""
     if missing := [name for name in ("chromium", "prometheus") if not shutil.which(name)]:
         raise SystemExit(f"not on the path; on Debian: apt-get install {' '.join(missing)}")
     os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"

@@ -9,7 +9,7 @@
  * {@link org.questdbsf.spark.report.WriteSummary}; {@link org.questdbsf.spark.report.Amounts};
  * {@link org.questdbsf.spark.report.TelemetryMessage} (a report outside of a commit); {@link
  * org.questdbsf.spark.report.SfCustomMetrics} and {@link org.questdbsf.spark.report.SqlTab} for
- * Spark's SQL tab.
+ * Spark's SQL tab; {@link org.questdbsf.spark.report.SqlState} for errors.
  *
  * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this room
  * depends on neither.
