@@ -432,6 +432,32 @@ def test_a_file_of_another_user_is_not_opened(tmp_path: Path, name: str) -> None
         slot_commands.repair(slot)
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file to another user")
+def test_root_reads_another_users_slot_and_changes_nothing(tmp_path: Path) -> None:
+    slot = make_slot(tmp_path, (0, 3), acked=0)
+    for path in (slot, *slot.iterdir()):
+        os.chown(path, NOBODY, -1)
+    before = sorted(tmp_path.rglob("*"))
+    assert doctor.examine(tmp_path).unacked_frames == 2
+    for change in (slot_commands.repair, slot_commands.quarantine, slot_commands.clear_failed):
+        with pytest.raises(OSError, match="run this command as that user"):
+            change(slot)
+    assert sorted(tmp_path.rglob("*")) == before
+
+
+def test_a_wrong_directory_or_an_unreadable_slot_is_no_all_clear(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    slot = make_slot(tmp_path / "sf", (0, 3))
+    for wrong in (tmp_path, slot):
+        for command in (["doctor"], ["slots", "list"]):
+            run(*command, wrong)
+            assert f"did you mean {slot.parent}?" in "".join(capsys.readouterr())
+    os.mkfifo(slot / f"sf-{9:016x}.sfa")
+    assert run("doctor", slot.parent) == 1
+    assert "and an unknown number in 1 unreadable" in capsys.readouterr().out
+
+
 def test_a_hole_of_terabytes_is_not_read(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3))
     os.truncate(slot / f"sf-{0:016x}.sfa", 4 << 40)

@@ -38,6 +38,6 @@ export PYTHONDONTWRITEBYTECODE=1
 run_gradle() {
   {
     gradle --console=plain "$@" 2>&1 >&3 3>&- |
-      { grep -v -e '^openjdk version' -e '^OpenJDK ' -e '^Picked up ' || true; } >&2
+      { grep --line-buffered -v -e '^openjdk version' -e '^OpenJDK ' -e '^Picked up ' || true; } >&2
   } 3>&1
 }

@@ -56,9 +56,11 @@ def diagnose(options: argparse.Namespace) -> int:
         print(json.dumps({**body, "findings": [asdict(one) for one in found]}))
     else:
         if diagnosis is not None:
+            unreadable = diagnosis.unreadable_slots
+            unknown = f", and an unknown number in {unreadable} unreadable" if unreadable else ""
             print(
                 f"{diagnosis.sf_dir}: {diagnosis.file_system}, {diagnosis.free_bytes >> 20} MiB free, "
-                f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames wait"
+                f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames wait{unknown}"
             )
         findings(asdict(one) for one in found)
     return 1 if any(one.level == doctor.ACTION for one in found) else 0

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
 
-from questdb_sf import _engine, frames, slot_commands, slots
+from questdb_sf import _engine, doctor, frames, slot_commands, slots
 from questdb_sf._cli_output import table
 from questdb_sf._times import TIMESTAMP, readable
 
@@ -20,7 +20,7 @@ def list_slots(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps([r.to_json() for r in reports]))
     elif not reports:
-        print(f"no slots in {options.sf_dir}")
+        print(f"no slots in {options.sf_dir}{doctor.sf_dir_hint(options.sf_dir)}")
     else:
         table(
             ("slot", "format", "verdict", "unacked frames", "bytes torn", "held by", "failed"),
@@ -47,6 +47,8 @@ def show(options: argparse.Namespace) -> int:
         return _status([report])
     print(f"slot       {report.slot} (format {report.format})")
     print(f"verdict    {report.verdict}" + (f": {report.reason}" if report.reason else ""))
+    if report.verdict == slots.UNREADABLE:
+        return _status([report])
     if report.newer:
         print(f"newer      {report.newer}: not sent by this version, drain it with its own program")
     if report.failed is not None:

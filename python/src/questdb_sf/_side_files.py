@@ -26,15 +26,18 @@ class NotOurs(OSError):
 
 
 def check_own(path: Path) -> None:
-    """Raises :class:`NotOurs` for all but regular files of this user, ``FileNotFoundError`` where nothing is."""
+    """Raises :class:`NotOurs` unless it is a regular file of this user; ``FileNotFoundError`` if it is missing.
+
+    Root may also read the files of the directory's owner, so that an operator can inspect a container's volume.
+    """
     found = path.lstat()
     if not stat.S_ISREG(found.st_mode):
         raise NotOurs(f"{path} is not a regular file, so it is not opened; remove it")
     user = os.geteuid()
-    if found.st_uid != user:
+    if found.st_uid != user and (user != 0 or found.st_uid != path.parent.lstat().st_uid):
         raise NotOurs(
             f"{path} belongs to user id {found.st_uid}, and this process runs as {user}, so it is not opened; run as "
-            "its owner, or give it to this user (chown)"
+            "its owner; chown it only if no running application uses the slot"
         )
 
 

@@ -58,6 +58,7 @@ class Diagnosis:
     :param free_bytes: free space there
     :param slots: number of slots
     :param unacked_frames: unacknowledged frames, excluding quarantined slots
+    :param unreadable_slots: slots that cannot be read; their frames are not counted
     :param findings: the results of the checks
     """
 
@@ -66,6 +67,7 @@ class Diagnosis:
     free_bytes: int
     slots: int
     unacked_frames: int
+    unreadable_slots: int
     findings: list[Finding] = field(default_factory=list)
 
     @property
@@ -91,7 +93,7 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
         hint = (
             f"; {foreign[0]} in it is another program's slot, which `questdb-sf slots list` shows"
             if foreign
-            else "; give the directory that the option sf_dir names"
+            else sf_dir_hint(root) or "; give the directory that the option sf_dir names"
         )
         raise slots.SlotUnreadable(f"{root} is not an sf_dir: it has no {_MARKER}{hint}")
     live = [r for r in reports if not _is_quarantined(r)]
@@ -101,6 +103,7 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
         free_bytes=shutil.disk_usage(root).free,
         slots=len(reports),
         unacked_frames=sum(r.waiting for r in live),
+        unreadable_slots=sum(r.verdict == slots.UNREADABLE for r in reports),
     )
     diagnosis.findings += _directory_findings(root, diagnosis)
     diagnosis.findings += _access_findings(root)
@@ -140,6 +143,16 @@ def _pyspark() -> Finding:
         todo = "install one of 3.5 to 4"
         return Finding(ACTION, "pyspark", f"{version} does not run with this version", todo)
     return Finding(OK, "pyspark", version)
+
+
+def sf_dir_hint(directory: str | os.PathLike[str]) -> str:
+    """``"; did you mean PATH?"`` if an ``sf_dir`` is one level above or below, otherwise an empty string.
+
+    :param directory: a path that was given as an ``sf_dir``
+    """
+    root = Path(directory).resolve()
+    near = [path for path in (*root.glob("*"), root.parent) if os.access(path / _MARKER, os.F_OK)]
+    return f"; did you mean {near[0]}?" if near else ""
 
 
 def _sink_jar() -> Path:
@@ -210,7 +223,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
     name = report.slot
     waiting = report.waiting
     if report.verdict == slots.UNREADABLE:
-        todo = "fix its permissions, or move what does not belong there out of sf_dir"
+        todo = "run this as the application's user or as root; move anything that is not part of a slot out of sf_dir"
         return [Finding(ACTION, name, f"cannot be looked at: {report.reason}", todo)]
     if _is_quarantined(report):
         return [

@@ -57,6 +57,11 @@ class RepairPlan:
 def held(slot: str | os.PathLike[str]) -> Iterator[Path]:
     """Holds both locks of a slot, as a sender does. Raises :class:`SlotHeld` at once if somebody has one."""
     directory = _directory(slot)
+    if os.geteuid() == 0 and (owner := directory.stat().st_uid) != 0:
+        raise _side_files.NotOurs(
+            f"{directory} belongs to user id {owner}, who could not open files that root writes; run this command as "
+            "that user"
+        )
     siblings = directory.parent / _SIBLINGS
     siblings.mkdir(exist_ok=True)
     with ExitStack() as stack:
