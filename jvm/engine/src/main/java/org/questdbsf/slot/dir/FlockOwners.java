@@ -27,7 +27,7 @@ final class FlockOwners {
   }
 
   /**
-   * Looks a lock file up; nobody where there is no /proc/locks, as on macOS.
+   * Returns the holder of a lock file. Reports none if /proc/locks does not exist, as on macOS.
    *
    * @param recordedPid the pid in {@code .lock.pid}: identifies the holder on file systems whose
    *     device number differs between stat(2) and /proc/locks (btrfs, overlay)
@@ -50,12 +50,14 @@ final class FlockOwners {
     return find(locks, dev, ((Number) file.get("ino")).longValue(), recordedPid);
   }
 
-  /** Lines are: {@code 1: FLOCK ADVISORY WRITE <pid> <major>:<minor>:<inode> 0 EOF}. */
+  /**
+   * Parses lines of the form {@code 1: FLOCK ADVISORY WRITE <pid> <major>:<minor>:<inode> 0 EOF}.
+   */
   static Holder find(String locks, long dev, long inode, OptionalLong recordedPid) {
     for (String line : locks.split("\n")) {
       String[] words = line.trim().split("\\s+");
       if (words.length < 6 || !words[1].equals("FLOCK") || !words[3].equals("WRITE")) {
-        continue; // also the lines of waiters, which have an arrow in second place
+        continue; // also skips waiters, whose second field is an arrow
       }
       String[] id = words[5].split(":");
       if (id.length != 3 || Long.parseLong(id[2]) != inode) {

@@ -65,19 +65,18 @@ public final class Slot implements AutoCloseable {
   }
 
   /**
-   * Locks and recovers a slot, or makes it, ready for use. The caller waits, interruptibly; after
-   * an interrupt the slot is closed again as soon as it is open.
+   * Locks and recovers a slot, or creates it, and prepares it for use. Blocks interruptibly. After
+   * an interrupt, the slot is closed as soon as it has opened.
    *
-   * @param sfDir holds the slots; made when it is not there
-   * @param name the slot, a directory in it
-   * @param share this slot's part of the budget. From this call on it belongs to the slot, which
-   *     closes it at its end, and also when this method throws.
+   * @param sfDir the parent directory of the slots; created if missing
+   * @param name the name of the slot's directory
+   * @param share this slot's part of the budget. The slot takes ownership and closes it when the
+   *     slot closes or this method throws.
    * @param keeper usually {@link SegmentKeeper#of}
    * @param io usually {@link DiskIo#PRODUCTION}
    * @throws SfException {@link ErrorCode#SLOT_LOCKED}, {@link ErrorCode#SLOT_REFUSED}, {@link
-   *     ErrorCode#SLOT_NEWER_FORMAT}, {@link ErrorCode#SLOT_FILESYSTEM}: nothing of an existing
-   *     slot was changed; {@link ErrorCode#DISK_FULL}, {@link ErrorCode#DISK_FAILED}: trying again
-   *     does no harm
+   *     ErrorCode#SLOT_NEWER_FORMAT}, {@link ErrorCode#SLOT_FILESYSTEM}: an existing slot is
+   *     unchanged; {@link ErrorCode#DISK_FULL}, {@link ErrorCode#DISK_FAILED}: retrying is safe
    */
   public static Slot open(
       Path sfDir,
@@ -91,8 +90,8 @@ public final class Slot implements AutoCloseable {
   }
 
   /**
-   * The same for a caller that wants to look into the frames first: as long as it has not called
-   * {@link #takeIntoUse}, the ring can be read, and {@link #close} leaves every byte as it was.
+   * Like {@link #open}, but lets the caller inspect the frames first. Until {@link #takeIntoUse},
+   * the ring is read-only and {@link #close} leaves every byte unchanged.
    */
   public static Slot openToLook(
       Path sfDir,
@@ -120,8 +119,7 @@ public final class Slot implements AutoCloseable {
   }
 
   /**
-   * Takes the slot into use: what recovery found is put right, and its ring may be appended to. A
-   * second call does nothing.
+   * Applies recovery's corrections and enables appends to the ring. Idempotent.
    *
    * @throws SfException {@link ErrorCode#DISK_FAILED}, {@link ErrorCode#DISK_FULL}
    */
@@ -152,12 +150,12 @@ public final class Slot implements AutoCloseable {
     return ring;
   }
 
-  /** What recovery found. */
+  /** The findings of recovery. */
   public RecoveryReport report() {
     return report;
   }
 
-  /** The slot directory, absolute. */
+  /** The absolute path of the slot directory. */
   public Path directory() {
     return directory;
   }
@@ -167,7 +165,7 @@ public final class Slot implements AutoCloseable {
     return name;
   }
 
-  /** As it is seen from outside. */
+  /** Inspects the slot's directory as another process would. */
   public SlotInfo info() {
     return SlotDirectory.inspect(directory.getParent(), name, io);
   }
@@ -178,26 +176,26 @@ public final class Slot implements AutoCloseable {
   }
 
   /**
-   * Writes {@code .target} and forces it; to be called before the first frame. Keys are of {@code
-   * A-Z a-z 0-9 _ . -}; values are any text, without secrets.
+   * Writes and forces {@code .target}. Call before the first frame. Keys consist of {@code A-Z a-z
+   * 0-9 _ . -}. Values can be any text but must not contain secrets.
    */
   public void writeTarget(Map<String, String> target) {
     write(MetadataFile.TARGET, MetadataFile.encode(target));
   }
 
-  /** Writes {@code .failed} and forces it: adopters leave the slot alone until it is deleted. */
+  /** Writes and forces {@code .failed}. Adopters skip the slot until that file is deleted. */
   public void writeFailed(String reason) {
     write(MetadataFile.FAILED, reason + "\n");
   }
 
-  /** Writes {@code .last_error} and forces it: a note for people, without effect. */
+  /** Writes and forces {@code .last_error}, which is informational only. */
   public void writeLastError(String text) {
     write(MetadataFile.LAST_ERROR, text + "\n");
   }
 
   /**
-   * Writes {@code .outage}, or deletes it where there is nothing to note. For {@code questdb-sf
-   * doctor}: without effect, not forced. Returns at once; a disk that fails is logged.
+   * Writes {@code .outage} in the background, or deletes it if {@code entries} is empty. The file
+   * is only a hint for {@code questdb-sf doctor} and is not forced. Disk errors are logged.
    */
   public void noteOutage(Map<String, String> entries) {
     outage = entries;
@@ -214,7 +212,7 @@ public final class Slot implements AutoCloseable {
             });
   }
 
-  /** The newest note, whichever call comes first. */
+  /** Writes the latest entries, so the order of the background calls does not matter. */
   private void writeOutage() throws IOException {
     synchronized (notes) {
       if (closed.get()) {
@@ -261,14 +259,15 @@ public final class Slot implements AutoCloseable {
   }
 
   /**
-   * Closes the ring and gives the lock back. When every frame is acknowledged the slot is left
-   * empty but for its lock files; otherwise all of it stays for the next owner, forced unless
-   * durability is MEMORY. Producer and consumer must have stopped: the maps go away. Not ended by
-   * an interrupt; waits at most 30 s, after which the work, and the lock, end in the background. A
-   * second call does nothing.
+   * Closes the ring and releases the lock. If every frame is acknowledged, only the lock files
+   * remain. Otherwise all files stay for the next owner, forced unless durability is MEMORY. The
+   * producer and consumer must have stopped, because the segments are unmapped.
    *
-   * @throws SfException {@link ErrorCode#DISK_FAILED} when something could not be written or
-   *     deleted; the lock is given back all the same
+   * <p>Waits uninterruptibly for up to 30 s. After that, a background thread finishes the work and
+   * releases the lock. Idempotent.
+   *
+   * @throws SfException {@link ErrorCode#DISK_FAILED} if a write or delete fails; the lock is still
+   *     released
    */
   @Override
   public void close() {
@@ -317,7 +316,7 @@ public final class Slot implements AutoCloseable {
     io.forceDirectory(directory);
   }
 
-  /** Runs disk work elsewhere and waits, whatever interrupts come; false when it takes too long. */
+  /** Runs disk work on another thread and waits uninterruptibly. Returns false on timeout. */
   private boolean await(Callable<Void> work, String what) {
     final CompletableFuture<Void> result = keeper.submit(work);
     final Clock clock = keeper.context().clock();

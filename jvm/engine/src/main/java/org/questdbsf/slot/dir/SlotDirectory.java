@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * sf_dir/
- *   .questdb-sf               says whose directory this is
+ *   .questdb-sf               marks the directory as ours
  *   .slot-locks/SLOT.lock     see SlotLock
  *   SLOT/
  *     .lock  .lock.pid        see SlotLock
@@ -100,11 +100,11 @@ public final class SlotDirectory {
   private SlotDirectory() {}
 
   /**
-   * All slots under a directory, by name; empty when the directory is not there. Takes no lock, so
-   * what it says may have changed since. An interrupt does not disturb it. An entry that cannot be
-   * read is in the list with its problem and hides no other.
+   * Lists the slots in a directory, sorted by name; empty if the directory does not exist. Takes no
+   * lock, so the result may be stale. Unaffected by interrupts. An unreadable slot is listed with
+   * its problem and does not hide the others.
    *
-   * @throws SfException {@link ErrorCode#DISK_FAILED} when the directory itself cannot be read
+   * @throws SfException {@link ErrorCode#DISK_FAILED} if the directory itself cannot be read
    */
   public static List<SlotInfo> list(Path sfDir, DiskIo io) {
     try {
@@ -125,7 +125,7 @@ public final class SlotDirectory {
     }
   }
 
-  /** One slot as seen from outside; a slot that is not there holds nothing. See {@link #list}. */
+  /** Inspects one slot without locking it. A missing slot appears empty. See {@link #list}. */
   public static SlotInfo inspect(Path sfDir, String name, DiskIo io) {
     if (!isName(name)) {
       throw badName(name);
@@ -162,9 +162,9 @@ public final class SlotDirectory {
   }
 
   /**
-   * {@code <prefix>-<n>} with the lowest n ≥ from whose lock is free and which holds no segments
-   * and no {@code .failed}; what cannot be looked at is taken. Another process may take it first:
-   * then {@link Slot#open} says SLOT_LOCKED, and the caller asks again from n + 1.
+   * Returns {@code <prefix>-<n>} for the lowest n ≥ {@code from} whose slot is unlocked and has
+   * neither segments nor {@code .failed}. Skips unreadable slots. If another process takes the name
+   * first, {@link Slot#open} throws SLOT_LOCKED and the caller retries from n + 1.
    */
   public static String firstFreeName(Path sfDir, String prefix, int from, DiskIo io) {
     for (int n = from; ; n++) {
@@ -177,12 +177,11 @@ public final class SlotDirectory {
   }
 
   /**
-   * Writes {@code .failed} into a slot that {@link Slot#open} refused, under its lock, and forces
-   * it: adopters leave the slot alone until it is deleted. Not for a thread that may be
-   * interrupted.
+   * Locks a slot that {@link Slot#open} refused, then writes and forces {@code .failed}. Adopters
+   * skip the slot until that file is deleted. Do not call from a thread that may be interrupted.
    *
-   * @throws SfException {@link ErrorCode#SLOT_LOCKED} when somebody holds it now, {@link
-   *     ErrorCode#DISK_FAILED} when it cannot be written
+   * @throws SfException {@link ErrorCode#SLOT_LOCKED} if the lock is held, {@link
+   *     ErrorCode#DISK_FAILED} if the file cannot be written
    */
   public static void markFailed(Path sfDir, String name, String reason, DiskIo io) {
     if (!isName(name)) {
@@ -198,7 +197,7 @@ public final class SlotDirectory {
     }
   }
 
-  /** Whether this is a plain directory name that a slot may have. */
+  /** Whether this is a plain directory name that is valid for a slot. */
   static boolean isName(String name) {
     return NAME.matcher(name).matches();
   }
@@ -212,10 +211,10 @@ public final class SlotDirectory {
   }
 
   /**
-   * Makes the directory of all slots, forced with its parents, where it is not there.
+   * Creates and forces {@code sfDir} and its parents if they are missing.
    *
-   * @throws SfException DISK_FULL or DISK_FAILED when it cannot be made or is none; SLOT_FILESYSTEM
-   *     where locks and maps cannot be relied on
+   * @throws SfException DISK_FULL or DISK_FAILED if it cannot be created or is not a directory;
+   *     SLOT_FILESYSTEM if locks and mappings are unreliable on its file system
    */
   public static void prepare(Path sfDir, DiskIo io, WarnOnce warnOnce) {
     if (System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows")) {
@@ -235,7 +234,7 @@ public final class SlotDirectory {
       while (!missing.isEmpty()) {
         make(missing.pop(), io);
       }
-      io.exists(root.resolve(MARKER)); // fails below a file
+      io.exists(root.resolve(MARKER)); // throws if root is a file
     } catch (IOException e) {
       throw new SfException(
           code(e),
@@ -249,9 +248,9 @@ public final class SlotDirectory {
   }
 
   /**
-   * Makes the directories of a slot, each forced with its parent, and returns the slot's. Makes
-   * nothing beside a slot that is there already. Throws as {@link #prepare(Path, DiskIo, WarnOnce)}
-   * does.
+   * Returns a slot's directory, creating it and its parents if needed. Forces each new directory
+   * and its parent. Creates nothing for an existing slot. Throws like {@link #prepare(Path, DiskIo,
+   * WarnOnce)}.
    */
   static Path prepare(Path sfDir, String name, DiskIo io, WarnOnce warnOnce) throws IOException {
     prepare(sfDir, io, warnOnce);
@@ -264,11 +263,11 @@ public final class SlotDirectory {
     return directory;
   }
 
-  /** Says whose directory it is, now that one of its slots is in use. */
+  /** Marks {@code sf_dir} as ours once one of its slots is in use. */
   static void mark(Path root, DiskIo io) throws IOException {
     Path marker = root.resolve(MARKER);
     if (!io.exists(marker)) {
-      io.rewrite(marker, MARKER_TEXT.getBytes(StandardCharsets.UTF_8)); // others write the same
+      io.rewrite(marker, MARKER_TEXT.getBytes(StandardCharsets.UTF_8)); // a race is harmless
       io.force(marker);
       io.forceDirectory(root);
     }
@@ -278,7 +277,7 @@ public final class SlotDirectory {
     try {
       io.createDirectory(directory);
     } catch (IOException e) {
-      if (!io.isDirectory(directory)) { // else another process made it in between
+      if (!io.isDirectory(directory)) { // another process may have just created it
         throw e;
       }
     }
@@ -310,7 +309,7 @@ public final class SlotDirectory {
     }
   }
 
-  /** An error of the disk, told as ours. */
+  /** Wraps an I/O error as DISK_FULL or DISK_FAILED. */
   static SfException failed(String what, IOException e) {
     return new SfException(code(e), "cannot " + what + ": " + e, e);
   }

@@ -11,13 +11,12 @@ import java.util.OptionalLong;
  *
  * @param hasSegments whether it holds any {@code .sfa} file
  * @param failed whether it holds {@code .failed}: adopters leave it alone
- * @param quarantined whether its name says that another client set it aside ({@code
+ * @param quarantined whether its name shows that another client set it aside ({@code
  *     .unreplayable-n})
- * @param locked whether a process holds its lock, as /proc/locks says; false where that is not
- *     known
- * @param holderPid that process, where known
- * @param problem why it cannot be looked at; the fields after {@code directory} say nothing then.
- *     Empty where it can
+ * @param locked whether a process holds its lock, according to /proc/locks; false if unknown
+ * @param holderPid that process, if known
+ * @param problem why the slot is unreadable, or empty. If present, only {@code name} and {@code
+ *     directory} are meaningful
  * @param target content of {@code .target}, empty when there is none
  */
 public record SlotInfo(
@@ -31,7 +30,9 @@ public record SlotInfo(
     Optional<String> problem,
     Map<String, String> target) {
 
-  /** Whether it is one of a sender_id's slots: that name, or it and a number. */
+  /**
+   * Whether the slot belongs to a sender_id: its name is that id with an optional numeric suffix.
+   */
   public boolean isOf(String senderId) {
     return name.equals(senderId)
         || name.startsWith(senderId + "-") && name.substring(senderId.length()).matches("-[0-9]+");

@@ -42,7 +42,7 @@ public final class SlotLock implements AutoCloseable {
   }
 
   /**
-   * Takes both locks. The slot's directory exists.
+   * Takes both locks. The slot's directory must exist.
    *
    * @throws SfException {@link ErrorCode#SLOT_LOCKED} naming the holder
    */
@@ -51,7 +51,7 @@ public final class SlotLock implements AutoCloseable {
     try {
       lock.outer = lock.takeOuter(slot);
       lock.inner = lock.take(lock.innerFile, slot);
-      // Also where nothing is written to them yet: what cannot be signed is not looked at.
+      // Fail now, before recovery reads the slot, if a pid file is unusable.
       recordedPid(lock.outerFile, io);
       recordedPid(lock.innerFile, io);
       return lock;
@@ -69,7 +69,7 @@ public final class SlotLock implements AutoCloseable {
     makeSiblings();
     try {
       return take(outerFile, slot);
-    } catch (NoSuchFileException e) { // who made the directory took it away again
+    } catch (NoSuchFileException e) { // the directory's creator has just removed it
       makeSiblings();
       return take(outerFile, slot);
     }
@@ -83,7 +83,7 @@ public final class SlotLock implements AutoCloseable {
     }
   }
 
-  /** Notes this process as the holder. */
+  /** Records this process as the holder in the pid files. */
   void sign() throws IOException {
     byte[] pid = (ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII);
     io.rewrite(pidFile(outerFile), pid);
@@ -116,7 +116,7 @@ public final class SlotLock implements AutoCloseable {
             .formatted(slot, file, who));
   }
 
-  /** Who holds a slot, without trying. */
+  /** Returns the holder of a slot without trying its locks. */
   static FlockOwners.Holder holder(Path sfDir, String slot, DiskIo io) throws IOException {
     Path inner = sfDir.resolve(slot).resolve(FILE);
     FlockOwners.Holder holder = FlockOwners.of(inner, recordedPid(inner, io));
@@ -129,7 +129,7 @@ public final class SlotLock implements AutoCloseable {
 
   private static OptionalLong recordedPid(Path lockFile, DiskIo io) throws IOException {
     Path file = pidFile(lockFile);
-    byte[] bytes; // its owner may be writing it, or taking it away
+    byte[] bytes; // the owner may be writing or deleting the file
     try {
       bytes = io.readHead(file, MAX_PID_BYTES);
     } catch (NoSuchFileException | FileNotFoundException e) {
@@ -150,8 +150,9 @@ public final class SlotLock implements AutoCloseable {
   }
 
   /**
-   * Gives the locks back, inner first. What was made for a lock that was never signed goes while it
-   * is still held, so that nobody locks a file that is about to go.
+   * Releases the locks, inner first. If {@link #sign} was never called, first deletes the files
+   * created for the locks. Doing so under the lock keeps other processes from locking a file that
+   * is about to be deleted.
    */
   @Override
   public void close() throws IOException {

@@ -26,7 +26,7 @@ final class SlotOpener {
   private final SegmentKeeper keeper;
   private final DiskIo io;
 
-  /** Nobody waits for the slot any more. */
+  /** Set when the caller has stopped waiting for the slot. */
   private volatile boolean abandoned;
 
   SlotOpener(
@@ -47,7 +47,7 @@ final class SlotOpener {
   /**
    * See {@link Slot#open} and {@link Slot#openToLook}.
    *
-   * @param takeIntoUse whether it is taken into use at once
+   * @param takeIntoUse whether to prepare the slot for appends immediately
    */
   Slot open(boolean takeIntoUse) throws InterruptedException {
     if (!SlotDirectory.isName(name)) {
@@ -112,7 +112,7 @@ final class SlotOpener {
     }
   }
 
-  /** Any error of opening, closing or changing a slot, told as ours. */
+  /** Converts an error from opening, closing or changing a slot to an {@link SfException}. */
   static SfException asOurs(Throwable cause, String what) {
     if (cause instanceof SfException e) {
       return e;

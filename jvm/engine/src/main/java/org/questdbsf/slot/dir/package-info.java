@@ -1,10 +1,10 @@
 /**
- * Slots as a whole: {@link org.questdbsf.slot.dir.SlotDirectory} (the directories below {@code
- * sf_dir}, and {@link org.questdbsf.slot.dir.SlotInfo}, a view without the lock), {@code SlotLock}
- * with {@code FlockOwners}, and {@link org.questdbsf.slot.dir.Slot}, locked and recovered, with its
- * ring; {@code SlotOpener} puts it together.
+ * Opens, locks and lists slots. {@link org.questdbsf.slot.dir.SlotDirectory} manages the
+ * directories below {@code sf_dir}, and {@link org.questdbsf.slot.dir.SlotInfo} describes one
+ * without locking it. {@code SlotLock} and {@code FlockOwners} handle locks. {@code SlotOpener}
+ * assembles a {@link org.questdbsf.slot.dir.Slot}: a locked, recovered slot with its ring.
  *
- * <p>May depend on: {@code error}, {@code runtime}, the other rooms of {@code slot}. A slot does
- * not know what its frames say or who sends them.
+ * <p>May depend on: {@code error}, {@code runtime}, the other rooms of {@code slot}. A slot knows
+ * nothing about the contents or the sender of its frames.
  */
 package org.questdbsf.slot.dir;

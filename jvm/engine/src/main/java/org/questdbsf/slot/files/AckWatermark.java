@@ -8,9 +8,8 @@ import java.util.OptionalLong;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
- * The file {@code .ack-watermark}: the highest acknowledged FSN, so that a restart does not send
- * again what was acknowledged inside the oldest segment (docs/slot-format.md, "Watermark and
- * witness").
+ * The file {@code .ack-watermark}: the highest acknowledged FSN, so that a restart does not resend
+ * the acknowledged frames of the oldest segment (docs/slot-format.md, "Watermark and witness").
  *
  * <pre>
  *  0  u32  magic 0x31574B41 "AKW1"     4  u32  reserved, 0     8  i64  FSN, -1 or more
@@ -27,15 +26,15 @@ public final class AckWatermark {
   private final MarkFile file;
 
   /**
-   * @param there whether the directory holds a valid one already
+   * @param there whether a valid file already exists
    */
   public AckWatermark(Path directory, DiskIo io, boolean there) {
     this.file = new MarkFile(directory, FILE, io, there);
   }
 
   /**
-   * Reads the FSN; empty when the file does not hold one. Other clients write 8192 bytes in another
-   * layout: those are not understood here, and not needed, as such a slot has a manifest.
+   * Reads the FSN; empty if the file is invalid. The 8192-byte layout of other clients is not
+   * supported. It is not needed, because such a slot has a manifest and is never opened.
    */
   public static OptionalLong read(Path directory, DiskIo io) throws IOException {
     byte[] bytes = new byte[BYTES];
@@ -51,7 +50,7 @@ public final class AckWatermark {
         : OptionalLong.empty();
   }
 
-  /** Writes an FSN; forced together with the file's name where asked. */
+  /** Writes an FSN and optionally forces the file and its directory entry. */
   public void write(long fsn, boolean force) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
     bytes.putInt(0, MAGIC).putLong(FSN_OFFSET, fsn);

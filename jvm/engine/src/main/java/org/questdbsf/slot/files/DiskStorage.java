@@ -9,7 +9,7 @@ import org.questdbsf.slot.log.Segment;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentStorage;
 
-/** Segments as files of a slot directory. */
+/** Stores segments as files in a slot directory. */
 public final class DiskStorage implements SegmentStorage {
   private final Path directory;
   private final DiskIo io;
@@ -20,8 +20,8 @@ public final class DiskStorage implements SegmentStorage {
   private long nextGeneration;
 
   /**
-   * @param nextGeneration above all that exist; never used twice, so that a file that could not be
-   *     deleted is not written to again
+   * @param nextGeneration higher than that of any existing file. Generations are never reused, so a
+   *     file that could not be deleted is not written to again
    */
   public DiskStorage(
       Path directory,
@@ -50,7 +50,7 @@ public final class DiskStorage implements SegmentStorage {
   @Override
   public void remove(Segment segment) throws IOException {
     SegmentFile file = (SegmentFile) segment;
-    // In this order: a file that could not be deleted can still be read and forced.
+    // Delete before unmapping: if the delete fails, the segment can still be read and forced.
     io.delete(file.path());
     file.unmap();
   }

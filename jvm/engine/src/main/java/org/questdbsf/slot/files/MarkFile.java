@@ -13,13 +13,13 @@ final class MarkFile {
   private final Path directory;
   private final Path file;
   private final DiskIo io;
-  private byte[] content; // null where it is not known
+  private byte[] content; // null if unknown
   private boolean there;
   private boolean contentForced;
   private boolean nameForced;
 
   /**
-   * @param there whether the directory holds a valid one already, which is written over in place
+   * @param there whether a valid file already exists; it is overwritten in place
    */
   MarkFile(Path directory, String name, DiskIo io, boolean there) {
     this.directory = directory;
@@ -29,8 +29,8 @@ final class MarkFile {
   }
 
   /**
-   * Makes these its bytes; forced together with the file's name where asked. What is as it should
-   * be is not written, nor forced, again. The message of an exception begins with the file's name.
+   * Sets the file's contents and optionally forces the file and its directory entry. Skips
+   * redundant writes and forces. Exception messages start with the file name.
    */
   void write(byte[] bytes, boolean force) throws IOException {
     try {

@@ -9,10 +9,12 @@ import java.util.TreeMap;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
- * The small text files of a slot: {@code .failed} (its presence keeps adopters away, the text is
- * for people), {@code .last_error} (for people), {@code .outage} (that frames wait, for {@code
- * questdb-sf doctor}), {@code .target} (where the frames belong). Written whole or not at all:
- * another name, force, rename, force of the directory; {@code .outage} without force.
+ * The small text files of a slot. The presence of {@code .failed} keeps adopters away; its text and
+ * {@code .last_error} are for operators. {@code .outage} reports waiting frames to {@code
+ * questdb-sf doctor}. {@code .target} names the destination of the frames.
+ *
+ * <p>Writes are atomic: write a temporary file, force it, rename it, force the directory. {@code
+ * .outage} is not forced.
  */
 public final class MetadataFile {
   public static final String FAILED = ".failed";
@@ -28,7 +30,7 @@ public final class MetadataFile {
     return name.startsWith(".") && name.endsWith(TEMPORARY);
   }
 
-  /** Writes one whole, or leaves what was there: by a temporary file that takes its name. */
+  /** Replaces a file atomically and durably by renaming a temporary file. */
   public static void write(Path directory, String name, String text, DiskIo io) throws IOException {
     Path temporary = directory.resolve(name + TEMPORARY);
     io.rewrite(temporary, text.getBytes(StandardCharsets.UTF_8));
@@ -37,7 +39,7 @@ public final class MetadataFile {
     io.forceDirectory(directory);
   }
 
-  /** The same for one that need not outlive the host. */
+  /** Like {@link #write} without forcing, for a file that need not survive a host crash. */
   public static void note(Path directory, String name, String text, DiskIo io) throws IOException {
     Path temporary = directory.resolve(name + TEMPORARY);
     io.rewrite(temporary, text.getBytes(StandardCharsets.UTF_8));
@@ -53,7 +55,9 @@ public final class MetadataFile {
     return decode(new String(io.read(file, MAX_BYTES), StandardCharsets.UTF_8));
   }
 
-  /** A line {@code key=value} for each entry, by key; backslash and line ends are escaped. */
+  /**
+   * Encodes entries as {@code key=value} lines, sorted by key. Escapes backslashes and line ends.
+   */
   public static String encode(Map<String, String> entries) {
     StringBuilder text = new StringBuilder();
     new TreeMap<>(entries)
@@ -67,7 +71,7 @@ public final class MetadataFile {
     return text.toString();
   }
 
-  /** The opposite; lines without {@code =} are skipped. */
+  /** The inverse of {@link #encode}. Skips lines without {@code =}. */
   static Map<String, String> decode(String text) {
     Map<String, String> entries = new LinkedHashMap<>();
     for (String line : text.split("\n")) {

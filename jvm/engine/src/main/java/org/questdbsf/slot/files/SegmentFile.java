@@ -18,8 +18,8 @@ public final class SegmentFile extends Segment {
   }
 
   /**
-   * Makes a new, empty one. Its header names base 0, which other clients take for a spare while
-   * there is no frame. A file that could not be made whole is deleted.
+   * Creates an empty segment file, and deletes it on failure. The header has base FSN 0; other
+   * clients treat such a file as a spare while it has no frames.
    */
   static SegmentFile create(Path path, int bytes, DiskIo io, Clock clock) throws IOException {
     DiskIo.Region region = null;
@@ -43,7 +43,7 @@ public final class SegmentFile extends Segment {
     }
   }
 
-  /** Maps one that recovery found. */
+  /** Maps a recovered segment file. */
   public static SegmentFile map(Path path, int bytes, long baseFsn, DiskIo io) throws IOException {
     return new SegmentFile(path, io.map(path, bytes), baseFsn);
   }
@@ -52,7 +52,7 @@ public final class SegmentFile extends Segment {
     region.force();
   }
 
-  /** Nobody may read or write it from now on. */
+  /** Unmaps the file. The segment must not be read or written afterwards. */
   public void unmap() {
     region.unmap();
   }

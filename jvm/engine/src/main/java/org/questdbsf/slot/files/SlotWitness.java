@@ -18,8 +18,8 @@ import org.questdbsf.slot.log.Marks;
  *  0  u32  magic 0x31575153 "SQW1"     4  u32  reserved, 0
  *  8  i64  highest acknowledged FSN   16  i64  base FSN of the oldest segment that is needed
  * 24  i64  highest written FSN        32  i64  highest forced FSN
- * 40  i64  boot of the host: CRC-32C of its id, 0 where it has none
- * 48  u32  CRC-32C of the bytes before
+ * 40  i64  boot of the host: CRC-32C of its id, 0 if unknown
+ * 48  u32  CRC-32C of the preceding bytes
  * </pre>
  *
  * <p>Not thread-safe: the keeper is the only writer.
@@ -39,23 +39,24 @@ public final class SlotWitness {
   }
 
   /**
-   * What a file says.
+   * The contents of a witness file.
    *
-   * @param sameBoot whether the host has been up since: then all that was written is still there
+   * @param sameBoot whether the host has stayed up since the write, so that no written frame can
+   *     have been lost
    */
   public record Testimony(Marks marks, boolean sameBoot) {
-    /** All frames up to here were in the segments. */
+    /** Highest FSN known to have been written to a segment. */
     public long written() {
       return Math.max(marks.written(), marks.forced());
     }
 
-    /** All frames up to here must be in the segments, or acknowledged. */
+    /** All frames up to this FSN must be in the segments or acknowledged. */
     public long promised() {
       return sameBoot ? written() : marks.forced();
     }
   }
 
-  /** Reads the file; empty when it does not hold a whole testimony. */
+  /** Reads the file; empty if it is incomplete or invalid. */
   public static Optional<Testimony> read(Path directory, DiskIo io) throws IOException {
     ByteBuffer b = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
     try (DiskIo.Reader reader = io.open(directory.resolve(FILE))) {
@@ -71,7 +72,7 @@ public final class SlotWitness {
     return Optional.of(new Testimony(marks, boot != 0 && boot == io.boot()));
   }
 
-  /** Writes it; forced together with the file's name where asked. */
+  /** Writes the marks and optionally forces the file and its directory entry. */
   public void write(Marks marks, boolean force) throws IOException {
     ByteBuffer b = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
     b.putInt(MAGIC).putInt(0).putLong(marks.acked()).putLong(marks.head());

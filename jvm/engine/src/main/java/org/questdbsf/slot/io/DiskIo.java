@@ -27,27 +27,27 @@ public interface DiskIo {
   interface Region {
     ByteBuffer bytes();
 
-    /** Forces the bytes, and what is needed to find them again. */
+    /** Forces the data and the metadata needed to read it back. */
     void force() throws IOException;
 
-    /** After this any access to {@link #bytes} ends the JVM. A second call does nothing. */
+    /** Unmaps the file. Any later access to {@link #bytes} crashes the JVM. Idempotent. */
     void unmap();
   }
 
   /** A lock, held until closed. */
   interface Lock extends Closeable {}
 
-  /** All names in a directory, in no order; a failure in the middle is an error. */
+  /** Lists the names in a directory, unordered. Throws instead of returning a partial list. */
   List<String> list(Path directory) throws IOException;
 
   boolean exists(Path path) throws IOException;
 
   boolean isDirectory(Path path) throws IOException;
 
-  /** Makes a directory whose parent exists. */
+  /** Creates a directory. Its parent must exist. */
   void createDirectory(Path directory) throws IOException;
 
-  /** Reads the first bytes of a file, at most {@code limit}. An interrupt does not disturb it. */
+  /** Reads up to {@code limit} bytes from the start of a file. Unaffected by interrupts. */
   byte[] readHead(Path file, int limit) throws IOException;
 
   /** Reads a file of at most {@code limit} bytes; a larger one is an error. */
@@ -55,23 +55,23 @@ public interface DiskIo {
 
   Reader open(Path file) throws IOException;
 
-  /** Writes at a position, making the file if need be. */
+  /** Writes at a position, creating the file if needed. */
   void write(Path file, long at, byte[] bytes) throws IOException;
 
   /** Creates or truncates a file, then writes it. */
   void rewrite(Path file, byte[] bytes) throws IOException;
 
   /**
-   * Makes a file of zeros that has all its blocks.
+   * Creates a zero-filled file with all its blocks allocated.
    *
-   * @throws DiskFullException when there is no room; an incomplete file may be left
+   * @throws DiskFullException if the disk is full; an incomplete file may be left
    */
   void create(Path file, long bytes) throws IOException;
 
   /**
-   * Gives an existing file all blocks of its first {@code bytes}.
+   * Allocates disk blocks for the first {@code bytes} bytes of an existing file.
    *
-   * @throws DiskFullException when there is no room
+   * @throws DiskFullException if the disk is full
    */
   void reserve(Path file, long bytes) throws IOException;
 
@@ -80,27 +80,27 @@ public interface DiskIo {
   /** Forces a file's bytes. */
   void force(Path file) throws IOException;
 
-  /** Forces the names in a directory. */
+  /** Forces a directory's entries. */
   void forceDirectory(Path directory) throws IOException;
 
   void rename(Path from, Path to) throws IOException;
 
-  /** Deletes a file; nothing when it is not there. */
+  /** Deletes a file if it exists. */
   void delete(Path file) throws IOException;
 
   /** Bytes that this process may still write to the file system of a directory. */
   long usableBytes(Path directory) throws IOException;
 
-  /** Name of a path's file system, as the mount table has it. */
+  /** Returns the type of a path's file system, as listed in the mount table. */
   String fileSystemType(Path path) throws IOException;
 
   /**
-   * Takes the exclusive flock of a file, making it if need be; null when another holds it. On
-   * return the path still names the locked file.
+   * Takes the exclusive flock of a file, creating the file if needed. Returns null if the lock is
+   * already held. On success, the path still refers to the locked file.
    */
   Lock lock(Path file) throws IOException;
 
-  /** Which boot of the host this is: the same number as long as it is up; 0 when not known. */
+  /** Returns an id that stays the same until the host reboots, or 0 if unknown. */
   long boot();
 
   /** See {@code SegmentStorage.fence}. */

@@ -55,8 +55,8 @@ final class FileDiskIo implements DiskIo {
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
   /**
-   * Opens a regular file of this user, never through a link. To open a FIFO would wait forever, and
-   * a link or a file of another user is none that this library made.
+   * Opens a regular file owned by this user, without following a link. Opening a FIFO would block
+   * forever, and this library never creates links or files owned by other users.
    */
   private static FileChannel open(Path file, Set<OpenOption> how) throws IOException {
     try {
@@ -170,10 +170,9 @@ final class FileDiskIo implements DiskIo {
   @Override
   public void create(Path file, long bytes) throws IOException {
     FileChannel.open(file, CREATE_NEW, FILE_MODE).close();
-    // Where it can: all blocks at once, so that a full disk is known before anything is written.
+    // Allocate all blocks up front if possible, to detect a full disk before writing.
     LibC.fallocate(file, bytes);
-    // Written as well: pages that come by large writes cost a quarter of those that a map faults
-    // in.
+    // Write zeros too: loading pages by large writes costs a quarter as much as faulting them in.
     fillWithZeros(file, bytes);
   }
 
@@ -184,7 +183,7 @@ final class FileDiskIo implements DiskIo {
     }
   }
 
-  /** Writes zeros, which has the file system find blocks. */
+  /** Writes zeros, which makes the file system allocate blocks. */
   private static void fillWithZeros(Path file, long bytes) throws IOException {
     try (FileChannel channel = open(file, WRITE)) {
       for (long at = 0; at < bytes; at += ZEROS.capacity()) {
@@ -196,7 +195,7 @@ final class FileDiskIo implements DiskIo {
     }
   }
 
-  /** Writes what a file holds over itself: holes become blocks. */
+  /** Rewrites a file with its own contents to allocate blocks for its holes. */
   private static void rewriteInPlace(Path file, long bytes) throws IOException {
     try (FileChannel channel = open(file, CHANGE)) {
       for (long at = 0; at < bytes; at += CHUNK) {
@@ -212,7 +211,9 @@ final class FileDiskIo implements DiskIo {
     }
   }
 
-  /** The message of a full disk depends on the locale, so ask the file system as well. */
+  /**
+   * Detects a full disk. The error message depends on the locale, so this also checks free space.
+   */
   private static IOException fullOr(IOException e, Path file, long bytes) throws IOException {
     boolean full =
         String.valueOf(e.getMessage()).contains("No space left")
@@ -233,7 +234,6 @@ final class FileDiskIo implements DiskIo {
     return new MappedRegion(map);
   }
 
-  /** A map, and its end. */
   private static final class MappedRegion implements Region {
     private final MappedByteBuffer map;
     private boolean unmapped;
@@ -268,7 +268,7 @@ final class FileDiskIo implements DiskIo {
     }
   }
 
-  /** The one supported way to unmap before the garbage collector does. */
+  /** The only supported way to unmap without waiting for the garbage collector. */
   private static final class Unmapper {
     private static final Object UNSAFE;
     private static final Method INVOKE_CLEANER;
@@ -354,7 +354,7 @@ final class FileDiskIo implements DiskIo {
     throw new IOException(file + " is replaced by another program again and again");
   }
 
-  /** Whether the descriptor's file is the one the path names now, and not one deleted meanwhile. */
+  /** Whether the path still refers to the descriptor's file, which may have been deleted. */
   private static boolean isSameFile(int fd, Path file) throws IOException {
     Path open = Path.of("/proc/self/fd/" + fd);
     if (!Files.exists(open, LinkOption.NOFOLLOW_LINKS)) {
@@ -382,7 +382,7 @@ final class FileDiskIo implements DiskIo {
         crc.update(Files.readString(BOOT_ID).strip().getBytes(StandardCharsets.US_ASCII));
         return crc.getValue();
       } catch (IOException e) {
-        return 0; // no Linux
+        return 0; // not Linux
       }
     }
   }

@@ -39,7 +39,7 @@ public final class LibC {
 
   private static native int getpid();
 
-  /** Apart, because macOS has no such function and registration is all or nothing. */
+  /** A separate class, because macOS lacks this function and JNA registration is all or nothing. */
   private static final class Linux {
     static {
       Native.register(Linux.class, "c");
@@ -49,8 +49,8 @@ public final class LibC {
   }
 
   /**
-   * Opens an existing file for reading and writing; not inherited by child processes. −1 when it is
-   * not there.
+   * Opens an existing file for reading and writing. Returns a descriptor that child processes do
+   * not inherit, or −1 if the file does not exist.
    */
   static int openExisting(Path file) throws IOException {
     byte[] path = file.toString().getBytes(Charset.forName(System.getProperty("sun.jnu.encoding")));
@@ -64,7 +64,7 @@ public final class LibC {
     }
   }
 
-  /** Closes what {@code openExisting} gave. */
+  /** Closes a descriptor from {@code openExisting}. */
   public static void closeDescriptor(int fd, Path file) throws IOException {
     try {
       close(fd);
@@ -91,8 +91,8 @@ public final class LibC {
   }
 
   /**
-   * Gives a flock back and closes its descriptor. To close alone is not enough: a child process
-   * that is being started has a copy of every descriptor until it runs its program.
+   * Releases a flock and closes its descriptor. Closing is not enough: a child process holds a copy
+   * of every descriptor between fork and exec.
    */
   static void unlockAndClose(int fd, Path file) throws IOException {
     try {
@@ -105,10 +105,10 @@ public final class LibC {
   }
 
   /**
-   * Reserves blocks.
+   * Allocates disk blocks.
    *
-   * @return false when this system or file system cannot
-   * @throws DiskFullException when there is no room
+   * @return false if the OS or file system cannot preallocate
+   * @throws DiskFullException if the disk is full
    */
   static boolean fallocate(Path file, long bytes) throws IOException {
     if (!Platform.isLinux()) {

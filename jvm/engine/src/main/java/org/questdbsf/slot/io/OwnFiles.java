@@ -16,7 +16,7 @@ final class OwnFiles {
   private static final int REGULAR = 0100000;
   private static final int NOT_KNOWN = -1;
 
-  /** The user that this process runs as; not known where there is no /proc. */
+  /** This process's user id; unknown without /proc. */
   private static final int USER = user();
 
   private OwnFiles() {}
@@ -30,10 +30,10 @@ final class OwnFiles {
   }
 
   /**
-   * Lets regular files of this user pass.
+   * Checks that a path is a regular file owned by this user.
    *
-   * @throws NoSuchFileException when there is none of that name
-   * @throws IOException for anything else; says what it is and what to do
+   * @throws NoSuchFileException if it does not exist
+   * @throws IOException if the check fails; the message gives the reason and the fix
    */
   static void check(Path file) throws IOException {
     Map<String, Object> found =

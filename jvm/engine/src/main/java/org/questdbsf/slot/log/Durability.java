@@ -2,7 +2,7 @@ package org.questdbsf.slot.log;
 
 /** When frames of a disk ring are forced to stable storage (option {@code sf_durability}). */
 public enum Durability {
-  /** Never: frames survive the end of the process, not of the host. */
+  /** Never: frames survive a process crash, but not a host crash. */
   MEMORY,
   /** By the keeper, every {@code sf_sync_interval_millis}. */
   PERIODIC,

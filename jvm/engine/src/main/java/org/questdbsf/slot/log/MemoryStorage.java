@@ -3,9 +3,9 @@ package org.questdbsf.slot.log;
 import java.nio.ByteBuffer;
 
 /**
- * Segments on the heap. Heap arrays, not direct memory: a late reader then sees old bytes instead
- * of ending the JVM, and dropping one needs no cleaner. One array is kept for the next spare, so
- * that a ring that keeps up allocates nothing.
+ * Stores segments in heap arrays. Unlike direct memory, an array needs no cleaner, and a late
+ * reader sees stale bytes instead of crashing the JVM. One array is kept for the next spare, so a
+ * ring that keeps up allocates nothing.
  */
 final class MemoryStorage implements SegmentStorage {
   private final int segmentBytes;

@@ -35,7 +35,7 @@ public final class RingEnd {
     return state.ackedFsn == state.publishedFsn();
   }
 
-  /** Deletes all segments, once the marks say that there is none. */
+  /** Forces marks that record an empty slot, then deletes all segments. */
   public void removeAll() throws IOException {
     removeSpare();
     if (!segments.isEmpty()) {
@@ -73,7 +73,7 @@ public final class RingEnd {
     }
   }
 
-  /** Gives the ring's part of the budget back. */
+  /** Releases the ring's share of the budget. */
   public void closeShare() {
     state.share.close();
   }

@@ -24,7 +24,6 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private final SegmentStorage storage;
   private final long syncNanos;
 
-  /** Whether new frames and acknowledgements are noticed at the latest at the next due time. */
   private volatile boolean watching;
 
   private Marks written = Marks.EMPTY;
@@ -52,13 +51,14 @@ final class RingMaintenance implements SegmentKeeper.Task {
     this.retryTrimAt = now;
   }
 
-  /** What the slot's files say when the ring starts. */
+  /** Sets the marks that are on disk when the ring starts. */
   void begin(Marks onDisk) {
     written = onDisk;
   }
 
   /**
-   * Whether nobody need wake the keeper for a frame, or for an acknowledgement inside a segment.
+   * Whether a new frame, or an acknowledgement within a segment, can skip waking the keeper. True
+   * if a run is already scheduled or the ring is in memory.
    */
   boolean watching() {
     return watching;
@@ -80,7 +80,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     }
   }
 
-  /** Destroys segments that are wholly acknowledged, after the marks that say so are forced. */
+  /** Forces the marks, then deletes fully acknowledged segments. */
   private long trim(long now) {
     long acked = state.ackedFsn;
     Segment oldest = state.head;
@@ -141,10 +141,10 @@ final class RingMaintenance implements SegmentKeeper.Task {
     }
   }
 
-  /** Sees to it that the next rotation finds a segment. */
+  /** Creates a spare for the next rotation if there is none. */
   private long makeSpare(long now) {
     if (state.failure() != null) {
-      state.share.stopWaiting(); // what comes free is for others
+      state.share.stopWaiting(); // leave freed space to other rings
       return Long.MAX_VALUE;
     }
     if (state.spare.get() != null || state.closed) {
@@ -197,7 +197,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     state.share.stopWaiting();
   }
 
-  /** Forces what a producer asked for, and what the interval asks for. */
+  /** Forces published frames if the producer requested it or the sync interval has elapsed. */
   private long force(long now) {
     if (!storage.durable() || state.diskFailed()) {
       return Long.MAX_VALUE;
@@ -240,7 +240,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
             e));
   }
 
-  /** Keeps the files that say how far the ring is at most a pause behind. */
+  /** Writes changed marks, so that the files lag the ring by at most {@link #MARKS_PAUSE_NANOS}. */
   private long marks(long now) {
     if (!storage.durable()) {
       return Long.MAX_VALUE;
@@ -248,8 +248,8 @@ final class RingMaintenance implements SegmentKeeper.Task {
     Marks marks = state.marks(state.ackedFsn);
     if (marks.equals(written) || state.diskFailed()) {
       watching = false;
-      // What came between the look above and the store did not wake us: look again. The fence keeps
-      // that look behind the store, as the producer's and the consumer's keep theirs.
+      // A change between the read above and the store did not wake us, so read again. The fence
+      // orders that read after the store. It pairs with the producer's and the consumer's fences.
       VarHandle.fullFence();
       return state.marks(state.ackedFsn).equals(marks) ? Long.MAX_VALUE : 0;
     }

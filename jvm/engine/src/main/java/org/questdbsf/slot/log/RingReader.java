@@ -36,7 +36,7 @@ final class RingReader {
     }
     try {
       seek(wanted);
-    } catch (InternalError e) { // a fault in a map, which may come out some steps late
+    } catch (InternalError e) { // a fault in a mapping; the JVM may throw it late
       throw damaged("cannot be read", e);
     }
     return length;
@@ -104,7 +104,7 @@ final class RingReader {
     }
   }
 
-  /** Stands before a segment's first frame. Reads nothing: it may be gone already. */
+  /** Moves to just before a segment's first frame. Reads nothing, as the segment may be deleted. */
   private void enter(Segment s) {
     segment = s;
     fsn = s.baseFsn() - 1;
@@ -113,7 +113,7 @@ final class RingReader {
   }
 
   private void readHeader() {
-    // A fault leaves the old bytes in place: they must not pass for this frame's.
+    // Clear the header: after a fault, stale bytes must not be mistaken for this frame's.
     headerView.putLong(0, 0);
     int room = segment.capacity() - offset - SegmentFormat.FRAME_HEADER_BYTES;
     int len = 0;

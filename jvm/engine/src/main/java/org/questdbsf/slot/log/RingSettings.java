@@ -9,9 +9,8 @@ import org.questdbsf.error.SfException;
  * @param segmentBytes size of each new segment, {@value #MIN_SEGMENT_BYTES} to {@value
  *     #MAX_SEGMENT_BYTES}; recovered segments keep the size they have
  * @param durability when frames are forced; a memory ring ignores it
- * @param syncIntervalMillis pause between two forces with {@link Durability#PERIODIC}, above 0
- * @param minFreeBytes no segment file is made that would leave less than this free on the file
- *     system, 0 or more
+ * @param syncIntervalMillis interval between forces with {@link Durability#PERIODIC}, above 0
+ * @param minFreeBytes free space that a new segment file must leave on the file system, 0 or more
  */
 public record RingSettings(
     long segmentBytes, Durability durability, long syncIntervalMillis, long minFreeBytes) {

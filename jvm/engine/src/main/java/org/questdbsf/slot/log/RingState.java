@@ -21,7 +21,7 @@ final class RingState {
     }
   }
 
-  /** Why no spare can be made at the moment. */
+  /** Why a spare cannot be created right now. */
   enum Shortage {
     NONE,
     BUDGET,
@@ -37,16 +37,16 @@ final class RingState {
   /** Oldest segment. Written by the producer once, while null, and then by the keeper. */
   volatile Segment head;
 
-  /** Up to here an earlier owner of the slot forced; −1 for none. */
+  /** Highest FSN forced by a previous owner of the slot, −1 for none. */
   private final long forcedEarlier;
 
   /** Written by the consumer. */
   volatile long ackedFsn;
 
-  /** All up to here is on stable storage. Written by the keeper. */
+  /** All frames up to this FSN are on stable storage. Written by the keeper. */
   volatile long forcedFsn;
 
-  /** What a producer wants forced. Written by the producer. */
+  /** Highest FSN that the producer has asked to force. Written by the producer. */
   volatile long forceTarget;
 
   /** Written by the producer when it begins to wait. */
@@ -54,7 +54,7 @@ final class RingState {
 
   volatile boolean closed;
 
-  /** The disk cannot be trusted: what was not forced never counts as forced. */
+  /** Set after a disk failure. From then on, no further frame counts as forced. */
   private volatile boolean diskFailed;
 
   private volatile SfException failure;
@@ -82,7 +82,7 @@ final class RingState {
     this.publishedFsn = publishedFsn;
     this.ackedFsn = ackedFsn;
     this.forcedEarlier = forcedEarlier;
-    this.forcedFsn = -1; // what a crash left behind may be in the page cache only
+    this.forcedFsn = -1; // frames left by a crash may be in the page cache only
     this.forceTarget = -1;
   }
 
@@ -94,7 +94,7 @@ final class RingState {
     return (long) PUBLISHED.getAcquire(this);
   }
 
-  /** How far the ring is, with everything up to an FSN acknowledged. */
+  /** Returns the ring's marks for the given acknowledged FSN. */
   Marks marks(long acked) {
     Segment needed = head;
     while (needed != null && needed.endsBy(acked)) {
@@ -108,7 +108,7 @@ final class RingState {
     return failure;
   }
 
-  /** Ends appending for good; the first reason stays. */
+  /** Stops appends permanently. Keeps and returns the first reason. */
   synchronized SfException fail(SfException reason) {
     if (failure == null) {
       failure = reason;
@@ -117,7 +117,7 @@ final class RingState {
     return failure;
   }
 
-  /** Ends appending for good because the disk failed; nothing is deleted or forced from now on. */
+  /** Stops appends permanently after a disk failure. The keeper no longer deletes or forces. */
   SfException failDisk(SfException reason) {
     diskFailed = true;
     return fail(reason);
@@ -127,7 +127,7 @@ final class RingState {
     return diskFailed;
   }
 
-  /** A fault in a map: everything since the last fence is in doubt. */
+  /** Fails the ring after a fault in a mapping. Any write since the last fence may be lost. */
   SfException failMap(InternalError cause, Segment segment) {
     return failDisk(
         new SfException(
@@ -139,7 +139,7 @@ final class RingState {
             cause));
   }
 
-  /** Throws what ended appending, a fresh exception that has the caller's stack. */
+  /** Throws if the ring has failed or is closed. The exception has the caller's stack trace. */
   void checkUsable() {
     SfException f = failure;
     if (f != null) {
@@ -166,7 +166,7 @@ final class RingState {
     }
   }
 
-  /** Hands a spare, or room for one, to a waiting producer. */
+  /** Publishes a spare and wakes a waiting producer. */
   synchronized void offerSpare(Segment segment) {
     spare.set(segment);
     shortage = Shortage.NONE;
@@ -174,19 +174,21 @@ final class RingState {
     notifyAll();
   }
 
-  /** Reports to a waiting producer that making a spare failed for another reason than room. */
+  /** Reports to a waiting producer that creating a spare failed, other than for lack of space. */
   synchronized void spareTrouble(SfException e) {
     spareTrouble.set(e);
     notifyAll();
   }
 
-  /** Takes that report, null when there is none. */
+  /** Returns and clears the last failure to create a spare; null if there is none. */
   SfException takeSpareTrouble() {
     return spareTrouble.getAndSet(null);
   }
 
-  /** Waits until there may be a spare, or something else to tell the producer. */
-  @SuppressWarnings("WaitNotInLoop") // the caller looks again
+  /**
+   * Waits for a spare, a failure, a close, a different shortage or the timeout. May return early.
+   */
+  @SuppressWarnings("WaitNotInLoop") // the caller loops
   synchronized void awaitSpare(Shortage seen, long millis) throws InterruptedException {
     if (spare.get() == null
         && spareTrouble.get() == null
@@ -197,7 +199,7 @@ final class RingState {
     }
   }
 
-  /** Waits until everything up to an FSN is forced, or appending ended. */
+  /** Waits until all frames up to {@code fsn} are forced, or the ring fails or closes. */
   synchronized void awaitForced(long fsn) throws InterruptedException {
     while (forcedFsn < fsn && failure == null && !closed) {
       wait();

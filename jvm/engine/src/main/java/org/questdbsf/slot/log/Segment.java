@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import org.questdbsf.runtime.Clock;
 
 /**
- * One piece of a ring: bytes in the layout of {@link SegmentFormat}, and the link to the segment
- * behind it. Bytes go in and come out by bulk copies only: a checksum or an atomic operation on a
- * map whose file is gone ends the whole JVM.
+ * One piece of a ring: bytes in the layout of {@link SegmentFormat}, and a link to the next
+ * segment. All access uses bulk copies: a checksum or an atomic operation on a mapping that has
+ * lost its backing file crashes the JVM.
  *
  * <p>The producer writes; the consumer reads what the ring has published. Neither the base nor the
  * link changes once the segment's first frame is published.
@@ -21,7 +21,7 @@ public class Segment {
   private volatile Segment next;
 
   /**
-   * @param label what messages call it: a file name
+   * @param label the name used in messages, such as the file name
    */
   public Segment(String label, ByteBuffer bytes, long baseFsn) {
     this.label = label;
@@ -38,7 +38,7 @@ public class Segment {
     return capacity;
   }
 
-  /** FSN of the first frame; of a spare: meaningless. */
+  /** FSN of the first frame; undefined for a spare. */
   final long baseFsn() {
     return baseFsn;
   }
@@ -59,29 +59,25 @@ public class Segment {
     return n != null && n.baseFsn - 1 <= fsn;
   }
 
-  /** Turns a spare into a segment that starts at an FSN, now. */
+  /** Activates a spare: writes a header with the first FSN and the current time. */
   public final void begin(long firstFsn, Clock clock) {
     baseFsn = firstFsn;
     bytes.put(0, SegmentFormat.header(firstFsn, clock.epochMillis() * 1000));
   }
 
-  /**
-   * Writes zeros over all of a spare, so that the system finds its pages now and the producer meets
-   * no page fault later.
-   */
+  /** Fills a spare with zeros, so that page faults happen now and not on the producer thread. */
   public final void touch() {
     for (int at = 0; at < capacity; at += ZEROS.length) {
       bytes.put(at, ZEROS, 0, Math.min(ZEROS.length, capacity - at));
     }
   }
 
-  /** Copies one frame in; the payload first, so that a header is never there without it. */
+  /** Writes one frame. The payload goes first, so a header never exists without its payload. */
   final void write(int at, byte[] header, byte[] payload, int off, int len) {
     bytes.put(at + SegmentFormat.FRAME_HEADER_BYTES, payload, off, len);
     bytes.put(at, header, 0, SegmentFormat.FRAME_HEADER_BYTES);
   }
 
-  /** Copies bytes out. */
   final void read(int at, byte[] dst, int off, int len) {
     bytes.get(at, dst, off, len);
   }

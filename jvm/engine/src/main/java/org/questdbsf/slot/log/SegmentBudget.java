@@ -7,20 +7,20 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 
 /**
- * The bytes that all rings of one JVM and one set of settings may hold together (option {@code
+ * Limits the total bytes of all rings with the same settings in one JVM (option {@code
  * sf_max_total_bytes}). Each ring opens a {@link Share}, which is guaranteed two segments: one
- * being written and one to rotate into, without which a rotation could wait forever. What is left
- * is handed out in the order of asking. Thread-safe.
+ * being written and one to rotate into. Without the second, a rotation could wait forever. The rest
+ * is granted in request order. Thread-safe.
  */
 public final class SegmentBudget {
   private static final long NANOS_IN_MILLI = 1_000_000;
 
   private final long totalBytes;
 
-  /** Shares that asked in vain, oldest first: room that comes free is theirs. */
+  /** Shares waiting for space, oldest first. Freed space goes to them first. */
   private final Set<Share> waiting = new LinkedHashSet<>();
 
-  /** Sum over all shares of max(guaranteed, used): what nobody else may take. */
+  /** Reserved bytes: the sum of max(guaranteed, used) over all shares. */
   private long committed;
 
   private long used;
@@ -38,12 +38,12 @@ public final class SegmentBudget {
   }
 
   /**
-   * Opens the share of one ring; the ring that gets it closes it.
+   * Opens a share for one ring. The ring closes it.
    *
    * @param segmentBytes the ring's segment size
-   * @throws SfException {@link ErrorCode#CONFIG_INVALID_VALUE} when two segments are more than the
-   *     whole budget, {@link ErrorCode#BACKPRESSURE_TIMEOUT} when they are more than what is left
-   *     of it now; both with the arithmetic
+   * @throws SfException {@link ErrorCode#CONFIG_INVALID_VALUE} if two segments exceed the whole
+   *     budget, {@link ErrorCode#BACKPRESSURE_TIMEOUT} if they exceed the remaining budget; both
+   *     messages show the calculation
    */
   public synchronized Share open(long segmentBytes) {
     long guaranteed = Math.multiplyExact(2, segmentBytes);
@@ -68,12 +68,12 @@ public final class SegmentBudget {
   }
 
   /**
-   * Waits until {@link #open} may succeed, at most so long. Another caller may be quicker, so it
-   * may fail all the same.
+   * Waits until there is space for {@link #open} or the timeout expires. The open can still fail if
+   * another caller takes the space first.
    *
    * @param segmentBytes the ring's segment size
-   * @param millis at least 1
-   * @param clock by which they pass
+   * @param millis the timeout, at least 1
+   * @param clock measures the timeout
    */
   public synchronized void awaitRoom(long segmentBytes, long millis, Clock clock)
       throws InterruptedException {
@@ -85,12 +85,12 @@ public final class SegmentBudget {
     }
   }
 
-  /** Bytes in segments now, spares included; may pass the total when a recovered slot is larger. */
+  /** Bytes in segments, including spares. A recovered slot can push this above the total. */
   public synchronized long usedBytes() {
     return used;
   }
 
-  /** The cap. */
+  /** The size of the budget. */
   public long totalBytes() {
     return totalBytes;
   }
@@ -107,8 +107,8 @@ public final class SegmentBudget {
     }
 
     /**
-     * Makes this the share of one ring. The action is called, from any thread and outside all
-     * locks, when a take that failed may succeed now.
+     * Assigns this share to a ring. The action runs when a failed {@link #tryTake} is worth
+     * retrying, on any thread and with no lock held.
      */
     void claim(Runnable action) {
       synchronized (SegmentBudget.this) {
@@ -125,7 +125,7 @@ public final class SegmentBudget {
       }
     }
 
-    /** Takes bytes, or queues this share for the room that comes free next and returns false. */
+    /** Takes bytes from the budget, or queues this share for space and returns false. */
     boolean tryTake(long bytes) {
       Runnable next;
       synchronized (SegmentBudget.this) {
@@ -140,13 +140,13 @@ public final class SegmentBudget {
         }
         waiting.remove(this);
         charge(bytes);
-        next = firstWaiting(); // there may be room for the one behind as well
+        next = firstWaiting(); // the next waiter may fit too
       }
       next.run();
       return true;
     }
 
-    /** Counts bytes that exist already (a recovered slot), also beyond the total. */
+    /** Charges the existing bytes of a recovered slot, even if they exceed the total. */
     public void adopt(long bytes) {
       synchronized (SegmentBudget.this) {
         checkOpen();
@@ -161,7 +161,7 @@ public final class SegmentBudget {
       committed += Math.max(guaranteed, usedHere) - before;
     }
 
-    /** Gives bytes back. */
+    /** Returns bytes to the budget. */
     void give(long bytes) {
       Runnable next;
       synchronized (SegmentBudget.this) {
@@ -172,7 +172,7 @@ public final class SegmentBudget {
       next.run();
     }
 
-    /** Leaves the queue: a ring that cannot use room must not keep it from others. */
+    /** Leaves the queue, so that a ring that cannot use space does not block others. */
     void stopWaiting() {
       Runnable next;
       synchronized (SegmentBudget.this) {
@@ -191,12 +191,12 @@ public final class SegmentBudget {
       }
     }
 
-    /** The cap of the whole budget. */
+    /** The size of the whole budget. */
     long totalBytes() {
       return totalBytes;
     }
 
-    /** Gives everything back. A second call does nothing. */
+    /** Returns all bytes to the budget. Idempotent. */
     @Override
     public void close() {
       Runnable next;

@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.util.regex.Pattern;
 
 /**
- * Bytes of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/slot-format.md, "Segments"). All
+ * Layout of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/slot-format.md, "Segments"). All
  * integers are little-endian.
  *
  * <pre>
@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
  *  5  u8   flags, 0                        8       payload: one QWP message
  *  6  u16  reserved, 0
  *  8  i64  base FSN: that of the first frame, 0 or more
- * 16  i64  created, microseconds since 1970 (for people)
+ * 16  i64  created, microseconds since 1970 (informational)
  * </pre>
  *
- * <p>The file has its full size from the start; what no frame has reached yet is zero. A frame of
- * length 0 does not exist: eight zero bytes are where the frames end.
+ * <p>The file has its full size from the start; unused bytes are zero. No frame has length 0, so
+ * eight zero bytes mark the end of the frames.
  */
 public final class SegmentFormat {
   public static final int MAGIC = 0x31304653;
@@ -35,7 +35,7 @@ public final class SegmentFormat {
   public static final int RESERVED_OFFSET = 6;
   public static final int BASE_FSN_OFFSET = 8;
 
-  /** "QWP1": how every payload begins. */
+  /** "QWP1", the first four bytes of every payload. */
   public static final int MESSAGE_MAGIC = 0x31505751;
 
   public static final String SUFFIX = ".sfa";

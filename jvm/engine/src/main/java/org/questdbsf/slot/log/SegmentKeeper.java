@@ -23,13 +23,13 @@ import org.questdbsf.runtime.PerContext;
 public final class SegmentKeeper implements AutoCloseable {
   private static final long SLOT_THREAD_IDLE_SECONDS = 60;
 
-  /** One ring to look after. */
+  /** The maintenance of one ring. */
   @FunctionalInterface
   interface Task {
     /**
-     * Does what is due.
+     * Runs the work that is due.
      *
-     * @return nanoseconds after which something else is due, {@link Long#MAX_VALUE} for nothing
+     * @return nanoseconds until more work is due, or {@link Long#MAX_VALUE} if none is scheduled
      */
     long service(long nowNanos);
   }
@@ -46,14 +46,14 @@ public final class SegmentKeeper implements AutoCloseable {
       this.task = task;
     }
 
-    /** Has the task serviced soon. Cheap; any thread. */
+    /** Schedules the task to run soon. Cheap; any thread. */
     void wake() {
       if (!wanted.getAndSet(true)) {
         LockSupport.unpark(thread);
       }
     }
 
-    /** On return the task is not being serviced and never will be again. */
+    /** Unregisters the task. On return it is not running and never runs again. */
     void remove() {
       tickets.remove(this);
       synchronized (this) {
@@ -79,13 +79,13 @@ public final class SegmentKeeper implements AutoCloseable {
   private final ThreadPoolExecutor slotThreads;
   private volatile boolean closed;
 
-  /** A keeper of its own, for tests and tools; everything else uses {@link #of}. */
+  /** Creates a separate keeper for tests and tools. Other code uses {@link #of}. */
   public SegmentKeeper(EngineContext context) {
     this.context = context;
     slotThreads =
         new ThreadPoolExecutor(
             0,
-            Integer.MAX_VALUE, // as many as there are callers that wait for one
+            Integer.MAX_VALUE, // one thread per waiting caller
             SLOT_THREAD_IDLE_SECONDS,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
@@ -100,17 +100,17 @@ public final class SegmentKeeper implements AutoCloseable {
     return t;
   }
 
-  /** The keeper that everything in a context shares. */
+  /** Returns the context's shared keeper. */
   public static SegmentKeeper of(EngineContext context) {
     return SHARED.in(context);
   }
 
-  /** Whose clock it goes by. */
+  /** The context that supplies the keeper's clock. */
   public EngineContext context() {
     return context;
   }
 
-  /** Registers a task; it is serviced only once woken. */
+  /** Registers a task. It first runs when it is woken. */
   Ticket add(Task task) {
     if (closed) {
       throw new IllegalStateException("the keeper is closed");
@@ -120,12 +120,12 @@ public final class SegmentKeeper implements AutoCloseable {
     return ticket;
   }
 
-  /** How many rings it looks after. */
+  /** The number of registered rings. */
   public int registered() {
     return tickets.size();
   }
 
-  /** Runs disk work that may take long, off the calling thread. */
+  /** Runs potentially slow disk work on another thread. */
   public <T> CompletableFuture<T> submit(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     slotThreads.execute(
@@ -162,7 +162,7 @@ public final class SegmentKeeper implements AutoCloseable {
     }
   }
 
-  /** Stops the threads. Only for a keeper that has no rings any more. */
+  /** Stops the threads. Call only after all rings are closed. */
   @Override
   public void close() {
     closed = true;

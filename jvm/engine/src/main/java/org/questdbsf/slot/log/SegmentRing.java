@@ -16,18 +16,19 @@ import org.questdbsf.runtime.Clock;
 /**
  * The log of frames between one producer and one consumer, in memory or on disk. Frame sequence
  * numbers (FSN) count up by one from 0, or from where a recovered slot ends. One thread appends,
- * one thread reads and acknowledges, and the {@link SegmentKeeper} does everything that may wait.
- * The same code serves memory and disk; what differs is behind {@link SegmentStorage}.
+ * one thread reads and acknowledges, and the {@link SegmentKeeper} does all blocking work. The same
+ * code serves memory and disk; {@link SegmentStorage} hides the differences.
  *
  * <p>An append is a bounds check, a checksum of heap bytes, two bulk copies and one release store:
- * no lock, no allocation, no system call. Only when a segment is full does it take the spare that
- * the keeper made, or wait for one; and the first append after a pause wakes the keeper.
+ * no lock, no allocation, no system call. When a segment is full, the append takes the keeper's
+ * spare or waits for one. The first append after an idle period wakes the keeper.
  */
 public final class SegmentRing implements AutoCloseable {
   /**
-   * Bytes after which the producer puts up a fence ({@link SegmentStorage#fence}). A fault in a map
-   * comes out only there, so this bounds what may be published and lost; checksums find those
-   * frames when they are read. At half a microsecond a fence costs under 4 ns a frame of 500 bytes.
+   * Bytes that the producer writes between calls to {@link SegmentStorage#fence}. A fault in a
+   * mapping may not surface until the fence, so this limits how much can be published but lost.
+   * Checksums detect such frames on read. A fence takes half a microsecond, or under 4 ns per
+   * 500-byte frame.
    */
   static final int FENCE_INTERVAL_BYTES = 1 << 16;
 
@@ -36,7 +37,7 @@ public final class SegmentRing implements AutoCloseable {
   private final RingMaintenance maintenance;
   private final RingReader reader;
 
-  // The producer's own.
+  // Producer thread only.
   private final CRC32C crc = new CRC32C();
   private final byte[] header = new byte[SegmentFormat.FRAME_HEADER_BYTES];
   private final ByteBuffer headerView = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN);
@@ -62,10 +63,10 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * From now on it is appended to and looked after.
+   * Enables appends and starts maintenance.
    *
-   * @param at where the newest segment goes on; its capacity when it takes no more
-   * @param onDisk what the slot's files say
+   * @param at the append offset in the newest segment, or its capacity if it accepts no more frames
+   * @param onDisk the marks stored in the slot's files
    */
   public void start(int at, Marks onDisk) {
     position = at;
@@ -79,15 +80,15 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * How far the ring of a slot was when recovery looked.
+   * The state of a slot's ring as found by recovery.
    *
-   * @param segments oldest first, linked; none in an empty slot
-   * @param forced up to here an earlier owner of the slot forced; −1 for none
+   * @param segments linked, oldest first; empty for an empty slot
+   * @param forced highest FSN forced by a previous owner of the slot, −1 for none
    */
   public record Found(
       List<? extends Segment> segments, long publishedFsn, long ackedFsn, long forced) {}
 
-  /** A ring over what recovery found; only to be read before {@link #start}. */
+  /** Creates a ring over recovered segments. It is read-only until {@link #start}. */
   public static SegmentRing recovered(
       String slot,
       SegmentStorage storage,
@@ -111,9 +112,9 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * A ring in this process's memory.
+   * Creates an in-memory ring.
    *
-   * @param settings only the segment size counts
+   * @param settings only the segment size is used
    * @param share this ring's part of the budget; the ring closes it
    * @param keeper usually {@link SegmentKeeper#of}
    */
@@ -135,20 +136,20 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * Publishes one frame; producer thread only. Waits for room, interruptibly; an interrupt leaves
-   * the ring as it was.
+   * Publishes one frame; producer thread only. Blocks until there is space. An interrupt ends the
+   * wait and leaves the ring unchanged.
    *
    * @param frame holds the frame, a complete QWP message
-   * @param off where it begins
+   * @param off its offset
    * @param len its length, 1 to {@link #maxFrameBytes}
-   * @param deadlineMillis longest wait for room, below 0 for none
-   * @param stallDetail what the sender is doing (publishing or reconnecting, host, attempts, outage
-   *     since), for the message of a time-out
+   * @param deadlineMillis longest wait for space; negative for no limit
+   * @param stallDetail what the sender is doing (publishing or reconnecting, host, attempts, start
+   *     of the outage), for the timeout message
    * @return the frame's FSN
    * @throws SfException {@link ErrorCode#FRAME_TOO_LARGE}; {@link ErrorCode#BACKPRESSURE_TIMEOUT}
-   *     when there was no room until the deadline; {@link ErrorCode#DISK_FAILED} when the ring has
-   *     failed or no segment could be made; {@link ErrorCode#SENDER_CLOSED}. In all cases nothing
-   *     was published.
+   *     if there is still no space at the deadline; {@link ErrorCode#DISK_FAILED} when the ring has
+   *     failed or no segment could be created; {@link ErrorCode#SENDER_CLOSED}. In all cases
+   *     nothing was published.
    */
   public long append(
       byte[] frame, int off, int len, long deadlineMillis, Supplier<String> stallDetail)
@@ -176,11 +177,10 @@ public final class SegmentRing implements AutoCloseable {
       position += bytes;
       state.publish(nextFsn);
       wakeUp.run();
-      if (!maintenance
-          .watching()) { // behind the fence of wakeUp; the other half is in RingMaintenance
+      if (!maintenance.watching()) { // ordered by wakeUp's fence, paired with RingMaintenance.marks
         ticket.wake();
       }
-    } catch (InternalError e) { // of this frame or an earlier one: it may come out late
+    } catch (InternalError e) { // may be thrown late, for an earlier frame
       throw state.failMap(e, active);
     }
     return nextFsn++;
@@ -225,12 +225,12 @@ public final class SegmentRing implements AutoCloseable {
     ticket.wake();
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // the producer alone counts stalls
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the producer counts stalls
   private Segment awaitSpare(int len, long deadlineMillis, Supplier<String> stallDetail)
       throws InterruptedException {
     final long start = clock.nanoTime();
     boolean counted = false;
-    state.takeSpareTrouble(); // an old one: the keeper tries again now
+    state.takeSpareTrouble(); // discard a stale failure; the keeper retries now
     ticket.wake();
     while (true) {
       final RingState.Shortage shortage = state.shortage();
@@ -267,11 +267,11 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * Returns when all that was published before the call is on stable storage, names included; at
-   * once for a memory ring. Producer thread only. An interrupt ends the wait and harms nothing.
+   * Blocks until all published frames and their directory entries are on stable storage. Returns
+   * immediately for a memory ring. Producer thread only. Safe to interrupt.
    *
-   * @throws SfException {@link ErrorCode#DISK_FAILED} when the force failed, and from then on
-   *     forever: what the system did with the pages is not known
+   * @throws SfException {@link ErrorCode#DISK_FAILED} if this or any earlier force failed, because
+   *     the state of the dirty pages is then unknown
    */
   public void force() throws InterruptedException {
     state.checkUsable();
@@ -289,11 +289,11 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * Makes what was published as safe as the ring's durability asks: with FLUSH as {@link #force};
-   * else it only has faults of the maps come out, and does not wait for the disk. Producer thread
-   * only.
+   * Persists published frames as the ring's durability requires. With FLUSH this calls {@link
+   * #force}. Otherwise it only surfaces faults in the mappings and does not wait for the disk.
+   * Producer thread only.
    *
-   * @throws SfException as {@link #force}
+   * @throws SfException as for {@link #force}
    */
   public void persist() throws InterruptedException {
     if (state.settings.durability() == Durability.FLUSH) {
@@ -312,7 +312,7 @@ public final class SegmentRing implements AutoCloseable {
     }
   }
 
-  /** FSN of the newest published frame, −1 when there never was one. Any thread. */
+  /** FSN of the newest published frame, −1 if none was ever published. Any thread. */
   public long publishedFsn() {
     return state.publishedFsn();
   }
@@ -327,29 +327,31 @@ public final class SegmentRing implements AutoCloseable {
     return state.share.usedBytes();
   }
 
-  /** How often a producer had to wait for room. Any thread. */
+  /** The number of times the producer had to wait for space. Any thread. */
   public long backpressureStalls() {
     return state.stalls;
   }
 
-  /** Why the ring takes no more frames, if so; it can still be read. Any thread. */
+  /** The failure that stopped appends, if any. The ring remains readable. Any thread. */
   public Optional<SfException> failure() {
     return Optional.ofNullable(state.failure());
   }
 
   /**
-   * Ends appending for good, because nobody will send what is appended: waiting and later appends
-   * throw, what is there can still be read. The first reason stays. Any thread.
+   * Stops appends permanently, because new frames would never be sent. Blocked and later appends
+   * throw. Existing frames remain readable. Only the first reason is kept. Any thread.
    */
   public void endAppending(SfException reason) {
     state.fail(reason);
   }
 
   /**
-   * Set once, before the first append: run by the producer after each publication. Must be cheap
-   * and must not throw, and puts up a full fence before it looks at who waits: a publication alone
-   * is a release store, which a look behind it may overtake. The ring's own look at its keeper
-   * relies on the same fence, so that a frame costs one and not two.
+   * Sets the action that the producer runs after each publication. Call once, before the first
+   * append. The action must be cheap and must not throw.
+   *
+   * <p>It must issue a full fence before it checks for waiters: a publication is only a release
+   * store, and a later load may be reordered before it. The ring's check of its keeper relies on
+   * the same fence, so each frame costs one fence instead of two.
    */
   public void onPublished(Runnable action) {
     this.wakeUp = Objects.requireNonNull(action);
@@ -357,7 +359,7 @@ public final class SegmentRing implements AutoCloseable {
 
   /**
    * Length of a frame, −1 when it is not published yet. Consumer thread only. Cheap for the FSN of
-   * the last call and the one behind it; any other is looked up.
+   * the last call and the next one; any other needs a scan.
    *
    * @param fsn above {@link #ackedFsn}
    * @throws SfException {@link ErrorCode#DISK_FAILED} when the frame's header is damaged
@@ -367,21 +369,21 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * Copies a frame out, then checks the copy. Consumer thread only.
+   * Copies a frame out, then verifies the copy's checksum. Consumer thread only.
    *
    * @param fsn above {@link #ackedFsn}, at most {@link #publishedFsn}
    * @param dst has room for {@link #frameLength} bytes from {@code off}
-   * @throws SfException {@link ErrorCode#DISK_FAILED} naming slot, segment, offset and FSN; what is
-   *     in {@code dst} must not be used then
+   * @throws SfException {@link ErrorCode#DISK_FAILED} naming slot, segment, offset and FSN; the
+   *     contents of {@code dst} are then invalid
    */
   public void copyFrame(long fsn, byte[] dst, int off) {
     reader.copyFrame(fsn, dst, off);
   }
 
   /**
-   * Acknowledges everything up to and including an FSN: cumulative, never backwards, clamped to
-   * what is published. Consumer thread only; also the way to retire frames that must never be sent.
-   * The keeper destroys wholly acknowledged segments later.
+   * Acknowledges all frames up to and including {@code fsn}. The acknowledged FSN never decreases
+   * and is clamped to the published FSN. Also retires frames that must never be sent. The keeper
+   * deletes fully acknowledged segments later. Consumer thread only.
    */
   public void acknowledge(long fsn) {
     reader.acknowledge(fsn);
@@ -392,9 +394,9 @@ public final class SegmentRing implements AutoCloseable {
   }
 
   /**
-   * Ends the ring: waiting producers get {@link ErrorCode#SENDER_CLOSED}, and the share goes back.
-   * The consumer must have stopped. The ring of a {@code Slot} is closed by the slot, which decides
-   * what stays on disk. A second call does nothing.
+   * Closes the ring: waiting producers get {@link ErrorCode#SENDER_CLOSED}, and the share is
+   * released. The consumer must have stopped. The ring of a {@code Slot} is closed by the slot,
+   * which decides what stays on disk. Idempotent.
    */
   @Override
   public void close() {
@@ -403,13 +405,13 @@ public final class SegmentRing implements AutoCloseable {
     }
   }
 
-  /** Stops everything that touches segments, and hands them to the slot. */
+  /** Stops all access to the segments and hands them to the slot. */
   public RingEnd end() {
     detach();
     return new RingEnd(state);
   }
 
-  /** Stops everything that touches segments; false when that was done before. */
+  /** Stops all access to the segments. Returns false if already detached. */
   private boolean detach() {
     synchronized (state) {
       if (state.closed) {

@@ -3,35 +3,38 @@ package org.questdbsf.slot.log;
 import java.io.IOException;
 
 /**
- * Where a ring's segments live. All methods but {@link #fence} are called by the keeper's thread,
- * and by one thread at a time.
+ * Stores a ring's segments. All methods except {@link #fence} are called by one thread at a time:
+ * the keeper's, and finally the one that closes the slot.
  */
 public interface SegmentStorage {
-  /** Makes an empty segment. */
+  /** Creates an empty segment. */
   Segment create() throws IOException;
 
-  /** Destroys segments that nobody reads any more, oldest first; stops at the first failure. */
+  /**
+   * Deletes a segment that is no longer read. Callers delete the oldest first and stop at the first
+   * failure.
+   */
   void remove(Segment segment) throws IOException;
 
   /** Forces a segment's bytes. */
   void force(Segment segment) throws IOException;
 
-  /** Forces the names of all segments made or removed so far. */
+  /** Forces the directory entries of all segments created or removed so far. */
   void forceNames() throws IOException;
 
-  /** Writes down how far the ring is; forced when something is to be removed on its strength. */
+  /** Stores the ring's marks. They must be forced before a segment that they release is deleted. */
   void writeMarks(Marks marks, boolean force) throws IOException;
 
   /**
-   * Makes a fault in the calling thread's earlier accesses to a segment come out here, as {@link
-   * InternalError}. Called by the producer at most once per {@value
-   * SegmentRing#FENCE_INTERVAL_BYTES} bytes, and by the consumer when a checksum is wrong.
+   * Throws any pending fault from the calling thread's earlier segment accesses as an {@link
+   * InternalError}. Called by the producer every {@value SegmentRing#FENCE_INTERVAL_BYTES} bytes
+   * and when it rotates, persists or forces. Called by the consumer when a frame is damaged.
    */
   void fence();
 
   /** Whether segments outlive the process. */
   boolean durable();
 
-  /** Bytes that could still be written before the file system is full; no limit: MAX_VALUE. */
+  /** Free bytes on the file system, or {@link Long#MAX_VALUE} if there is no limit. */
   long usableBytes() throws IOException;
 }

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 
 /** Explains why a producer is waiting for space in a ring. Producer thread only. */
 final class StallReport {
-  /** Time after which a wait is warned about, and between two such warnings. */
+  /** Delay before the first warning, and the interval between warnings. */
   static final long WARN_MILLIS = 5000;
 
   private static final Logger LOG = LoggerFactory.getLogger(StallReport.class);
@@ -22,7 +22,7 @@ final class StallReport {
     this.clock = clock;
   }
 
-  /** Warns of a wait that is long, now and then. */
+  /** Logs a rate-limited warning if the wait is long. */
   void warn(int len, RingState.Shortage why, long waitedMillis, Supplier<String> detail) {
     if (waitedMillis < WARN_MILLIS) {
       return;
@@ -35,9 +35,9 @@ final class StallReport {
   }
 
   /**
-   * One sentence about a wait.
+   * Describes a wait in one sentence.
    *
-   * @param len bytes of the frame that there is no room for
+   * @param len size of the blocked frame in bytes
    * @param detail what the sender is doing
    */
   String describe(int len, RingState.Shortage why, long waitedMillis, Supplier<String> detail) {

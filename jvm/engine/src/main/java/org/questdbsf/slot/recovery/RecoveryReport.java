@@ -8,13 +8,13 @@ import java.util.List;
  * @param slot the slot's name
  * @param verdict whether the last write was cut off
  * @param baseFsn FSN of the oldest frame, −1 when the slot holds none
- * @param publishedFsn FSN of the newest frame, −1 when there never was one
+ * @param publishedFsn FSN of the newest frame, −1 if none was ever published
  * @param ackedFsn highest acknowledged FSN, −1 when there is none
  * @param frames frames found, acknowledged ones in the same segments included
- * @param tornBytes bytes behind the last good frame, where any of them was not zero
- * @param missing frames that the slot is opened without, and nobody knows whether they arrived
+ * @param tornBytes bytes after the last valid frame, or 0 if they are all zero
+ * @param missing frames missing from the opened slot; their delivery is unknown
  * @param segments the segments that hold frames, by FSN
- * @param notes what was set aside or put right, a clause each
+ * @param notes one clause for each thing that recovery discarded or corrected
  */
 public record RecoveryReport(
     String slot,
@@ -30,16 +30,16 @@ public record RecoveryReport(
 
   /** The state a slot was in. */
   public enum Verdict {
-    /** Nothing but whole frames. */
+    /** All frames are complete. */
     CLEAN,
     /** The last write was cut off: the frames before it are kept. */
     TORN
   }
 
   /**
-   * Frames that are not there.
+   * A range of missing frames.
    *
-   * @param why a clause for people
+   * @param why a human-readable clause
    */
   public record Missing(long fromFsn, long toFsn, String why) {
     @Override
@@ -53,9 +53,9 @@ public record RecoveryReport(
    *
    * @param file its name
    * @param baseFsn FSN of its first frame
-   * @param frames whole frames
-   * @param validEnd offset behind the last of them
-   * @param tornBytes bytes from there to the end of the file where any is not zero, else 0
+   * @param frames number of complete frames
+   * @param validEnd offset just after the last complete frame
+   * @param tornBytes bytes from there to the end of the file if any is non-zero, otherwise 0
    */
   public record SegmentReport(
       String file, long baseFsn, long frames, long validEnd, long tornBytes) {}

@@ -10,24 +10,23 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.SegmentFormat;
 
 /**
- * Walks one segment file with ordinary reads, never through a map: a map of a truncated or sparse
- * file ends in a fault, a read in an error. Changes nothing. Every length is checked before it is
- * used.
+ * Scans one segment file without changing it. Uses ordinary reads, because a mapping of a truncated
+ * or sparse file can fault, while a read only returns an error. Validates every length before use.
  */
 public final class SegmentScanner {
   private static final int WINDOW_BYTES = 1 << 18;
 
-  /** So many times the bytes behind a bad frame are read in search of a good one. */
+  /** Limits the search for a valid frame after a bad one, as a multiple of the remaining bytes. */
   private static final int SEARCH_FACTOR = 8;
 
-  /** No slot gets there; above it counting on could overflow. */
+  /** No real slot reaches this FSN. Counting up from a higher one could overflow. */
   private static final long MAX_BASE_FSN = 1L << 62;
 
-  /** What a file turned out to be. */
+  /** The classification of a file. */
   enum Kind {
-    /** No frame, and nothing but zeros behind the header, if there is one: a spare. */
+    /** A spare: no frames, and only zeros after the optional header. */
     EMPTY,
-    /** A header, and frames up to a valid end; maybe torn bytes behind it. */
+    /** A header and valid frames, possibly followed by torn bytes. */
     FRAMES,
     /** A newer version or flag: a newer program must read it. */
     NEWER,
@@ -36,12 +35,12 @@ public final class SegmentScanner {
   }
 
   /**
-   * What a segment's file holds.
+   * The contents of a segment file.
    *
-   * @param baseFsn −1 where there is no valid header
-   * @param validEnd offset behind the last good frame
-   * @param tornBytes bytes from there to the end of the file where any of them is not zero, else 0
-   * @param problem a clause for people when NEWER or DAMAGED, else null
+   * @param baseFsn −1 if there is no valid header
+   * @param validEnd offset just after the last valid frame
+   * @param tornBytes bytes from there to the end of the file if any is non-zero, otherwise 0
+   * @param problem a human-readable clause for NEWER and DAMAGED, otherwise null
    */
   public record Scan(
       Kind kind,
@@ -74,7 +73,7 @@ public final class SegmentScanner {
   /**
    * Scans a file.
    *
-   * @throws IOException when it cannot be read: no verdict
+   * @throws IOException if the file cannot be read; this does not imply damage
    */
   public static Scan scan(Path file, DiskIo io) throws IOException {
     try (DiskIo.Reader reader = io.open(file)) {
@@ -83,7 +82,7 @@ public final class SegmentScanner {
   }
 
   private Scan scan() throws IOException {
-    if (size > Integer.MAX_VALUE) { // first: such a file may be a hole of terabytes
+    if (size > Integer.MAX_VALUE) { // check first: a sparse file may span terabytes
       return headerFailure(Kind.DAMAGED, "is larger than a segment can be (" + size + " bytes)");
     }
     if (firstNonZero(0) < 0) {
@@ -152,9 +151,9 @@ public final class SegmentScanner {
   }
 
   /**
-   * Offset of the first frame behind a bad one, −1 when there is none. Such a frame means that the
-   * log was damaged in its middle; none means that the last write was cut off. Every payload is a
-   * message and begins with its magic. Bytes that look like very many frames are a doubt as well.
+   * Returns the offset of the first valid frame after a bad one, or −1. Such a frame indicates
+   * damage in the middle of the log. Without one, the last write was torn. Candidates are found by
+   * the message magic that starts every payload. Exceeding the search limit also counts as damage.
    */
   private long frameBehind(long bad) throws IOException {
     final long limit = SEARCH_FACTOR * (size - bad);
@@ -200,7 +199,7 @@ public final class SegmentScanner {
     return (int) crc.getValue() == expected ? length : 0;
   }
 
-  /** Has bytes in the window, and returns where. */
+  /** Loads a file range into the window if needed and returns its offset in the window. */
   private int load(long at, int bytes) throws IOException {
     if (at < windowStart || at + bytes > windowStart + windowLength) {
       windowStart = at;
@@ -223,7 +222,7 @@ public final class SegmentScanner {
     }
   }
 
-  /** Offset of the first byte that is not zero, from an offset on; −1 when there is none. */
+  /** Returns the offset of the first non-zero byte at or after {@code from}, or −1. */
   private long firstNonZero(long from) throws IOException {
     for (long at = from; at < size; ) {
       int n = (int) Math.min(WINDOW_BYTES, size - at);

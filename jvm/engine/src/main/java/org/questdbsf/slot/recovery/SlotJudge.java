@@ -12,19 +12,19 @@ import org.questdbsf.slot.recovery.SegmentScanner.Kind;
 import org.questdbsf.slot.recovery.SegmentScanner.Scan;
 
 /**
- * Decides from the scans of a slot's files what may be done with it. Touches no file, so that every
- * rule can be tested by itself. When in doubt it refuses: a wrong refusal costs an operator's time,
- * a wrong opening costs rows. The Python package has the same rules in {@code _judge.py}.
+ * Decides from the scans of a slot's files how to recover it. Touches no file, so that every rule
+ * can be tested in isolation. When in doubt it refuses: a wrong refusal costs an operator's time, a
+ * wrong opening costs rows. The Python package has the same rules in {@code _judge.py}.
  */
 final class SlotJudge {
-  /** A segment file and what its scan said. */
+  /** A segment file and its scan result. */
   record Found(String name, Scan scan) {
     long generation() {
       return SegmentFormat.generation(name);
     }
   }
 
-  /** Why a slot may not be opened; nothing of it may be changed. */
+  /** The reason a slot cannot be opened. The slot must stay unchanged. */
   static final class Refusal extends Exception {
     private static final long serialVersionUID = 1L;
     private final boolean newer;
@@ -34,20 +34,21 @@ final class SlotJudge {
       this.newer = newer;
     }
 
-    /** Whether a newer program can read the slot: not damage. */
+    /** Whether the slot is in a newer format rather than damaged. */
     boolean newer() {
       return newer;
     }
   }
 
   /**
-   * What to do.
+   * The recovery plan.
    *
    * @param keep segments that hold frames, by FSN; the last is appended to
    * @param drop segments that are wholly acknowledged, oldest first
    * @param empty files without a frame
-   * @param forcedFsn up to here frames were forced to disk, as a witness says that fits them
-   * @param missing frames that are given up with a word: nobody knows whether they arrived
+   * @param forcedFsn highest forced FSN according to the witness; −1 if no witness matches the
+   *     frames
+   * @param missing frames to report as missing; their delivery is unknown
    */
   record Decision(
       List<Found> keep,
@@ -126,7 +127,7 @@ final class SlotJudge {
         notes);
   }
 
-  /** Highest FSN that a segment held: where its end is torn, up to the one behind it. */
+  /** Highest FSN that a segment held. A torn segment is assumed to have reached the next one. */
   private static long lastHeld(Scan segment, Scan following) {
     return segment.tornBytes() > 0
         ? Math.max(segment.lastFsn(), following.baseFsn() - 1)
@@ -152,8 +153,8 @@ final class SlotJudge {
   }
 
   /**
-   * Whether the oldest segment that is needed should lie among those that are there, and does not:
-   * a base FSN is wrong, or another client emptied the slot and began again.
+   * Whether the witness's head FSN lies within the frames found, but no segment starts at it.
+   * Either a base FSN is wrong, or another client emptied and reused the slot.
    */
   private boolean headDisplaced(long published) {
     if (clues.witness().isEmpty()) {
@@ -171,7 +172,7 @@ final class SlotJudge {
     return fits ? Math.min(clues.witness().get().marks().forced(), published) : -1;
   }
 
-  /** Segments are made in the order of their frames, so a base FSN out of it is wrong. */
+  /** Checks that base FSNs follow the order in which the segments were created. */
   private void checkOrder() throws Refusal {
     for (int i = 1; i < framed.size(); i++) {
       Found before = framed.get(i - 1);
@@ -188,9 +189,9 @@ final class SlotJudge {
   }
 
   /**
-   * Nothing may be missing before the first frame but what the watermark releases: that is forced
-   * before a segment goes, so that a crash leaves none too low. A witness above it may speak of
-   * other frames that had these FSNs before.
+   * Checks that the watermark covers all frames missing before the first one. The watermark is
+   * forced before a segment is deleted, so a crash cannot leave it too low. A higher witness may
+   * refer to earlier frames with the same FSNs.
    */
   private void checkFront(long lowest, long published) throws Refusal {
     long released = clues.watermark().orElse(-1);
@@ -235,7 +236,7 @@ final class SlotJudge {
     }
   }
 
-  /** Whether all that the witness says is there: then the watermark beside it is what is wrong. */
+  /** Whether all frames that the witness records exist. If so, the watermark is at fault. */
   private boolean witnessIsMet(long lowest, long published) {
     if (clues.witness().isEmpty()) {
       return false;
@@ -272,8 +273,8 @@ final class SlotJudge {
   }
 
   /**
-   * What was written must be there, or acknowledged: also where the end is torn, as only a host
-   * that went down loses what was not forced.
+   * Checks that every written frame exists or is acknowledged. This applies to a torn end too,
+   * because only a host crash loses unforced frames.
    */
   private void checkEnd(long published) throws Refusal {
     if (clues.witness().isEmpty()) {

@@ -50,11 +50,11 @@ public final class SlotRecovery {
   }
 
   /**
-   * Looks at a slot whose lock is held, and changes nothing.
+   * Inspects a locked slot without changing it.
    *
-   * @param abandoned whether nobody waits for it any more: asked before each segment
+   * @param abandoned whether the caller has stopped waiting; checked before each segment
    * @throws SfException SLOT_REFUSED, SLOT_NEWER_FORMAT
-   * @throws IOException when anything could not be read: no verdict; trying again does no harm
+   * @throws IOException if a read fails; this does not imply damage, and retrying is safe
    */
   public static SlotRecovery look(Path directory, String slot, DiskIo io, BooleanSupplier abandoned)
       throws IOException {
@@ -65,7 +65,7 @@ public final class SlotRecovery {
     return recovery;
   }
 
-  /** Pass 1: names. A manifest says that a newer program owns the slot. */
+  /** Pass 1: lists the files. A manifest means that a newer program owns the slot. */
   private void list() throws IOException {
     names = new ArrayList<>(io.list(directory));
     names.sort(null);
@@ -74,7 +74,7 @@ public final class SlotRecovery {
     }
   }
 
-  /** Pass 2: what is beside the segments. */
+  /** Pass 2: reads the watermark, the witness and other evidence. */
   private void readClues() throws IOException {
     OptionalLong acked =
         names.contains(AckWatermark.FILE) ? AckWatermark.read(directory, io) : OptionalLong.empty();
@@ -85,7 +85,7 @@ public final class SlotRecovery {
     clues = new SlotClues(acked, testimony, ours, setAside);
   }
 
-  /** Pass 3: the frames of every segment file. */
+  /** Pass 3: scans every segment file. */
   private List<Found> scan(BooleanSupplier abandoned) throws IOException {
     List<Found> found = new ArrayList<>();
     for (String name : names) {
@@ -99,7 +99,7 @@ public final class SlotRecovery {
     return found;
   }
 
-  /** Pass 4: the verdict. */
+  /** Pass 4: decides what to keep, or refuses the slot. */
   private void judge(List<Found> found) {
     try {
       decision = SlotJudge.judge(found, clues);
@@ -120,7 +120,7 @@ public final class SlotRecovery {
     witness = new SlotWitness(directory, io);
   }
 
-  /** Pass 5: maps of the segments to keep, linked, by FSN. */
+  /** Pass 5: maps the segments to keep and links them in FSN order. */
   public List<SegmentFile> map() throws IOException {
     List<SegmentFile> segments = new ArrayList<>();
     try {
@@ -141,9 +141,9 @@ public final class SlotRecovery {
   }
 
   /**
-   * Makes the slot ready for use; may be called again after it failed.
+   * Prepares the slot for use. Can be retried after a failure.
    *
-   * @return where the last segment is appended to; its size when it takes no more
+   * @return the append offset in the last segment, or its size if it accepts no more frames
    */
   public int takeIntoUse() throws IOException {
     writeMarks();
@@ -152,9 +152,9 @@ public final class SlotRecovery {
   }
 
   /**
-   * Pass 6: how far the slot is. The watermark comes first, and is there from before the first
-   * frame on: see {@link SlotClues#witnessIsStale}. Both are forced before anything that they
-   * release goes.
+   * Pass 6: writes the marks. The watermark goes first and must exist before the first frame; see
+   * {@link SlotClues#witnessIsStale}. Both files are forced before any segment that they release is
+   * deleted.
    */
   private void writeMarks() throws IOException {
     if (decision.keep().isEmpty()) {
@@ -167,12 +167,12 @@ public final class SlotRecovery {
     witness.write(marks, true);
   }
 
-  /** What earlier owners of the slot forced of what is there. */
+  /** Highest recovered FSN that a previous owner of the slot forced, −1 for none. */
   public long forced() {
     return decision.forcedFsn();
   }
 
-  /** Pass 7: what must not survive. */
+  /** Pass 7: deletes the files that recovery does not keep. */
   private void clearAway() throws IOException {
     boolean empty = decision.keep().isEmpty();
     List<String> goners = new ArrayList<>();
@@ -184,7 +184,7 @@ public final class SlotRecovery {
               && (name.equals(DICTIONARY)
                   || name.equals(MetadataFile.TARGET)
                   || name.equals(MetadataFile.LAST_ERROR));
-      boolean old = name.equals(MetadataFile.OUTAGE); // of the owner before
+      boolean old = name.equals(MetadataFile.OUTAGE); // left by the previous owner
       if (stale || old || MetadataFile.isTemporary(name)) {
         goners.add(name);
       }
@@ -198,8 +198,9 @@ public final class SlotRecovery {
   }
 
   /**
-   * Pass 8: the segment to append to gets zeros behind its last frame, so that no scan ever takes
-   * old bytes for a frame, and blocks for all of it. Without room for those it is only read.
+   * Pass 8: prepares the last segment for appends. Zeroes the bytes after its last frame, so that
+   * no scan mistakes them for a frame, and allocates all its disk blocks. If the disk is full, the
+   * segment is only read.
    */
   private int mendTail() throws IOException {
     if (decision.keep().isEmpty()) {
@@ -218,7 +219,7 @@ public final class SlotRecovery {
       io.reserve(file, end);
       return (int) last.scan().validEnd();
     } catch (DiskFullException e) {
-      return (int) end; // the next frame goes to a new segment, which waits for room
+      return (int) end; // the next frame waits for space for a new segment
     }
   }
 
@@ -230,17 +231,17 @@ public final class SlotRecovery {
     return witness;
   }
 
-  /** What the slot's files say since {@link #takeIntoUse}. */
+  /** The marks written by {@link #takeIntoUse}. */
   public Marks marks() {
     return marks;
   }
 
-  /** Above all that exist. */
+  /** Returns a generation above that of every existing segment file. */
   public long nextGeneration() {
     return names.stream().mapToLong(SegmentFormat::generation).max().orElse(-1) + 1;
   }
 
-  /** What was found, for those who open the slot. */
+  /** Returns the findings of this recovery. */
   public RecoveryReport report() {
     List<RecoveryReport.SegmentReport> segments =
         decision.keep().stream()
@@ -286,7 +287,7 @@ public final class SlotRecovery {
         cause);
   }
 
-  /** Files of a drained slot, besides segments, in the order in which they go. */
+  /** The files of a drained slot other than segments, in deletion order. */
   public static List<String> leftovers() {
     return List.of(
         AckWatermark.FILE,
