@@ -13,12 +13,12 @@ import org.questdbsf.qwp.encode.SourceSymbols;
 import org.questdbsf.qwp.encode.TableBlock;
 
 /**
- * One record batch: buffers by column, then {@link #write}. Each column says where its first row is
- * in its buffers ({@code from}: Arrow's offset) and which rows are null ({@code validity}: Arrow's
- * bitmap, null where all have a value). Buffers are little-endian, direct or not, and must stay as
- * they are until {@code write} returns; nothing of them is kept after that.
+ * One record batch. Add each column's buffers, then call {@link #write}. For each column, {@code
+ * from} is the Arrow offset of its first row, and {@code validity} is the Arrow bitmap, or null if
+ * there are no nulls. Buffers are little-endian and may be direct. They must not change until
+ * {@code write} returns, and are not retained afterwards.
  *
- * <p>A name of null means the designated timestamp.
+ * <p>A null name selects the designated timestamp.
  */
 public final class ArrowBatch {
   private final ArrowWriter writer;
@@ -105,10 +105,10 @@ public final class ArrowBatch {
   }
 
   /**
-   * Texts or binaries: VARCHAR, SYMBOL, BINARY.
+   * Adds a VARCHAR, SYMBOL or BINARY column.
    *
    * @param wide whether offsets have 64 bits
-   * @param base the offset that belongs to the first byte of {@code data}
+   * @param base the offset that corresponds to the first byte of {@code data}
    */
   public void spans(
       String name,
@@ -124,11 +124,11 @@ public final class ArrowBatch {
   }
 
   /**
-   * Symbols by index into a dictionary of texts without nulls.
+   * Adds a dictionary-encoded SYMBOL column. The dictionary must not contain nulls.
    *
-   * @param width bytes of an index
-   * @param entries texts in the dictionary
-   * @param entriesFrom where the first of them is in {@code offsets}
+   * @param width bytes per index
+   * @param entries number of dictionary entries
+   * @param entriesFrom index of the first entry in {@code offsets}
    */
   public void symbols(
       String name,
@@ -152,12 +152,12 @@ public final class ArrowBatch {
   }
 
   /**
-   * Lists of doubles, for DOUBLE_ARRAY.
+   * Adds a DOUBLE_ARRAY column from lists of doubles.
    *
    * @param wide whether offsets have 64 bits
-   * @param base the offset that belongs to the first of {@code elements}
-   * @param elementValidity which elements have a value, or null where all have
-   * @param elementsFrom where the first element is in {@code elementValidity}
+   * @param base the offset that corresponds to the start of {@code elements}
+   * @param elementValidity the elements' validity bitmap, or null if none is null
+   * @param elementsFrom index of the first element in {@code elementValidity}
    */
   public void lists(
       String name,
@@ -181,12 +181,12 @@ public final class ArrowBatch {
   }
 
   /**
-   * Publishes all rows, in frames, and forgets the buffers. A batch is written once.
+   * Publishes all rows as frames and releases the buffers. Call once per batch.
    *
-   * <p>When it throws, {@link #published} rows from the first on are in the ring, and no other; a
-   * batch that begins behind them goes on where this one ended.
+   * <p>If this throws, exactly the first {@link #published} rows are in the ring. To resume, write
+   * a batch that starts after them.
    *
-   * @throws SfException as {@link BulkColumn} and {@link org.questdbsf.sender.Sender#publish}
+   * @throws SfException as for {@link BulkColumn} and {@link org.questdbsf.sender.Sender#publish}
    */
   public void write() throws InterruptedException {
     long before = frames.rowsPublished();

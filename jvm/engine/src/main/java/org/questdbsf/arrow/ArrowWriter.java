@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.questdbsf.qwp.encode.SourceRows;
 import org.questdbsf.sender.Sender;
 
-/** Writes tables in Arrow's layout through a {@link Sender}. For its producer's thread only. */
+/** Writes tables in Arrow's layout through a {@link Sender}. Producer thread only. */
 public final class ArrowWriter {
   private final Sender sender;
   private final Map<String, FrameBlock> blocks = new HashMap<>();
@@ -16,11 +16,11 @@ public final class ArrowWriter {
   }
 
   /**
-   * Begins a batch: its columns follow, then {@link ArrowBatch#write}.
+   * Starts a batch. Add its columns, then call {@link ArrowBatch#write}.
    *
    * @param table name of the table
-   * @param rows rows of the batch, in every column
-   * @param number what messages call its first row
+   * @param rows number of rows in every column
+   * @param number the first row's number in error messages
    * @throws org.questdbsf.error.SfException NAME_INVALID
    */
   public ArrowBatch batch(String table, int rows, long number) {
@@ -31,7 +31,7 @@ public final class ArrowWriter {
     return new ArrowBatch(this, block, new SourceRows(null, 0, rows, number));
   }
 
-  /** What a failed batch left in its block goes with it. */
+  /** Discards the block of a failed batch, with any rows left in it. */
   void forget(FrameBlock block) {
     blocks.remove(block.table());
   }

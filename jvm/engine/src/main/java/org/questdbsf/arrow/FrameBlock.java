@@ -25,7 +25,7 @@ final class FrameBlock {
     return block.table();
   }
 
-  /** The block, empty, with the dictionary that the next frame goes by. */
+  /** Returns the empty block, attached to the dictionary for the next frame. */
   TableBlock empty() {
     block.moveTo(sender.dictionary());
     return block;
@@ -39,10 +39,10 @@ final class FrameBlock {
   }
 
   /**
-   * Publishes the rows put in, which have ended.
+   * Publishes the block's rows, which must be complete.
    *
-   * @param number what messages call the first of them
-   * @throws SfException FRAME_TOO_LARGE at one that fits no frame; those before it are published
+   * @param number the first row's number in error messages
+   * @throws SfException FRAME_TOO_LARGE if a row fits no frame; earlier rows are published
    */
   void publish(long number) throws InterruptedException {
     bytesPerRow = (double) sender.frameBytes(block) / block.rows();

@@ -1,10 +1,10 @@
 /**
- * Whole tables in Arrow's memory layout to frames: the path that {@code questdb_sf.sender} uses in
- * Python, which hands the buffers of an Arrow table over as they are. No Arrow library is needed or
- * known here; the layout is a public format (Arrow columnar format, section on physical layout).
+ * Converts tables in Arrow's memory layout to frames. Python's {@code questdb_sf.sender} passes the
+ * buffers of an Arrow table here unchanged. No Arrow library is needed, because the layout is a
+ * public format (Arrow columnar format, section on physical layout).
  *
  * <p>In reading order: {@link org.questdbsf.arrow.ArrowWriter} belongs to a sender and keeps one
- * block per table; {@link org.questdbsf.arrow.ArrowBatch} takes the buffers of each column, cuts
+ * block per table; {@link org.questdbsf.arrow.ArrowBatch} takes the buffers of each column, splits
  * the rows into frames, has {@link org.questdbsf.qwp.encode.BulkColumn} fill the block, and
  * publishes it.
  *

@@ -2,17 +2,17 @@ package org.questdbsf.qwp;
 
 /**
  * The 12 bytes before a payload: magic u32, version u8, flags u8, table count u16, payload length
- * u32, all little-endian (docs/protocol.md, "Messages and frames"). A cheap look without decoding:
- * the caller has made sure that {@link #SIZE} bytes are there.
+ * u32, all little-endian (docs/protocol.md, "Messages and frames"). The accessors read fields
+ * without decoding the message. The caller must ensure that {@link #SIZE} bytes are available.
  */
 public final class MessageHeader {
-  /** Bytes of the header. */
+  /** Header size in bytes. */
   public static final int SIZE = 12;
 
   /** {@code QWP1}, read as a little-endian u32. */
   public static final int MAGIC = 0x31505751;
 
-  /** The only version there is. */
+  /** The only protocol version. */
   public static final int VERSION = 1;
 
   /** The rows are committed with a later message. */
@@ -42,12 +42,12 @@ public final class MessageHeader {
     return b[off + 5] & 0xFF;
   }
 
-  /** Whether the message waits for the commit of a later one. */
+  /** Whether the message defers its commit to a later one. */
   public static boolean isDeferred(byte[] b, int off) {
     return (flags(b, off) & FLAG_DEFER_COMMIT) != 0;
   }
 
-  /** Table blocks; 0 for a commit or a dictionary catch-up. */
+  /** The number of table blocks; 0 for a commit or a dictionary catch-up. */
   public static int tableCount(byte[] b, int off) {
     return b[off + 6] & 0xFF | (b[off + 7] & 0xFF) << 8;
   }

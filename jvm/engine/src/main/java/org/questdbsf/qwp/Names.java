@@ -4,13 +4,13 @@ import java.util.Arrays;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** What QuestDB accepts as a table's or column's name (its {@code TableUtils.isValid*Name}). */
+/** Validates table and column names by QuestDB's rules ({@code TableUtils.isValid*Name}). */
 public final class Names {
   private static final String REFUSED = "?,'\"\\/:)(+*%~\u007f\ufeff";
 
   private Names() {}
 
-  /** The UTF-8 of a good table name. */
+  /** Validates a table name and returns it as UTF-8. */
   public static byte[] table(String name, int maxBytes) {
     String fault = null;
     if (name.startsWith(" ") || name.endsWith(" ")) {
@@ -21,12 +21,12 @@ public final class Names {
     return check("table", name, REFUSED, fault, maxBytes);
   }
 
-  /** The UTF-8 of a good column name. */
+  /** Validates a column name and returns it as UTF-8. */
   public static byte[] column(String table, String name, int maxBytes) {
     return check("table '" + table + "': column", name, REFUSED + "-.", null, maxBytes);
   }
 
-  /** Two names are the same column where these are equal. */
+  /** Folds a name's case. Names that fold to the same string refer to the same column. */
   public static String fold(String name) {
     char[] chars = name.toCharArray();
     for (int i = 0; i < chars.length; i++) {

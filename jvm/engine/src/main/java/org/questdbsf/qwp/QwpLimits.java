@@ -2,28 +2,28 @@ package org.questdbsf.qwp;
 
 /** Limits of the wire format (docs/protocol.md, "Limits"). */
 public final class QwpLimits {
-  /** Table blocks of a message. */
+  /** Table blocks per message. */
   public static final int MAX_TABLES = 65_535;
 
-  /** Rows of a table block that is read. */
+  /** Rows per table block, when reading. */
   public static final int MAX_ROWS = 1_000_000;
 
   /**
-   * Rows of a table block that is written. A server commits a block of {@link #MAX_ROWS} while it
-   * reads it, and its acknowledgement does not name the table then, as if the rows were lost.
+   * Rows per table block, when writing. The server commits a block of {@link #MAX_ROWS} rows while
+   * reading it. The acknowledgement then omits the table, so the rows would appear lost.
    */
   public static final int MAX_FRAME_ROWS = MAX_ROWS - 1;
 
-  /** Columns of a table block. */
+  /** Columns per table block. */
   public static final int MAX_COLUMNS = 2_048;
 
   /** UTF-8 bytes of a table's or column's name. */
   public static final int MAX_NAME_BYTES = 127;
 
-  /** Entries of a symbol dictionary that is written: servers before 10.0 take no more. */
+  /** Symbol dictionary entries, when writing. This is the limit of servers before 10.0. */
   public static final int MAX_SYMBOLS = 1_000_000;
 
-  /** Entries of a symbol dictionary that is read: other clients write as much as servers take. */
+  /** Symbol dictionary entries, when reading. Other clients write up to the server's limit. */
   public static final int MAX_SYMBOLS_READ = 2_000_000;
 
   /** UTF-8 bytes of one symbol. */
@@ -41,16 +41,16 @@ public final class QwpLimits {
   /** Bits of a geohash. */
   public static final int MAX_GEOHASH_BITS = 60;
 
-  /** Digits behind the point of a decimal. */
+  /** Digits after the decimal point. */
   public static final int MAX_DECIMAL_SCALE = 76;
 
-  /** The last designated TIMESTAMP: 9999-12-31T23:59:59.999999Z. */
+  /** The latest designated TIMESTAMP: 9999-12-31T23:59:59.999999Z. */
   public static final long MAX_DESIGNATED_MICROS = 253_402_300_799_999_999L;
 
   /**
-   * The last designated TIMESTAMP_NANOS: 2261-12-31T23:59:59.999999999Z. The end of 2262 is no
-   * long, and a row in a partition without an end suspends its table or ends the server (9.3.4),
-   * again at each of its starts.
+   * The latest designated TIMESTAMP_NANOS: 2261-12-31T23:59:59.999999999Z. The end of 2262
+   * overflows a long. A row in a partition whose end overflows suspends its table or crashes the
+   * server (9.3.4), and does so again on every restart.
    */
   public static final long MAX_DESIGNATED_NANOS = 9_214_646_399_999_999_999L;
 

@@ -47,17 +47,17 @@ public enum QwpType {
     return code;
   }
 
-  /** Bytes a value takes, or 0 where that depends on the value or the column. */
+  /** Bytes per value, or 0 if that depends on the value or the column. */
   public int width() {
     return width;
   }
 
-  /** The type of a wire code, or null where there is none. */
+  /** Returns the type for a wire code, or null if the code is unknown. */
   public static QwpType ofCode(int code) {
     return code >= 0 && code < BY_CODE.length ? BY_CODE[code] : null;
   }
 
-  /** What stands for a null geohash: all ones in as many whole bytes as the precision takes. */
+  /** Returns the null geohash: all ones, with the precision rounded up to whole bytes. */
   public static long nullGeohash(int precision) {
     return -1L >>> 64 - (precision + 7) / 8 * 8;
   }

@@ -1,23 +1,23 @@
 package org.questdbsf.qwp;
 
-/** Strict UTF-8: text to bytes without replacement characters, and the check of given bytes. */
+/** Strict UTF-8 encoding and validation. Never substitutes replacement characters. */
 public final class Utf8 {
-  /** What the check answers for valid bytes. */
+  /** The result of {@link #invalidAt} for valid input. */
   public static final int VALID = -1;
 
   private static final long HIGH_BITS = 0x8080808080808080L;
 
   private Utf8() {}
 
-  /** An upper bound of the bytes of a text. */
+  /** Returns an upper bound on the encoded length. */
   public static long maxBytes(CharSequence text) {
     return 3L * text.length();
   }
 
   /**
-   * Writes a text; the room of {@link #maxBytes} must be there. Returns the position behind it, or
-   * {@code -1 - index} where the character at index is half of a surrogate pair: a replacement
-   * would make two texts one.
+   * Encodes text into an array with space for {@link #maxBytes}. Returns the end offset, or {@code
+   * -1 - index} if the character at {@code index} is an unpaired surrogate. Replacing it could make
+   * distinct strings equal.
    */
   public static int encode(CharSequence text, byte[] b, int at) {
     int n = text.length();
@@ -63,8 +63,8 @@ public final class Utf8 {
   }
 
   /**
-   * {@link #VALID}, or the position in the array of the first byte of a sequence that is not UTF-8
-   * (overlong forms, surrogates, values above U+10FFFF and cut sequences included).
+   * Returns the array offset of the first invalid sequence, or {@link #VALID}. Overlong forms,
+   * surrogates, values above U+10FFFF and truncated sequences are all invalid.
    */
   public static int invalidAt(byte[] b, int off, int len) {
     int end = off + len;
@@ -85,7 +85,7 @@ public final class Utf8 {
     return VALID;
   }
 
-  /** Bytes of the valid sequence that begins here with a byte above 0x7F, or 0. */
+  /** Returns the length of the multi-byte sequence at {@code p}, or 0 if it is invalid. */
   private static int sequence(byte[] b, int p, int end) {
     int first = b[p] & 0xFF;
     if (first < 0xC2 || first > 0xF4) {

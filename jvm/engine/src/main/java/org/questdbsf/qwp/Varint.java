@@ -6,12 +6,12 @@ public final class Varint {
 
   private Varint() {}
 
-  /** Bytes that a value takes; negative values count as unsigned. */
+  /** Returns the encoded length of a value, treated as unsigned. */
   public static int size(long value) {
     return value >>> 7 == 0 ? 1 : (70 - Long.numberOfLeadingZeros(value)) / 7;
   }
 
-  /** Writes and returns the position behind; the room must be there. */
+  /** Writes a value and returns the end offset. The array must have enough space. */
   public static int put(byte[] b, int at, long value) {
     int p = at;
     long rest = value;

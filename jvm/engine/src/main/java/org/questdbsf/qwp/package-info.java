@@ -1,5 +1,5 @@
 /**
- * The wire format of QuestDB's WebSocket ingest, as far as both directions need it: column types
+ * The parts of QuestDB's WebSocket ingest format that writers and readers share: column types
  * ({@link org.questdbsf.qwp.QwpType}), limits ({@link org.questdbsf.qwp.QwpLimits}), the message
  * header ({@link org.questdbsf.qwp.MessageHeader}), the rules for names ({@link
  * org.questdbsf.qwp.Names}), and how numbers and text are laid out ({@code LittleEndian}, {@code

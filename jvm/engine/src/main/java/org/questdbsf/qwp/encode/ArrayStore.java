@@ -5,8 +5,8 @@ import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpLimits;
 
 /**
- * Arrays, kept as the wire has them: number of dimensions, their lengths, the elements. The number
- * of dimensions belongs to the column, as in QuestDB: fixed by its first value.
+ * Stores arrays in wire format: the number of dimensions, their lengths, then the elements. As in
+ * QuestDB, all values of a column have the same number of dimensions. The first value sets it.
  */
 final class ArrayStore extends SpanStore {
   private final int[] oneDimension = new int[1];
@@ -14,7 +14,7 @@ final class ArrayStore extends SpanStore {
   private boolean kept;
   private int values;
 
-  /** Fills a slot; returns its bytes. */
+  /** Fills a slot and returns its size in bytes. */
   int put(int slot, double[] flat, int[] shape, CellLocation place) {
     int at = begin(shape, flat.length, place);
     for (double element : flat) {
@@ -28,7 +28,7 @@ final class ArrayStore extends SpanStore {
     return span(slot, slot + 1);
   }
 
-  /** Fills a slot with an array of one dimension whose elements lie in memory as here. */
+  /** Fills a slot with a one-dimensional array whose elements are already in wire format. */
   void put(int slot, ByteBuffer elements, int from, int length, CellLocation place) {
     oneDimension[0] = length;
     int at = begin(oneDimension, length, place);
@@ -41,7 +41,7 @@ final class ArrayStore extends SpanStore {
     finish(slot, oneDimension, at + (length << 3));
   }
 
-  /** Writes all but the elements; returns where these begin. */
+  /** Writes the array header and returns the offset of the elements. */
   private int begin(int[] shape, int elements, CellLocation place) {
     check(shape, elements, place);
     int at = room(1 + 4L * shape.length + 8L * elements);
@@ -76,7 +76,8 @@ final class ArrayStore extends SpanStore {
       if (length < 0) {
         throw place.invalid("an array dimension of length " + length);
       }
-      // Saturates: beyond the limit it cannot equal the number of elements, unless zero follows.
+      // Saturate to avoid overflow. A saturated product cannot match, unless a later length is
+      // zero.
       product = Math.min(product * length, Integer.MAX_VALUE);
     }
     if (product != elements) {
@@ -100,7 +101,7 @@ final class ArrayStore extends SpanStore {
     values = 0;
   }
 
-  /** A range of nulls alone would not say how many dimensions the column has. */
+  /** An all-null range cannot convey the column's number of dimensions. */
   @Override
   boolean writable(int valuesInRange) {
     return valuesInRange > 0;

@@ -8,14 +8,14 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Utf8;
 
 /**
- * Fills a {@link ColumnBuffer} with the values of many rows from columnar memory, without an object
- * or a call a value. Each column of a block gets the same number of rows, then {@link
- * TableBlock#endRows} ends them. The buffers are read during the call only, whatever their position
- * and byte order.
+ * Fills a {@link ColumnBuffer} with many rows from columnar memory, without an allocation or call
+ * per value. Give each column of a block the same number of rows, then call {@link
+ * TableBlock#endRows}. Buffers are read only during the call. Their position and byte order are
+ * ignored.
  *
- * <p>What QuestDB cannot hold is refused as by {@link ColumnBuffer}, and the message names the row
- * by the number that {@link SourceRows} gives it. After an exception the block must be cleared.
- * Used by the producer thread only.
+ * <p>Like {@link ColumnBuffer}, this class refuses values that QuestDB cannot store. Error messages
+ * use the row numbers from {@link SourceRows}. After an exception the block must be cleared.
+ * Producer thread only.
  */
 public final class BulkColumn {
   private final QwpType type;
@@ -32,7 +32,7 @@ public final class BulkColumn {
     this.dictionary = column.block().dictionary();
   }
 
-  /** One job: fill the slots from {@code slot} on. */
+  /** Fills consecutive slots, starting at {@code slot}. */
   private interface Filler {
     void fill(int slot);
   }
@@ -56,14 +56,14 @@ public final class BulkColumn {
     }
   }
 
-  /** Refuses a null in these rows, for the designated timestamp. */
+  /** Throws if any row is null. Used for the designated timestamp. */
   public void requireValues(SourceRows source) {
     refuseNull(source, "each row needs its time");
   }
 
   /**
-   * Values as the wire has them: INT, LONG, FLOAT, DOUBLE, TIMESTAMP, TIMESTAMP_NANOS, DATE, BYTE,
-   * SHORT, CHAR, IPV4 and LONG256 (lowest limb first), little-endian.
+   * Appends values that are already in wire format: INT, LONG, FLOAT, DOUBLE, TIMESTAMP,
+   * TIMESTAMP_NANOS, DATE, BYTE, SHORT, CHAR, IPV4 and LONG256 (lowest limb first), little-endian.
    */
   public void putFixed(SourceRows source, ByteBuffer values) {
     if (type.width() == 0 || type == QwpType.UUID || rows.store() instanceof DecimalStore) {
@@ -79,9 +79,9 @@ public final class BulkColumn {
   }
 
   /**
-   * Integers that are widened, narrowed or scaled to the type: values × {@code factor}, exactly.
+   * Appends integers, multiplied by {@code factor} and converted losslessly to the column's type.
    *
-   * @param width bytes of a value of the source: 1, 2, 4 or 8
+   * @param width bytes per source value: 1, 2, 4 or 8
    * @param signed whether the source is signed
    */
   public void putIntegers(
@@ -123,7 +123,7 @@ public final class BulkColumn {
     };
   }
 
-  /** Booleans, a bit each, first row in the lowest bit. */
+  /** Appends bit-packed booleans. The first row is in the lowest bit. */
   public void putBits(SourceRows source, ByteBuffer bits) {
     if (!(rows.store() instanceof BooleanStore store)) {
       throw place.mistyped("a boolean");
@@ -131,7 +131,7 @@ public final class BulkColumn {
     put(source, slot -> store.putBits(slot, bits, source.from(), source.rows()));
   }
 
-  /** UUIDs as their 16 bytes are written, highest first. */
+  /** Appends UUIDs of 16 bytes each, most significant byte first. */
   public void putUuids(SourceRows source, ByteBuffer values) {
     if (type != QwpType.UUID) {
       throw place.mistyped("a UUID");
@@ -152,9 +152,9 @@ public final class BulkColumn {
   }
 
   /**
-   * Decimals of one scale: unscaled numbers in two's complement, little-endian.
+   * Appends decimals of one scale, given as unscaled numbers in two's complement, little-endian.
    *
-   * @param width bytes of a number: 4, 8, 16 or 32
+   * @param width bytes per number: 4, 8, 16 or 32
    */
   public void putDecimals(SourceRows source, ByteBuffer numbers, int width, int scale) {
     if (!(rows.store() instanceof DecimalStore store)) {
@@ -164,7 +164,7 @@ public final class BulkColumn {
     put(source, slot -> store.put(slot, source, in, width, scale, place));
   }
 
-  /** Texts in UTF-8 for VARCHAR or SYMBOL, or bytes for BINARY. */
+  /** Appends UTF-8 text for VARCHAR or SYMBOL, or bytes for BINARY. */
   public void putSpans(SourceRows source, SourceSpans spans) {
     switch (type) {
       case SYMBOL -> put(source, slot -> putSymbols(slot, source, spans));
@@ -200,7 +200,7 @@ public final class BulkColumn {
     }
   }
 
-  /** Whether a null row has bytes; Arrow allows it, here they would be sent. */
+  /** Whether a null row has bytes. Arrow allows that, but a bulk copy would send them. */
   private static boolean hidesBytes(SourceRows source, int[] starts) {
     for (int row = 0; row < source.rows(); row += 64) {
       for (long nulls = source.nulls(row); nulls != 0; nulls &= nulls - 1) {
@@ -236,7 +236,7 @@ public final class BulkColumn {
     if (Utf8.isAscii(bytes, at, all)) {
       return;
     }
-    // Valid text cut between two characters is two valid texts.
+    // If the whole buffer is valid and each row starts on a character boundary, all rows are valid.
     boolean good = Utf8.invalidAt(bytes, at, all) == Utf8.VALID;
     int shift = at - first;
     for (int i = 1; i < source.rows() && good; i++) {
@@ -255,7 +255,7 @@ public final class BulkColumn {
     return place.invalid("the text is not UTF-8 at byte " + at);
   }
 
-  /** Symbols by index into a dictionary of the source. */
+  /** Appends dictionary-encoded symbols. */
   public void putSymbols(SourceRows source, SourceSymbols symbols) {
     if (type != QwpType.SYMBOL) {
       throw place.mistyped("a symbol");
@@ -266,9 +266,9 @@ public final class BulkColumn {
   }
 
   /**
-   * Arrays of doubles of one dimension.
+   * Appends one-dimensional arrays of doubles.
    *
-   * @param elements which elements are null, their index counted as the offsets count
+   * @param elements the validity of the elements, indexed like the offsets
    */
   public void putDoubleArrays(SourceRows source, SourceSpans spans, SourceRows elements) {
     if (type != QwpType.DOUBLE_ARRAY) {

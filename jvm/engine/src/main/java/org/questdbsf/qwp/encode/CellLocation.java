@@ -17,7 +17,7 @@ final class CellLocation {
     this.type = type;
   }
 
-  /** What is said next is about this row of a source of many; below 0: about the current row. */
+  /** Sets the source row number for later errors. A negative number selects the current row. */
   void atSourceRow(long number) {
     sourceRow = number;
   }
@@ -26,7 +26,7 @@ final class CellLocation {
     return error(ErrorCode.VALUE_INVALID, fault);
   }
 
-  /** The error for a whole number that the column does not hold. */
+  /** The error for an integer outside the column's range. */
   SfException outOfRange(String value, long min, long max) {
     if (min > max) {
       return mistyped("an integer");
@@ -40,12 +40,12 @@ final class CellLocation {
                 name.isEmpty() ? ", the times that QuestDB takes (from 1970 on)" : ""));
   }
 
-  /** The error for an infinity, of which QuestDB stores the bits but shows nothing. */
+  /** The error for an infinity, which QuestDB stores but reads as null. */
   SfException infinite(double value) {
     return invalid(value + " is read by QuestDB as null; give NaN or null where that is meant");
   }
 
-  /** The error for a CHAR that is no character. */
+  /** The error for a CHAR that is a surrogate. */
   SfException halfOfAPair(char value) {
     return invalid(String.format("U+%04X is half of a surrogate pair, no character", (int) value));
   }

@@ -8,15 +8,15 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Utf8;
 
 /**
- * One column of a {@link TableBlock}: takes the value of the current row. A second value for the
- * same row is ignored, as in the released clients; a row that gets none is null. BOOLEAN, BYTE and
- * SHORT have no null in QuestDB: there a null row is false or 0. In CHAR it is 0, which QuestDB
- * reads as null.
+ * One column of a {@link TableBlock}. Each put sets the value of the current row. A second value
+ * for the same row is ignored, as in the released clients; a row without a value is null. BOOLEAN,
+ * BYTE and SHORT have no null in QuestDB, so a null becomes false or 0. In CHAR it is 0, which
+ * QuestDB reads as null.
  *
- * <p>A value that QuestDB cannot hold is refused with {@link ErrorCode#VALUE_INVALID}, a method
- * that does not belong to the column's type with {@link ErrorCode#TYPE_CONFLICT}; the column then
- * holds nothing for the row yet. Used by the producer thread only. After {@link
- * TableBlock#cancelRowAndItsColumns()} has forgotten it, every put throws IllegalStateException.
+ * <p>A value that QuestDB cannot hold is refused with {@link ErrorCode#VALUE_INVALID}. A put that
+ * does not match the column's type throws {@link ErrorCode#TYPE_CONFLICT}. A failed put stores
+ * nothing. Producer thread only. After {@link TableBlock#cancelRowAndItsColumns()} has removed the
+ * column, every put throws IllegalStateException.
  */
 public final class ColumnBuffer {
   private static final long MAX_PLAIN_NUMBER = 1L << 53;
@@ -35,7 +35,7 @@ public final class ColumnBuffer {
   private final long min;
   private final long max;
   private int firstPlain = NONE; // row of the first plain whole number
-  private int firstOther = NONE; // row of the first whole number that is not
+  private int firstOther = NONE; // row of the first non-plain whole number
 
   ColumnBuffer(TableBlock block, String name, byte[] nameUtf8, int ordinal, QwpType type) {
     this.block = block;
@@ -61,18 +61,18 @@ public final class ColumnBuffer {
     return type;
   }
 
-  /** A value of a BOOLEAN column. */
+  /** Sets a BOOLEAN value. */
   public void putBoolean(boolean value) {
     require(QwpType.BOOLEAN, "a boolean");
     putFixed(value ? 1 : 0);
   }
 
   /**
-   * A value of a BYTE, SHORT, INT, LONG, TIMESTAMP (µs), TIMESTAMP_NANOS, DATE (ms), CHAR (UTF-16
-   * unit) or IPV4 (first octet highest, 1 to 2^32 - 1) column. The lowest INT, LONG, TIMESTAMP* and
-   * DATE, the CHAR 0 and the IPv4 address 0.0.0.0 are refused: QuestDB reads them as null. So are
-   * halves of surrogate pairs in CHAR, which no output shows, and times before 1970 or after {@link
-   * org.questdbsf.qwp.QwpLimits#MAX_DESIGNATED_MICROS} ({@code …_NANOS}) as the designated
+   * Sets the value of a BYTE, SHORT, INT, LONG, TIMESTAMP (µs), TIMESTAMP_NANOS, DATE (ms), CHAR
+   * (UTF-16 unit) or IPV4 (first octet highest, 1 to 2^32 - 1) column. The lowest INT, LONG,
+   * TIMESTAMP* and DATE, the CHAR 0 and the IPv4 address 0.0.0.0 are refused: QuestDB reads them as
+   * null. So are surrogates in CHAR, which no output can display, and times before 1970 or after
+   * {@link org.questdbsf.qwp.QwpLimits#MAX_DESIGNATED_MICROS} ({@code …_NANOS}) as the designated
    * timestamp.
    */
   public void putLong(long value) {
@@ -86,8 +86,7 @@ public final class ColumnBuffer {
   }
 
   /**
-   * A whole number of a LONG column, from a source that has one type for all of them; see {@link
-   * #holdsPlainNumbers}.
+   * Sets a LONG value from a source that has only one integer type; see {@link #holdsPlainNumbers}.
    */
   public void putWholeNumber(long value) {
     require(QwpType.LONG, "a whole number");
@@ -105,17 +104,15 @@ public final class ColumnBuffer {
   }
 
   /**
-   * Whether a column of any number type either takes all values so far as they are or is refused by
-   * the server: all came by {@link #putWholeNumber}, none is beyond 2^53, where DOUBLE rounds, and
-   * none is -2^31, which INT reads as null.
+   * Whether the values so far are safe for any numeric column type: the server either stores them
+   * exactly or refuses them. True if they came from {@link #putWholeNumber}, none exceeds 2^53 in
+   * magnitude (DOUBLE would round), and none is -2^31 (INT would read it as null).
    */
   public boolean holdsPlainNumbers() {
     return firstPlain != NONE && firstOther == NONE;
   }
 
-  /**
-   * A value of a FLOAT column. QuestDB reads NaN as null, and infinities too: those are refused.
-   */
+  /** Sets a FLOAT value. QuestDB reads NaN and infinities as null. Infinities are refused. */
   public void putFloat(float value) {
     require(QwpType.FLOAT, "a float");
     if (Float.isInfinite(value)) {
@@ -124,7 +121,7 @@ public final class ColumnBuffer {
     putFixed(Float.floatToRawIntBits(value));
   }
 
-  /** A value of a DOUBLE column; as {@link #putFloat}. */
+  /** Sets a DOUBLE value. The rules of {@link #putFloat} apply. */
   public void putDouble(double value) {
     require(QwpType.DOUBLE, "a double");
     if (Double.isInfinite(value)) {
@@ -133,7 +130,7 @@ public final class ColumnBuffer {
     putFixed(Double.doubleToRawLongBits(value));
   }
 
-  /** A value of a VARCHAR or SYMBOL column; half of a surrogate pair is refused. */
+  /** Sets a VARCHAR or SYMBOL value. Refuses unpaired surrogates. */
   public void putText(CharSequence text) {
     if (type == QwpType.SYMBOL) {
       if (rows.open()) {
@@ -148,7 +145,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** A value of a VARCHAR or SYMBOL column; bytes that are not UTF-8 are refused. */
+  /** Sets a VARCHAR or SYMBOL value. Refuses invalid UTF-8. */
   public void putUtf8(byte[] utf8, int off, int len) {
     Objects.checkFromIndexSize(off, len, utf8.length);
     if (type == QwpType.SYMBOL) {
@@ -169,7 +166,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** As {@link #putUtf8(byte[], int, int)}, of what remains in the buffer, which stays as it is. */
+  /** Like {@link #putUtf8(byte[], int, int)} for the remaining bytes. The buffer is unchanged. */
   public void putUtf8(ByteBuffer utf8) {
     int len = utf8.remaining();
     if (utf8.hasArray()) {
@@ -181,7 +178,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** A value of a BINARY column. */
+  /** Sets a BINARY value. */
   public void putBytes(byte[] bytes, int off, int len) {
     require(QwpType.BINARY, "binary data");
     Objects.checkFromIndexSize(off, len, bytes.length);
@@ -192,7 +189,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** A value of a UUID column. Both halves {@code Long.MIN_VALUE} is QuestDB's null: refused. */
+  /** Sets a UUID value. Refuses QuestDB's null, in which both halves are {@code Long.MIN_VALUE}. */
   public void putUuid(long hi, long lo) {
     require(QwpType.UUID, "a UUID");
     if (hi == Long.MIN_VALUE && lo == Long.MIN_VALUE) {
@@ -205,8 +202,8 @@ public final class ColumnBuffer {
   }
 
   /**
-   * A value of a LONG256 column, least significant limb first. Four times {@code Long.MIN_VALUE} is
-   * QuestDB's null: refused.
+   * Sets a LONG256 value, least significant limb first. Refuses QuestDB's null, in which all four
+   * limbs are {@code Long.MIN_VALUE}.
    */
   public void putLong256(long l0, long l1, long l2, long l3) {
     require(QwpType.LONG256, "a LONG256");
@@ -219,7 +216,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** A value of a GEOHASH column: its lowest 1 to 60 bits. One column has one precision. */
+  /** Sets a GEOHASH value from the lowest 1 to 60 bits. All values must have the same precision. */
   public void putGeohash(long bits, int precisionBits) {
     require(QwpType.GEOHASH, "a geohash");
     if (rows.open()) {
@@ -229,8 +226,8 @@ public final class ColumnBuffer {
   }
 
   /**
-   * A value of a DECIMAL64, DECIMAL128 or DECIMAL256 column (18, 38 or 76 digits). The first value
-   * since the block was cleared fixes the scale; later ones are rescaled exactly or refused.
+   * Sets the value of a DECIMAL64, DECIMAL128 or DECIMAL256 column (18, 38 or 76 digits). The first
+   * value since the block was cleared fixes the scale; later ones are rescaled exactly or refused.
    */
   public void putDecimal(BigDecimal value) {
     DecimalStore decimals = decimals();
@@ -240,7 +237,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** As {@link #putDecimal(BigDecimal)}, of the number {@code unscaled} / 10^{@code scale}. */
+  /** Like {@link #putDecimal(BigDecimal)} for the number {@code unscaled} / 10^{@code scale}. */
   public void putDecimal(long unscaled, int scale) {
     DecimalStore decimals = decimals();
     if (rows.open()) {
@@ -250,8 +247,8 @@ public final class ColumnBuffer {
   }
 
   /**
-   * A value of a DOUBLE_ARRAY column: row-major elements and the length of each dimension. Elements
-   * are as in {@link #putDouble}.
+   * Sets a DOUBLE_ARRAY value from row-major elements and the length of each dimension. The rules
+   * of {@link #putDouble} apply to the elements.
    */
   public void putDoubleArray(double[] flat, int[] shape) {
     require(QwpType.DOUBLE_ARRAY, "an array of doubles");
@@ -268,7 +265,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** Forgets the value of the current row, and what it said of the column. */
+  /** Discards the current row's value and its effect on the column's metadata. */
   void cancel() {
     rows.cancel();
     if (firstPlain == block.rows()) {
@@ -280,7 +277,7 @@ public final class ColumnBuffer {
     }
   }
 
-  /** Forgets all values, but not what those of ended rows said of the column. */
+  /** Discards all values, but keeps the column metadata derived from completed rows. */
   void clear() {
     cancel();
     rows.clear();
@@ -292,7 +289,7 @@ public final class ColumnBuffer {
     return nameUtf8;
   }
 
-  /** Place among the block's columns; -1 for the designated timestamp. */
+  /** Index among the block's columns; -1 for the designated timestamp. */
   int ordinal() {
     return ordinal;
   }

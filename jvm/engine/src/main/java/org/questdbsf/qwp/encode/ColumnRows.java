@@ -4,9 +4,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.qwp.Varint;
 
 /**
- * Which rows of a column hold a value: the slots filled so far, and the nulls among them. Rows that
- * end without a value cost nothing then; they are filled in with nulls when the column is next
- * written or encoded.
+ * Tracks which slots of a column are filled and which are null. Ending a row without a value costs
+ * nothing: the nulls are filled in lazily, when the column is next written or encoded.
  */
 final class ColumnRows {
   private static final int FORGOTTEN = Integer.MAX_VALUE;
@@ -16,7 +15,7 @@ final class ColumnRows {
   private final CellLocation place;
   private final NullMap nulls = new NullMap();
   private int filled;
-  private int born; // rows before it do not have the column
+  private int born; // the row at which the column was added
 
   ColumnRows(TableBlock block, ColumnStore store, CellLocation place) {
     this.block = block;
@@ -29,7 +28,7 @@ final class ColumnRows {
     return store;
   }
 
-  /** Whether the current row has no value yet. Rows that were passed over become null first. */
+  /** Fills skipped rows with nulls and returns whether the current row still needs a value. */
   boolean open() {
     int row = block.rows();
     if (filled == row) {
@@ -48,7 +47,7 @@ final class ColumnRows {
     return filled;
   }
 
-  /** The slot of the current row was filled. */
+  /** Marks the current row's slot as filled. */
   void next() {
     filled++;
   }
@@ -72,7 +71,7 @@ final class ColumnRows {
     }
   }
 
-  /** The slot where many rows begin; they are not there until {@link #took}. */
+  /** Returns the first slot for a bulk fill. The rows count only after {@link #took}. */
   int openMany() {
     if (!open()) {
       throw place.error(ErrorCode.NAME_INVALID, "was given twice; names differ by more than case");
@@ -80,9 +79,7 @@ final class ColumnRows {
     return filled;
   }
 
-  /**
-   * The slots of these rows were filled; those without a value become null where that is marked.
-   */
+  /** Completes a bulk fill and marks its null rows, if the type has a null bitmap. */
   void took(SourceRows source) {
     if (store.hasNull() && source.hasNulls()) {
       nulls.set(source, filled);
@@ -90,7 +87,7 @@ final class ColumnRows {
     filled += source.rows();
   }
 
-  /** Forgets the value of the current row. */
+  /** Discards the current row's value. */
   void cancel() {
     if (filled > block.rows()) {
       filled--;
@@ -115,8 +112,8 @@ final class ColumnRows {
   }
 
   /**
-   * Whether the column can be left out for the rows [from, to): nothing in it can be written, or
-   * all of them were there before the column. Those shall not grow by what comes after them.
+   * Whether the rows [from, to) omit this column, because it is not writable or was added after
+   * them. Adding a column must not increase the size of earlier rows.
    */
   boolean omitted(int from, int to) {
     settle();
@@ -124,8 +121,8 @@ final class ColumnRows {
   }
 
   /**
-   * Whether a message with only this row leaves the column out, whatever rows come later: one of
-   * them may say the scale or precision that makes a column of nulls writable.
+   * Whether a message with only this row omits the column regardless of later rows. A later row may
+   * set the scale or precision that makes an all-null column writable.
    */
   boolean omittedAlone(int row) {
     settle();
@@ -159,11 +156,11 @@ final class ColumnRows {
         store instanceof SymbolStore symbols
             ? Varint.size(own.idOf(block.dictionary(), symbols.id(row)))
             : store.bytes(nulls, row, row + 1, 1);
-    // A later geohash may be of those that need a bitmap in the whole column.
+    // A later geohash may force a bitmap for the whole column.
     return 1 + (store instanceof GeohashStore ? 1 : 0) + body;
   }
 
-  /** Whether a row, ended or at hand, has no value where that is marked. */
+  /** Whether a completed or current row is null. Always false for a type without a null bitmap. */
   private boolean isNull(int row) {
     return store.hasNull() && (row >= filled || nulls.isNull(row));
   }
@@ -179,18 +176,18 @@ final class ColumnRows {
     store.write(out, nulls, from, to, to - from - nullRows);
   }
 
-  /** Whether it holds symbols. */
+  /** Whether this is a SYMBOL column. */
   boolean symbols() {
     return store instanceof SymbolStore;
   }
 
-  /** Forgets the ids of the symbols; those that still count come by {@link #renumber}. */
+  /** Resets the symbol ids. Call {@link #renumber} for each row that is still needed. */
   void forgetIds() {
     settle();
     store.clear();
   }
 
-  /** Gives the symbol of a row the id that belongs to its old one. */
+  /** Replaces a row's symbol id with its id in the new dictionary. */
   void renumber(int row, NewIds ids) {
     if (row < filled && !nulls.isNull(row)) {
       SymbolStore symbols = (SymbolStore) store;
@@ -198,7 +195,7 @@ final class ColumnRows {
     }
   }
 
-  /** Bytes of the value of a row, its symbol's text included; little more than right. */
+  /** Size of a row's value in bytes, including a symbol's text. May slightly overestimate. */
   long valueBytes(int row, SymbolDictionary dictionary) {
     if (row >= filled || nulls.isNull(row)) {
       return 0;
@@ -209,7 +206,7 @@ final class ColumnRows {
     return store.bytes(nulls, row, row + 1, 1);
   }
 
-  /** The highest symbol id of the rows [from, to) and one, 0 where there is none. */
+  /** One more than the highest symbol id in the rows [from, to), or 0 if there is none. */
   int symbolLimit(int from, int to) {
     if (!(store instanceof SymbolStore symbols)) {
       return 0;

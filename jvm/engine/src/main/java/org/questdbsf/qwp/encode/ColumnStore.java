@@ -3,9 +3,9 @@ package org.questdbsf.qwp.encode;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * The slots of one column: one a row, a placeholder where the row is null, so that a range of rows
- * without nulls is written by one copy. One subclass per family of types. Slots are filled in
- * order; only the last may be taken back.
+ * Stores a column's values, one slot per row. Null rows get a placeholder. A range without nulls
+ * can be written with a single copy. Each family of types has a subclass. Slots are filled in
+ * order, and only the last one can be removed.
  */
 abstract class ColumnStore {
   static ColumnStore of(QwpType type) {
@@ -22,36 +22,37 @@ abstract class ColumnStore {
     };
   }
 
-  /** Whether a null row is marked; where it is not, its slot is zero. */
+  /** Whether nulls are marked in a bitmap. If not, a null is stored as zero. */
   boolean hasNull() {
     return true;
   }
 
-  /** Fills the slots [from, to) with placeholders; zeros where the type has no null. */
+  /** Fills the slots [from, to) with placeholders; zeros if the type has no null. */
   abstract void skip(int from, int to);
 
-  /** Takes the last slot back; it held a value, not a placeholder. */
+  /** Removes the last slot, which must not be marked as null. */
   void drop(int slot) {}
 
-  /** Forgets all values, keeps capacity. */
+  /** Discards all values and keeps the capacity. */
   void clear() {}
 
   /**
-   * Whether a column with so many values in range can be written at all. Where it cannot (nobody
-   * knows the precision, scale or dimensions yet, and only nulls are there) the column is left out
-   * of the message, which means the same.
+   * Whether a range with this many non-null values can be written. An all-null range cannot if its
+   * precision, scale or dimensions are unknown. The message then omits the column, which has the
+   * same effect.
    */
   boolean writable(int values) {
     return true;
   }
 
-  /** Whether a value in it would read as null if there were no bitmap. */
+  /** Whether any value would be read as null without a bitmap. */
   boolean needsBitmap() {
     return false;
   }
 
   /**
-   * Bytes behind the null section for the slots [from, to), of which {@code values} are not null.
+   * Encoded size of the slots [from, to), excluding the null section. {@code values} is the number
+   * of non-null slots.
    */
   abstract long bytes(NullMap nulls, int from, int to, int values);
 

@@ -8,8 +8,8 @@ import org.questdbsf.qwp.LittleEndian;
 
 /**
  * Decimals of 8, 16 or 32 bytes: the unscaled number in two's complement. The scale belongs to the
- * column: the first value since the block was cleared fixes it, later ones are brought to it
- * exactly or refused (docs/protocol.md, "Columns").
+ * column: the first value since the block was cleared fixes it. Later values are rescaled exactly
+ * or refused (docs/protocol.md, "Columns").
  */
 final class DecimalStore extends FixedStore {
   private static final int UNKNOWN = -1;
@@ -64,7 +64,7 @@ final class DecimalStore extends FixedStore {
   /**
    * Fills slots from unscaled numbers in two's complement of 4, 8, 16 or 32 bytes.
    *
-   * @param wide bytes of a number of the source
+   * @param wide bytes per source number
    */
   void put(int slot, SourceRows source, ByteBuffer numbers, int wide, int scale, CellLocation p) {
     if (scale < 0 || scale > maxPrecision || values > 0 && scale != this.scale) {
@@ -100,12 +100,12 @@ final class DecimalStore extends FixedStore {
     extend(at + common, at + width, limb);
   }
 
-  /** Whether a number of the source has no more digits than the type. */
+  /** Whether a source number fits the type's precision. */
   private boolean fits(ByteBuffer numbers, int from, int wide) {
     if (wide == 4) {
       return true;
     }
-    // As far as the highest limb decides it: all but what lies within one unit of the bound.
+    // Fast path: the highest limb decides, unless it is within one unit of the bound.
     int top = width - 8;
     if (wide <= top) {
       return true;
@@ -135,7 +135,7 @@ final class DecimalStore extends FixedStore {
     if (value.signum() == 0) {
       return BigInteger.ZERO;
     }
-    // Both comparisons come before setScale: an exponent of a billion must not be written out.
+    // Check both before setScale, which would expand a huge exponent into digits.
     if ((long) value.precision() - value.scale() > maxPrecision - target) {
       throw place.invalid(
           ("a decimal of precision %s and scale %s needs more than the %s digits of the type"

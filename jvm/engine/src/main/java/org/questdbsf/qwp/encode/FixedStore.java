@@ -20,7 +20,7 @@ class FixedStore extends ColumnStore {
     this.data = new byte[64 * width];
   }
 
-  /** Where the next slot begins; the room is there. */
+  /** Ensures capacity for a slot and returns its offset. */
   final int room(int slot) {
     int at = slot * width;
     if (data.length - at < width) {
@@ -29,14 +29,14 @@ class FixedStore extends ColumnStore {
     return at;
   }
 
-  /** Makes room for so many slots. */
+  /** Ensures capacity for this many slots in total. */
   final void roomFor(long slots) {
     if (slots * width > data.length) {
       grow(slots * width);
     }
   }
 
-  /** Fills slots from memory that has them as they are here. */
+  /** Fills slots from a buffer with the same layout. */
   final void put(int slot, ByteBuffer values, int from, int slots) {
     roomFor(slot + (long) slots);
     values.get(Math.multiplyExact(from, width), data, slot * width, slots * width);

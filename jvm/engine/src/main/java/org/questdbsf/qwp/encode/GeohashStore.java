@@ -4,9 +4,9 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Geohashes: eight bytes a slot here, as many as the precision needs on the wire. The precision
- * belongs to the column: fixed by its first value and kept when the block is cleared, so that a
- * batch of nulls alone still carries it.
+ * Geohashes: eight bytes per slot in memory, as many as the precision needs on the wire. The
+ * precision belongs to the column: fixed by its first value and kept when the block is cleared, so
+ * that an all-null batch still carries it.
  */
 final class GeohashStore extends FixedStore {
   private static final int NONE = Integer.MAX_VALUE;
@@ -14,7 +14,7 @@ final class GeohashStore extends FixedStore {
   private int precision;
   private boolean kept;
   private int values;
-  private int firstOfOnes = NONE; // slot of the first geohash of ones only
+  private int firstOfOnes = NONE; // slot of the first all-ones geohash
 
   GeohashStore() {
     super(8, false);
@@ -61,7 +61,7 @@ final class GeohashStore extends FixedStore {
     return precision != 0;
   }
 
-  /** All ones in full bytes is what a null looks like where there is no bitmap. */
+  /** Without a bitmap, a value whose bytes are all ones is read as null. */
   @Override
   boolean needsBitmap() {
     return firstOfOnes != NONE;

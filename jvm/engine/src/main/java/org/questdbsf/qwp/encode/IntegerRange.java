@@ -23,9 +23,9 @@ public record IntegerRange(long min, long max) {
   }
 
   /**
-   * Times that a designated timestamp takes: QuestDB refuses the whole frame of a row before 1970
-   * or after {@link QwpLimits#MAX_DESIGNATED_MICROS}, and does not survive one after {@link
-   * QwpLimits#MAX_DESIGNATED_NANOS}.
+   * Returns the valid range of a designated timestamp. QuestDB refuses the whole frame of a row
+   * before 1970 or after {@link QwpLimits#MAX_DESIGNATED_MICROS}. It crashes or suspends the table
+   * on a row after {@link QwpLimits#MAX_DESIGNATED_NANOS}.
    */
   public static IntegerRange designated(QwpType type) {
     return new IntegerRange(

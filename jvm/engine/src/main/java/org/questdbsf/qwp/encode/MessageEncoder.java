@@ -10,25 +10,26 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.Varint;
 
 /**
- * Table blocks to messages with flags 0x08: a delta section, never Gorilla, never deferred
- * (docs/protocol.md, "Messages and frames"). The caller says which ids the delta section carries:
- * it must reach {@link TableBlock#symbolLimit()}, or the receiver must know the ids below {@code
- * deltaStart} already.
+ * Encodes table blocks as messages with flags 0x08: a delta section, never Gorilla, never deferred
+ * (docs/protocol.md, "Messages and frames"). The caller chooses which ids the delta section
+ * carries: it must reach {@link TableBlock#symbolLimit()}, or the receiver must know the ids below
+ * {@code deltaStart} already.
  *
- * <p>Reusable and growing; used by one thread at a time. A message is valid until the next call.
+ * <p>The encoder is reusable and grows as needed. Not thread-safe. A message is valid until the
+ * next call.
  */
 public final class MessageEncoder {
   private final WireBuffer out;
 
-  /** An encoder with little room at first. */
+  /** Creates an encoder with a small initial buffer. */
   public MessageEncoder() {
     out = new WireBuffer();
   }
 
   /**
-   * An encoder with room for the messages to come.
+   * Creates an encoder with a presized buffer.
    *
-   * @param initialBytes size of a message up to which it need not grow
+   * @param initialBytes the largest message that fits without growing the buffer
    */
   public MessageEncoder(int initialBytes) {
     out = new WireBuffer(initialBytes);
@@ -38,7 +39,7 @@ public final class MessageEncoder {
    * Encodes the rows [fromRow, toRow) of one block.
    *
    * @throws SfException LIMIT_EXCEEDED beyond {@link QwpLimits#MAX_FRAME_ROWS}; the message is then
-   *     void
+   *     invalid
    */
   public void encode(
       TableBlock block,
@@ -56,7 +57,7 @@ public final class MessageEncoder {
    * Encodes all rows of several blocks; those without rows are left out.
    *
    * @throws SfException LIMIT_EXCEEDED beyond {@link QwpLimits#MAX_FRAME_ROWS} or {@link
-   *     QwpLimits#MAX_TABLES}; the message is then void
+   *     QwpLimits#MAX_TABLES}; the message is then invalid
    */
   public void encode(
       List<TableBlock> blocks, SymbolDictionary dictionary, int deltaStart, int deltaEnd) {
@@ -86,12 +87,12 @@ public final class MessageEncoder {
         + dictionary.encodedBytes(deltaStart, deltaEnd);
   }
 
-  /** The array that holds the message from index 0 on. */
+  /** The array that holds the message, starting at index 0. */
   public byte[] array() {
     return out.array();
   }
 
-  /** Bytes of the message. */
+  /** Length of the message in bytes. */
   public int length() {
     return out.length();
   }

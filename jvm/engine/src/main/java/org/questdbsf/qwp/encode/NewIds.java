@@ -6,16 +6,14 @@ import java.util.List;
 final class NewIds {
   private final SymbolDictionary from;
   private final SymbolDictionary to;
-  private int[] known = {}; // new id and one by old id; 0 where it has none yet
+  private int[] known = {}; // new id + 1, indexed by old id; 0 if not yet mapped
 
   NewIds(SymbolDictionary from, SymbolDictionary to) {
     this.from = from;
     this.to = to;
   }
 
-  /**
-   * Gives the symbols of the rows from one on, the row at hand included, their new ids, row by row.
-   */
+  /** Renumbers symbols in row order, from {@code fromRow} through the current row. */
   void give(List<ColumnBuffer> columns, int fromRow, int rows) {
     List<ColumnRows> symbols =
         columns.stream().map(ColumnBuffer::rows).filter(ColumnRows::symbols).toList();
@@ -29,7 +27,7 @@ final class NewIds {
 
   int of(int id) {
     if (known.length == 0) {
-      known = new int[from.size()]; // not for a block without rows
+      known = new int[from.size()]; // lazy, so that an empty block allocates no array
     }
     if (known[id] == 0) {
       known[id] = to.idOf(from, id) + 1;

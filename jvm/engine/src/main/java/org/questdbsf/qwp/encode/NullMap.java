@@ -16,7 +16,7 @@ final class NullMap {
     return count > 0 && slot >> 6 < words.length && (words[slot >> 6] >>> slot & 1) != 0;
   }
 
-  /** Marks the slots [from, to), which were not null. */
+  /** Marks the slots [from, to) as null. They must not be marked yet. */
   void set(int from, int to) {
     if (to > words.length * 64L) {
       words = Arrays.copyOf(words, (int) Math.max((to + 63L) >> 6, words.length * 2L));
@@ -27,7 +27,7 @@ final class NullMap {
     count += to - from;
   }
 
-  /** Marks the slots from one on whose row in the source is null; they were not. */
+  /** Copies the source's nulls to the slots starting at {@code slot}, which must be unmarked. */
   void set(SourceRows source, int slot) {
     int to = slot + source.rows();
     if (to > words.length * 64L) {
@@ -43,7 +43,7 @@ final class NullMap {
     }
   }
 
-  /** Takes one mark back. */
+  /** Unmarks a null slot. */
   void unset(int slot) {
     words[slot >> 6] &= ~(1L << slot);
     count--;
@@ -68,7 +68,7 @@ final class NullMap {
     return nulls;
   }
 
-  /** The first slot at or after {@code from} that is null (or is not, as asked), or {@code to}. */
+  /** Returns the first slot in [from, to) whose mark equals {@code isNull}, or {@code to}. */
   int next(boolean isNull, int from, int to) {
     for (int slot = from; slot < to; slot += 64) {
       long bits = word(slot, to);
@@ -80,7 +80,7 @@ final class NullMap {
     return to;
   }
 
-  /** The bitmap of the slots [from, to), first slot in the lowest bit of the first byte. */
+  /** Writes the bitmap of the slots [from, to), first slot in the lowest bit of the first byte. */
   void write(WireBuffer out, int from, int to) {
     for (int slot = from; slot < to; slot += 64) {
       long bits = word(slot, to);
@@ -92,7 +92,7 @@ final class NullMap {
     }
   }
 
-  /** The 64 bits from a slot on, those at or above {@code to} zero. */
+  /** Returns 64 bits starting at {@code slot}, with those at or above {@code to} cleared. */
   private long word(int slot, int to) {
     int index = slot >> 6;
     long bits = index < words.length ? words[index] >>> slot : 0;

@@ -8,7 +8,7 @@ import org.questdbsf.qwp.QwpType;
  * sentinels and designated timestamps that QuestDB does not accept.
  */
 final class ReservedValues {
-  /** Bits of +Infinity; the sign bit and no other makes them −Infinity. */
+  /** Bits of +Infinity. −Infinity differs only in the sign bit. */
   private static final long INFINITY = 0x7FF0_0000_0000_0000L;
 
   private static final int FLOAT_INFINITY = 0x7F80_0000;
@@ -16,9 +16,9 @@ final class ReservedValues {
   private ReservedValues() {}
 
   /**
-   * @param range what the column holds, where it is one of integers or times
-   * @param data the column as it is kept
-   * @param slot where the rows begin in it
+   * @param range the valid values of an integer or time column
+   * @param data the column's stored values
+   * @param slot the slot of the first row
    */
   static void check(
       QwpType type,
@@ -66,12 +66,12 @@ final class ReservedValues {
         }
       }
       default -> {
-        // BYTE, SHORT: each value is one.
+        // BYTE, SHORT: every value is valid.
       }
     }
   }
 
-  /** Index of the first infinity among so many doubles, or −1. */
+  /** Index of the first infinity among {@code count} doubles, or −1. */
   static int firstInfinite(byte[] data, int at, int count) {
     for (int i = 0; i < count; i++) {
       if ((LittleEndian.getLong(data, at + (i << 3)) & Long.MAX_VALUE) == INFINITY) {
@@ -97,7 +97,7 @@ final class ReservedValues {
     }
   }
 
-  /** Also writes the zero that a null is in CHAR. */
+  /** Checks CHAR values and writes zero, CHAR's null, into null rows. */
   private static void chars(byte[] data, int slot, SourceRows source, CellLocation place) {
     for (int i = 0, at = slot << 1; i < source.rows(); i++, at += 2) {
       char value = (char) LittleEndian.getShort(data, at);

@@ -10,9 +10,9 @@ public final class RowSize {
   private final SymbolDictionary own = new SymbolDictionary();
 
   /**
-   * Bytes of a message with nothing but one row, its columns and its symbols. Rows and columns that
-   * come after it in its block do not make it larger: a column of geohashes, or one whose scale no
-   * row has said yet, counts a byte or two that only they would need.
+   * Returns the size of a message with only this row, its columns and its symbols. Later rows and
+   * columns cannot increase it: for a geohash column, or one whose scale is still unknown, the
+   * result already includes the byte or two that they could add.
    */
   public long messageBytes(TableBlock block, int row) {
     own.rollbackTo(0);
@@ -31,7 +31,7 @@ public final class RowSize {
     return bytes + MessageEncoder.overheadBytes(own, 0, own.size());
   }
 
-  /** The column with the most bytes in a row, and how many; for messages. */
+  /** Names the column with the row's largest value and gives its size, for error messages. */
   public static String largestValue(TableBlock block, int row) {
     ColumnBuffer largest = null;
     long most = -1;

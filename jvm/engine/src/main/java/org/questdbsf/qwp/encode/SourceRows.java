@@ -14,11 +14,11 @@ public final class SourceRows {
   private final long number;
 
   /**
-   * @param validity the bitmap, or null where every row has a value
+   * @param validity the bitmap, or null if every row has a value
    * @param from index of the first row in the bitmap, and in the buffers of values
    * @param rows number of rows
-   * @param number what messages call the first row
-   * @throws IndexOutOfBoundsException where the bitmap ends before the rows do
+   * @param number the first row's number in error messages
+   * @throws IndexOutOfBoundsException if the bitmap is too short
    */
   public SourceRows(ByteBuffer validity, int from, int rows, long number) {
     this.validity = validity == null ? null : littleEndian(validity);
@@ -34,17 +34,17 @@ public final class SourceRows {
     }
   }
 
-  /** The buffer as all sources are read: from its start to its limit, in Arrow's byte order. */
+  /** Returns a view in Arrow's byte order. Sources are read from index 0 to their limit. */
   static ByteBuffer littleEndian(ByteBuffer buffer) {
     return buffer.duplicate().order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** The rows [at, at + count) of these, {@code at} counted from the first. */
+  /** Returns the rows [at, at + count), relative to the first row. */
   public SourceRows part(int at, int count) {
     return new SourceRows(validity, from + at, count, number + at);
   }
 
-  /** As many rows with the same numbers, in other buffers. */
+  /** Returns a run with the same length and row numbers, for another column's buffers. */
   public SourceRows of(ByteBuffer otherValidity, int otherFrom) {
     return new SourceRows(otherValidity, otherFrom, rows, number);
   }
@@ -54,17 +54,17 @@ public final class SourceRows {
     return from;
   }
 
-  /** How many rows. */
+  /** The number of rows. */
   public int rows() {
     return rows;
   }
 
-  /** What messages call the first row. */
+  /** The first row's number in error messages. */
   public long firstNumber() {
     return number;
   }
 
-  /** What messages call a row. */
+  /** A row's number in error messages. */
   long number(int row) {
     return number + row;
   }
@@ -89,7 +89,7 @@ public final class SourceRows {
     return validity != null && (validity.get(bit >> 3) >>> (bit & 7) & 1) == 0;
   }
 
-  /** A bit for each of the 64 rows from one on: set where it is null; zero behind the last row. */
+  /** Returns a null mask for 64 rows starting at {@code row}. Bits past the last row are zero. */
   long nulls(int row) {
     if (validity == null) {
       return 0;

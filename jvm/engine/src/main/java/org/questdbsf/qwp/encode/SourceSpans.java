@@ -17,10 +17,10 @@ public final class SourceSpans {
   private byte[] bytes = {};
 
   /**
-   * @param offsets one a row and one more: 32 bits, or 64 where {@code wide}
-   * @param base the offset that belongs to the first byte of {@code data}
+   * @param offsets one per row plus an end offset; 32 bits each, or 64 if {@code wide}
+   * @param base the offset that corresponds to the first byte of {@code data}
    * @param data the values
-   * @param elementBytes what an offset counts: 1 for texts and binaries, 8 for lists of doubles
+   * @param elementBytes the unit of an offset: 1 for text and binary, 8 for lists of doubles
    */
   public SourceSpans(
       ByteBuffer offsets, boolean wide, long base, ByteBuffer data, int elementBytes) {
@@ -36,8 +36,8 @@ public final class SourceSpans {
   }
 
   /**
-   * Where each row's value begins in the data, in elements, and where the last one ends; valid
-   * until the next call.
+   * Returns each row's start offset followed by the last row's end offset, in elements. The array
+   * is valid until the next call.
    */
   int[] starts(SourceRows rows, CellLocation place) {
     int count = rows.rows() + 1;
@@ -47,7 +47,7 @@ public final class SourceSpans {
     if (wide) {
       for (int i = 0; i < count; i++) {
         long start = offsets.getLong((rows.from() + i) << 3) - base;
-        // What an int does not hold is out of bounds in any case, and found below.
+        // An offset that overflows an int is out of bounds; check() rejects the -1.
         starts[i] = start == (int) start ? (int) start : -1;
       }
     } else {
@@ -69,7 +69,7 @@ public final class SourceSpans {
 
   private void check(SourceRows rows, CellLocation place) {
     int last = rows.rows();
-    // The sign of each difference: all of them at once is what the JIT makes fast.
+    // Combine the sign bits of all offsets and differences: the JIT optimizes a branch-free loop.
     int signs = starts[0];
     for (int i = 0; i < last; i++) {
       signs |= starts[i + 1] | starts[i + 1] - starts[i];
@@ -87,7 +87,7 @@ public final class SourceSpans {
     }
   }
 
-  /** A copy of the data between two offsets at index 0; valid until the next call. */
+  /** Copies the bytes [from, to) to the start of an array that is valid until the next call. */
   byte[] bytes(int from, int to) {
     if (bytes.length < to - from) {
       bytes = new byte[Math.max(to - from, bytes.length * 2)];

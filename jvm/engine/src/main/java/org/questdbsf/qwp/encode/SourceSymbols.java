@@ -19,8 +19,8 @@ public final class SourceSymbols {
   private SymbolDictionary known;
 
   /**
-   * @param indexes one a row, of 1, 2, 4 or 8 bytes
-   * @param width bytes of an index
+   * @param indexes one per row, of 1, 2, 4 or 8 bytes
+   * @param width bytes per index
    * @param texts the dictionary
    * @param entries the dictionary's rows; none of them null
    */
@@ -36,7 +36,7 @@ public final class SourceSymbols {
     Arrays.fill(ids, UNKNOWN);
   }
 
-  /** The id of the text at an index of the source. */
+  /** Returns the symbol id for the source row at {@code at}. */
   int id(int at, SymbolDictionary dictionary, CellLocation place) {
     long index =
         switch (width) {

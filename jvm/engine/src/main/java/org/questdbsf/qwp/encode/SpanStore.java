@@ -15,7 +15,7 @@ class SpanStore extends ColumnStore {
   private int[] ends = new int[64];
   private int used;
 
-  /** Fills a slot; returns the bytes of the text. */
+  /** Fills a slot and returns the text's length in bytes. */
   int put(int slot, CharSequence text, CellLocation place) {
     int at = room(Utf8.maxBytes(text));
     int end = Utf8.encode(text, data, at);
@@ -33,10 +33,10 @@ class SpanStore extends ColumnStore {
   }
 
   /**
-   * Fills slots from values that lie one after the other.
+   * Fills slots from contiguous values.
    *
-   * @param starts where each begins in {@code from}, and where the last ends
-   * @return where they begin here
+   * @param starts each value's offset in {@code from}, followed by the last value's end offset
+   * @return the first value's offset in {@link #data}
    */
   int put(int slot, ByteBuffer from, int[] starts, int slots) {
     int first = starts[0];
@@ -53,7 +53,7 @@ class SpanStore extends ColumnStore {
     return at;
   }
 
-  /** Where the next value begins; so many bytes are free there. */
+  /** Ensures capacity for the next value and returns its offset. */
   final int room(long bytes) {
     long end = used + bytes;
     if (end > data.length) {
@@ -67,7 +67,7 @@ class SpanStore extends ColumnStore {
     return used;
   }
 
-  /** The value of a slot was written and ends here. */
+  /** Records the end offset of the value just written. */
   final void end(int slot, int end) {
     if (slot == ends.length) {
       ends = Arrays.copyOf(ends, ends.length * 2);

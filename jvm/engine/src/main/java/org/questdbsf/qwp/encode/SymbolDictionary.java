@@ -10,15 +10,15 @@ import org.questdbsf.qwp.Utf8;
 import org.questdbsf.qwp.Varint;
 
 /**
- * Texts of symbols and their ids, dense from 0 (docs/protocol.md, "Columns"). The texts lie one
- * after the other as a delta section has them, so that a range of ids is written by one copy.
+ * Maps symbol texts to dense ids starting at 0 (docs/protocol.md, "Columns"). Texts are stored
+ * contiguously in the format of a delta section, so one copy writes a range of ids.
  *
- * <p>Written by the producer thread only. Another thread may read ids below a size that it learned
- * through a release and acquire after the producer saw that size: {@link #utf8}, {@link
- * #encodedBytes} and what {@link MessageEncoder} does with such ranges.
+ * <p>Only the producer thread writes. Another thread may read the ids below any size that the
+ * producer published to it by release and acquire. It may use {@link #utf8}, {@link #encodedBytes}
+ * and {@link MessageEncoder} on those ids.
  */
 public final class SymbolDictionary {
-  /** Grown copies replace the whole pair, so that a reader never sees one without the other. */
+  /** Replaced as a whole when either array grows, so a reader always sees a matching pair. */
   private static final class Texts {
     final byte[] encoded;
     final int[] starts;
@@ -34,33 +34,33 @@ public final class SymbolDictionary {
   private int size;
   private int[] hashes = new int[256];
 
-  /** Ids and one by hash. Sparse while symbols are few: each collision is a branch mispredicted. */
+  /** Hash table of id + 1. It starts sparse, because each collision costs a mispredicted branch. */
   private int[] slots = new int[4096];
 
   private byte[] scratch = new byte[256];
 
-  /** A dictionary that takes {@link QwpLimits#MAX_SYMBOLS} entries. */
+  /** Creates a dictionary for up to {@link QwpLimits#MAX_SYMBOLS} entries. */
   public SymbolDictionary() {
     this(QwpLimits.MAX_SYMBOLS);
   }
 
-  /** A dictionary that refuses, with SYMBOLS_EXHAUSTED, more than so many entries. */
+  /** Creates a dictionary that throws SYMBOLS_EXHAUSTED beyond {@code maxSymbols} entries. */
   public SymbolDictionary(int maxSymbols) {
     this.maxSymbols = maxSymbols;
   }
 
   /**
-   * The id of a text, the next free one where it is new.
+   * Returns a text's id, assigning the next one if the text is new.
    *
-   * @throws SfException VALUE_INVALID where the bytes are not UTF-8 or more than {@link
-   *     QwpLimits#MAX_SYMBOL_BYTES}, SYMBOLS_EXHAUSTED where the dictionary is full
+   * @throws SfException VALUE_INVALID if the bytes are not UTF-8 or exceed {@link
+   *     QwpLimits#MAX_SYMBOL_BYTES}, SYMBOLS_EXHAUSTED if the dictionary is full
    */
   public int idOf(byte[] utf8, int off, int len) {
     Objects.checkFromIndexSize(off, len, utf8.length);
     return idOf(utf8, off, len, null);
   }
 
-  /** As {@link #idOf(byte[], int, int)}; half of a surrogate pair is refused. */
+  /** Like {@link #idOf(byte[], int, int)}. Refuses unpaired surrogates. */
   public int idOf(CharSequence text) {
     return idOf(text, null);
   }
@@ -129,7 +129,7 @@ public final class SymbolDictionary {
     insert(size - 1);
   }
 
-  /** Makes room for one more text that ends here. */
+  /** Ensures capacity for one more text that ends at offset {@code end}. */
   private void grow(int end) {
     Texts old = texts;
     if (end > old.encoded.length || size + 1 == old.starts.length) {
@@ -163,7 +163,7 @@ public final class SymbolDictionary {
     slots[slot] = id + 1;
   }
 
-  /** Ids given so far. For the producer thread. */
+  /** The number of assigned ids. Producer thread only. */
   public int size() {
     return size;
   }
@@ -173,12 +173,12 @@ public final class SymbolDictionary {
     Texts known = texts;
     int at = known.starts[id];
     while (known.encoded[at++] < 0) {
-      // The length before the text is skipped: it is known from the next start.
+      // Skip the length prefix; the next start offset gives the end.
     }
     return Arrays.copyOfRange(known.encoded, at, known.starts[id + 1]);
   }
 
-  /** The id that the text of another dictionary's id has here. Producer's thread only. */
+  /** Finds or adds another dictionary's symbol and returns its id here. Producer thread only. */
   int idOf(SymbolDictionary other, int otherId) {
     Texts theirs = other.texts;
     int at = theirs.starts[otherId];
@@ -195,12 +195,12 @@ public final class SymbolDictionary {
   }
 
   /**
-   * Forgets the ids from {@code newSize} on, as if they had never been given. Only for ids that are
-   * in no message: those of a cancelled row.
+   * Removes all ids from {@code newSize} up, so they can be reassigned. Use only for ids that no
+   * message contains, such as those of a cancelled row.
    */
   public void rollbackTo(int newSize) {
     Objects.checkIndex(newSize, size + 1);
-    // Newest first: taking entries out in reverse order leaves every probe chain as it was.
+    // Removing entries newest first keeps every probe chain intact.
     while (size > newSize) {
       size--;
       int mask = slots.length - 1;
@@ -221,7 +221,7 @@ public final class SymbolDictionary {
     out.putBytes(known.encoded, start, known.starts[toId] - start);
   }
 
-  /** Short texts without a loop, whose end could not be foreseen: some bytes are read twice. */
+  /** Hashes short texts with overlapping reads, to avoid a loop with an unpredictable exit. */
   private static int hash(byte[] b, int off, int len) {
     long h = len * 0x9E3779B97F4A7C15L;
     int end = off + len;
@@ -237,7 +237,7 @@ public final class SymbolDictionary {
     } else if (len > 0) {
       h = mix(h ^ (b[off] & 0xFF) << 16 ^ (b[off + (len >> 1)] & 0xFF) << 8 ^ b[end - 1] & 0xFF);
     }
-    // What differs in the last bytes of a text is in the high bits; the lowest choose the slot.
+    // The last bytes of a text affect the high bits, but the low bits select the slot.
     return (int) (h * 0x9E3779B97F4A7C15L >>> 32);
   }
 

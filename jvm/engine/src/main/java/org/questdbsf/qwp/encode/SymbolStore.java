@@ -22,7 +22,7 @@ final class SymbolStore extends FixedStore {
   }
 
   /**
-   * Fills slots with the ids of many rows; none of them can be taken back by itself.
+   * Fills slots with the ids of many rows. They cannot be removed individually.
    *
    * @param ids gives the id of a row that is not null
    */
@@ -48,12 +48,12 @@ final class SymbolStore extends FixedStore {
     highestBefore = most;
   }
 
-  /** The first two lengths without a branch: ids around 128 would make it a coin's toss. */
+  /** Varint size, branch-free for one and two bytes: ids around 128 would defeat prediction. */
   private static int size(int id) {
     return id < 0x4000 ? 1 + (0x7F - id >>> 31) : Varint.size(id);
   }
 
-  /** The highest id of all slots, or of all but the last value; -1 where there is none. */
+  /** Returns the highest id, with or without the last value; -1 if there is none. */
   int highest(boolean withLast) {
     return withLast ? highest : highestBefore;
   }
@@ -108,7 +108,7 @@ final class SymbolStore extends FixedStore {
 
   @Override
   void write(WireBuffer out, NullMap nulls, int from, int to, int values) {
-    // Ids are below 2^31: five bytes at most. What was claimed too much is given back at the end.
+    // Ids are below 2^31, so each takes at most five bytes. Unused space is released at the end.
     int begin = out.claim(5L * values);
     byte[] target = out.array();
     int at = begin;

@@ -15,21 +15,21 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Varint;
 
 /**
- * Rows of one table being gathered, by column. A row is: values put into columns, then {@link
- * #endRow()} or {@link #cancelRow()}. Columns keep the order in which they were first asked for,
- * the designated timestamp goes last (docs/protocol.md, "Messages and frames"). Columns and
+ * Buffers the rows of one table by column. To add a row, put values into columns, then call {@link
+ * #endRow()} or {@link #cancelRow()}. Columns keep the order in which they were first requested.
+ * The designated timestamp goes last (docs/protocol.md, "Messages and frames"). Columns and
  * capacity outlive {@link #clear()}, so that a steady stream allocates nothing.
  *
- * <p>Used by the producer thread only. More than {@link QwpLimits#MAX_FRAME_ROWS} rows may be
- * gathered; a message takes at most that many of them.
+ * <p>Producer thread only. More than {@link QwpLimits#MAX_FRAME_ROWS} rows may be buffered; a
+ * message takes at most that many of them.
  */
 public final class TableBlock {
   private static final byte[] NO_NAME = {};
 
-  /** Bytes of a column for one row besides name and value: lengths, type, nulls, offsets. */
+  /** Per-column overhead in a one-row message, in bytes: lengths, type, nulls and offsets. */
   private static final int COLUMN_OVERHEAD = 16;
 
-  /** Counts before the columns, each five bytes at most. */
+  /** Bytes for the counts that precede the columns. Each count takes at most five. */
   private static final int MESSAGE_OVERHEAD = 32;
 
   private final String table;
@@ -46,16 +46,16 @@ public final class TableBlock {
   private boolean designatedEnded;
   private int published;
   private int columnsChanged;
-  private int columnsNoted; // and changes of them
-  private long columnBytes; // of a row without values of variable length, names included
-  private long grown; // by values of the row at hand that have no fixed length
+  private int columnsNoted; // column count plus changes at the last noteColumns()
+  private long columnBytes; // size of a row with names, without variable-length values
+  private long grown; // size of the current row's variable-length values
 
   /**
    * @param table name of the table
-   * @param dictionary gives the ids of symbols
-   * @param maxNameBytes UTF-8 bytes that a name may take, {@link QwpLimits#MAX_NAME_BYTES} in a
+   * @param dictionary assigns symbol ids
+   * @param maxNameBytes maximum name length in UTF-8 bytes; {@link QwpLimits#MAX_NAME_BYTES} in a
    *     server's default settings
-   * @throws SfException NAME_INVALID where QuestDB would not accept the table's name
+   * @throws SfException NAME_INVALID if QuestDB would not accept the table's name
    */
   public TableBlock(String table, SymbolDictionary dictionary, int maxNameBytes) {
     this.table = table;
@@ -69,7 +69,7 @@ public final class TableBlock {
     return table;
   }
 
-  /** What gives its symbols their ids. */
+  /** The dictionary that assigns this block's symbol ids. */
   public SymbolDictionary dictionary() {
     return dictionary;
   }
@@ -80,10 +80,10 @@ public final class TableBlock {
   }
 
   /**
-   * Finds a column, without regard to case, or adds it; rows before it are null in it. Asking in
-   * the same order in each row is the cheapest.
+   * Finds a column, ignoring case, or adds it with nulls for earlier rows. Lookup is fastest if
+   * every row requests its columns in the same order.
    *
-   * @throws SfException TYPE_CONFLICT where it is there with another type, NAME_INVALID where
+   * @throws SfException TYPE_CONFLICT if the column exists with another type, NAME_INVALID if
    *     QuestDB would not accept the name, LIMIT_EXCEEDED beyond {@link QwpLimits#MAX_COLUMNS},
    *     TYPE_UNSUPPORTED for LONG_ARRAY
    */
@@ -102,11 +102,12 @@ public final class TableBlock {
   }
 
   /**
-   * The designated timestamp. A block without it leaves the time to the server. What a server does
-   * with a null in it is not specified: give each row of a block a time, or none of them.
+   * Finds or adds the designated timestamp column. Without one, the server assigns timestamps. The
+   * server's handling of a null timestamp is unspecified, so set it in all rows of a block or in
+   * none.
    *
    * @param type TIMESTAMP (µs) or TIMESTAMP_NANOS
-   * @throws SfException TYPE_CONFLICT where the block has it with the other type
+   * @throws SfException TYPE_CONFLICT if the column exists with the other type
    */
   public ColumnBuffer designated(QwpType type) {
     if (type != QwpType.TIMESTAMP && type != QwpType.TIMESTAMP_NANOS) {
@@ -120,17 +121,17 @@ public final class TableBlock {
     return ofType(designated, type);
   }
 
-  /** The columns so far without the designated timestamp, in their order. */
+  /** The columns in order, excluding the designated timestamp. */
   public List<ColumnBuffer> columns() {
     return Collections.unmodifiableList(columns);
   }
 
-  /** Type of the designated timestamp, or null where no row has one yet. */
+  /** Type of the designated timestamp, or null if no row has one yet. */
   public QwpType designatedType() {
     return designated == null ? null : designated.type();
   }
 
-  /** Whether columns are new, or hold values of another kind, since {@link #noteColumns}; cheap. */
+  /** Whether a column was added or its kind of values changed since {@link #noteColumns}. Cheap. */
   public boolean hasNewColumns() {
     return columnCount() + columnsChanged != columnsNoted;
   }
@@ -140,7 +141,7 @@ public final class TableBlock {
     columnsNoted = columnCount() + columnsChanged;
   }
 
-  /** A column's values ask for another look at it, or with -1 no longer do. */
+  /** Records that a column's values require a new check (1), or no longer do (-1). */
   void columnChanged(int change) {
     columnsChanged += change;
   }
@@ -184,27 +185,28 @@ public final class TableBlock {
     return column;
   }
 
-  /** Most bytes of a column for one row, but for a value of variable length. */
+  /** Upper bound on a column's bytes for one row, excluding a variable-length value. */
   private static long rowBytes(ColumnBuffer column) {
     return COLUMN_OVERHEAD + column.nameUtf8().length + Math.max(8, column.type().width());
   }
 
-  /** A value of the row at hand has so many bytes besides. */
+  /** Adds the size of a variable-length value to the current row's estimate. */
   void grewBy(long bytes) {
     grown += bytes;
   }
 
   /**
-   * Bytes of a message with nothing but the row at hand, its columns and its symbols; cheap, and
-   * never too few. In a wide table it can be much too many: ask {@link RowSize} before a refusal.
+   * Returns a cheap upper bound on the size of a message with only the current row, its columns and
+   * its symbols. It can be far too high for a wide table, so check with {@link RowSize} before
+   * refusing a row.
    */
   public long rowBytes() {
     return MessageHeader.SIZE + MESSAGE_OVERHEAD + tableUtf8.length + columnBytes + grown;
   }
 
   /**
-   * Takes ids from another dictionary from now on. The rows that are not published get new ids, in
-   * the order of rows, so that the first of them need the lowest ids.
+   * Switches to another dictionary. Unpublished rows get new ids in row order, so the earliest rows
+   * use the lowest ids.
    */
   public void moveTo(SymbolDictionary fresh) {
     if (fresh != dictionary) {
@@ -222,8 +224,7 @@ public final class TableBlock {
   }
 
   /**
-   * Ends so many rows at once, filled by {@link BulkColumn}; columns that got no values become null
-   * in them.
+   * Ends {@code count} rows filled by {@link BulkColumn}. Columns that got no values become null.
    */
   public void endRows(int count) {
     rows = Math.addExact(rows, count);
@@ -236,7 +237,7 @@ public final class TableBlock {
     designatedEnded = designated != null;
   }
 
-  /** Forgets the values put since the last row ended, in every column. The columns stay. */
+  /** Discards the current row's values and keeps the columns. */
   public void cancelRow() {
     for (int i = 0; i < columnCount(); i++) {
       columnAt(i).cancel();
@@ -246,8 +247,8 @@ public final class TableBlock {
   }
 
   /**
-   * As {@link #cancelRow()}, and forgets the columns that the row brought: a row that was refused
-   * shall not add columns to a table, or fix their types. Their buffers refuse further use.
+   * Like {@link #cancelRow()}, but also removes the columns that the row added. A refused row must
+   * not add columns to a table or determine their types. The removed buffers throw if used again.
    */
   public void cancelRowAndItsColumns() {
     cancelRow();
@@ -290,12 +291,14 @@ public final class TableBlock {
     return bytes + Varint.size(written);
   }
 
-  /** The highest symbol id of the ended rows that are not published, and one, or 0; O(columns). */
+  /** One more than the highest symbol id in the ended, unpublished rows, or 0; O(columns). */
   public int symbolLimit() {
     return symbolLimit(published, rows);
   }
 
-  /** As {@link #symbolLimit()} for the rows [fromRow, toRow); walks the rows of symbol columns. */
+  /**
+   * Like {@link #symbolLimit()} for the rows [fromRow, toRow); walks the rows of symbol columns.
+   */
   public int symbolLimit(int fromRow, int toRow) {
     Objects.checkFromToIndex(fromRow, toRow, rows);
     int limit = 0;
@@ -306,19 +309,21 @@ public final class TableBlock {
   }
 
   /**
-   * How many of the rows, counted from the first, are in frames already. They are there until
-   * {@link #clear()}, but nobody needs them any more.
+   * The number of leading rows already published as frames. They are no longer needed, but stay in
+   * the block until {@link #clear()}.
    */
   public int published() {
     return published;
   }
 
-  /** The rows before this one are in frames. */
+  /** Marks all rows before {@code row} as published. */
   public void published(int row) {
     published = Objects.checkIndex(row, rows + 1);
   }
 
-  /** Forgets all rows, the one begun included; columns (with geohash precision) and room stay. */
+  /**
+   * Discards all rows, including the current one. Keeps columns, geohash precision and capacity.
+   */
   public void clear() {
     for (int i = 0; i < columnCount(); i++) {
       columnAt(i).clear();

@@ -19,7 +19,7 @@ final class WireBuffer {
   }
 
   /**
-   * @param capacity bytes that fit before it grows
+   * @param capacity the initial capacity in bytes
    */
   WireBuffer(int capacity) {
     bytes = new byte[capacity];
@@ -37,7 +37,7 @@ final class WireBuffer {
     length = 0;
   }
 
-  /** Makes room for so many bytes and counts them as written; returns where they begin. */
+  /** Reserves {@code count} bytes, adds them to the length and returns their offset. */
   int claim(long count) {
     long end = length + count;
     if (end > bytes.length) {
@@ -48,7 +48,7 @@ final class WireBuffer {
     return at;
   }
 
-  /** Gives back what was claimed behind a position. */
+  /** Truncates the buffer at {@code end}, releasing unused claimed bytes. */
   void cut(int end) {
     length = end;
   }
@@ -77,7 +77,7 @@ final class WireBuffer {
     System.arraycopy(source, off, bytes, at, len);
   }
 
-  /** A string of the wire: length in bytes, then the bytes. */
+  /** Writes a varint byte length followed by the bytes. */
   void putString(byte[] utf8) {
     putVarint(utf8.length);
     putBytes(utf8, 0, utf8.length);
