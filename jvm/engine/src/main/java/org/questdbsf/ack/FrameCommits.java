@@ -20,13 +20,16 @@ final class FrameCommits {
     void commits(int table, int sentMillis);
   }
 
-  /** Instead of the number of a table. */
+  /** Sentinel table number: the message commits nothing. */
   static final int NOTHING = -1;
 
-  /** The same: see what waits in {@link #several}. */
+  /** Sentinel table number: the message's tables are queued in {@link #several}. */
   static final int SEVERAL = -2;
 
-  /** Servers commit so many rows of a table at once, whatever the frame says, and name nothing. */
+  /**
+   * At this many rows of a table, the server commits early regardless of the frame's flags, and the
+   * OK omits the table.
+   */
   private static final int ROWS_COMMITTED_EARLY = 1_000_000;
 
   private final FramePeek peek = new FramePeek();
@@ -36,13 +39,13 @@ final class FrameCommits {
   private final Set<Integer> group = new TreeSet<>();
   private TableNumbers tables = new TableNumbers();
   private long[] groupRows = new long[16];
-  private int[] commitsOf = new int[16]; // on their way, by table
+  private int[] commitsOf = new int[16]; // in flight, by table number
   private boolean unreadable;
   private byte[] frame;
   private int offset;
   private int length;
 
-  /** A new connection. */
+  /** Resets the state for a new connection. */
   void begin() {
     commits.clear();
     sentMillis.clear();
@@ -54,23 +57,23 @@ final class FrameCommits {
     unreadable = false;
   }
 
-  /** Whether all tables that frames on this connection name are known. */
+  /** Whether the tables of all frames sent on this connection are known. */
   boolean knowsTables() {
     return !unreadable;
   }
 
-  /** Numbers of the tables that were named on this connection. */
+  /** The numbering of the tables seen on this connection. */
   TableNumbers tables() {
     return tables;
   }
 
-  /** A dictionary message is sent. */
+  /** Records that a dictionary message was sent. */
   void sentDictionary(int millis) {
     commits.add(NOTHING);
     sentMillis.add(millis);
   }
 
-  /** Looks at the next frame, whose bytes are not touched before it is {@link #sent}. */
+  /** Inspects the next frame. Its bytes must not change until {@link #sent} is called. */
   void next(byte[] bytes, int from, int size) {
     frame = bytes;
     offset = from;
@@ -80,7 +83,7 @@ final class FrameCommits {
 
   /**
    * The table that the next frame commits rows to: its number, {@link #NOTHING}, or {@link
-   * #SEVERAL} where it belongs to a group or has more than one table.
+   * #SEVERAL} if the frame is malformed, belongs to a group or has more than one table.
    */
   int tableOfNext() {
     boolean alone = group.isEmpty() && !isDeferred() && peek.tableCount() < 2 && !peek.broken();
@@ -94,12 +97,12 @@ final class FrameCommits {
     return peek.rows() < ROWS_COMMITTED_EARLY ? table : NOTHING;
   }
 
-  /** Whether the next frame belongs to a group that has begun. */
+  /** Whether the next frame continues an open deferred group. */
   boolean isInGroup() {
     return !group.isEmpty();
   }
 
-  /** Commits to a table that are on their way. */
+  /** Returns the number of in-flight commits to a table. */
   int commitsOf(int table) {
     return table < commitsOf.length ? commitsOf[table] : 0;
   }
@@ -108,7 +111,7 @@ final class FrameCommits {
     return MessageHeader.isQwp(frame, offset, length) && MessageHeader.isDeferred(frame, offset);
   }
 
-  /** The frame looked at last is sent. */
+  /** Records that the frame passed to {@link #next} was sent. */
   void sent(int millis) {
     sentMillis.add(millis);
     int table = tableOfNext();
@@ -134,7 +137,7 @@ final class FrameCommits {
     }
   }
 
-  /** Adds the tables of the frame to those that wait for a commit. */
+  /** Adds the frame's tables to those awaiting a commit. */
   private void gather() {
     if (peek.hasOneTable()) {
       gather(tables.of(frame, peek.nameAt(), peek.nameLength()), peek.rows());
@@ -179,7 +182,7 @@ final class FrameCommits {
     }
   }
 
-  /** Takes the oldest message out. */
+  /** Removes the oldest message and visits the tables that it commits to. */
   void removeFirst(Visitor visitor) {
     int what = commits.removeFirst();
     int millis = sentMillis.removeFirst();

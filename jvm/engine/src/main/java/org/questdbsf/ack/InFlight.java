@@ -1,9 +1,9 @@
 package org.questdbsf.ack;
 
 /**
- * Which frame carries which number on the present connection. The server numbers the messages of a
+ * Maps the current connection's sequence numbers to FSNs. The server numbers the messages of a
  * connection from 0; frames are sent in the order of their FSN, after any dictionary messages, so
- * that {@code fsn = fsnAtZero + sequence} (docs/protocol.md, "Order"). Loop's thread only.
+ * that {@code fsn = fsnAtZero + sequence} (docs/protocol.md, "Order"). Loop thread only.
  */
 public final class InFlight {
   private long nextFsn;
@@ -11,12 +11,12 @@ public final class InFlight {
   private long dictionaryMessages;
   private long okFsn;
 
-  /** Bytes of the frames from {@link #firstSize} to the last one sent. */
+  /** Sizes in bytes of the frames from FSN {@link #firstSize} to the last one sent. */
   private final IntQueue sizes = new IntQueue();
 
   private long firstSize;
 
-  /** A new connection, which begins at a frame. */
+  /** Resets the state for a new connection that starts at {@code fsn}. */
   public void begin(long fsn) {
     nextFsn = fsn;
     nextSequence = 0;
@@ -30,20 +30,20 @@ public final class InFlight {
     firstSize = nextFsn;
   }
 
-  /** A dictionary message was sent; only before the first frame. */
+  /** Records that a dictionary message was sent. Allowed only before the first frame. */
   public void sentDictionary() {
     nextSequence++;
     dictionaryMessages++;
   }
 
-  /** The next frame was sent, of so many bytes. */
+  /** Records that the next frame was sent, and its size. */
   public void sentFrame(int bytes) {
     sizes.add(bytes);
     nextSequence++;
     nextFsn++;
   }
 
-  /** Bytes of frames that were sent and are done with now, up to this one; each counted once. */
+  /** Releases the sent frames up to {@code fsn} and returns their total size. Counts each once. */
   public long releaseBytes(long fsn) {
     long bytes = 0;
     for (; firstSize <= fsn && firstSize < nextFsn; firstSize++) {
@@ -52,7 +52,7 @@ public final class InFlight {
     return bytes;
   }
 
-  /** Goes on at a later frame; only while nothing that was sent is unacknowledged. */
+  /** Skips ahead to a later frame. All sent frames must be acknowledged. */
   public void skipTo(long fsn) {
     nextFsn = fsn;
     okFsn = fsn - 1;
@@ -69,35 +69,35 @@ public final class InFlight {
     return nextSequence == dictionaryMessages;
   }
 
-  /** The number of the message sent last, −1 before the first. */
+  /** The sequence number of the last message sent, −1 if none. */
   public long lastSequence() {
     return nextSequence - 1;
   }
 
-  /** Whether no message was sent behind the one of this number. */
+  /** Whether this sequence number belongs to the last message sent. */
   public boolean isLastSent(long sequence) {
     return sequence == nextSequence - 1;
   }
 
-  /** Whether the message of this number was one of the dictionary. */
+  /** Whether this sequence number belongs to a dictionary message. */
   public boolean isDictionary(long sequence) {
     return sequence < dictionaryMessages;
   }
 
   /**
-   * The frame of a sequence. For a dictionary message, and for what was sent before a skip, it is
-   * some frame below the first unacknowledged one.
+   * Returns the FSN for a sequence number. For a dictionary message, or a frame sent before a skip,
+   * returns an arbitrary FSN below the first unacknowledged one.
    */
   public long fsnOf(long sequence) {
     return nextFsn - (nextSequence - sequence);
   }
 
-  /** An OK reached a frame. */
+  /** Records an OK that covers all frames up to {@code fsn}. */
   public void ok(long fsn) {
     okFsn = Math.max(okFsn, fsn);
   }
 
-  /** The last frame an OK reached; below the first of this connection when there was none. */
+  /** Highest FSN covered by an OK; initially one below this connection's first frame. */
   public long okFsn() {
     return okFsn;
   }

@@ -19,7 +19,7 @@ final class IntQueue {
     size++;
   }
 
-  /** The oldest one; there must be one. */
+  /** Removes and returns the oldest item. The queue must not be empty. */
   int removeFirst() {
     int item = items[first];
     first = first + 1 & items.length - 1;

@@ -5,44 +5,45 @@ import java.util.List;
 import org.questdbsf.net.ws.TableTxn;
 
 /**
- * Whether an OK proves that the rows of its frames were committed. A server may acknowledge rows
- * and throw them away: after a table is dropped, each connection that has written to it loses its
- * next commit, and the OK just does not name the table, or names fewer transactions than there were
- * commits. So an OK counts only if it names each table that the frames since the last OK commit
- * rows to, with at least one transaction more for each commit.
+ * Checks whether an OK proves that the rows of its frames were committed. A server may acknowledge
+ * rows and discard them: after a table is dropped, each connection that has written to it loses its
+ * next commit. The OK then omits the table or reports fewer transactions than there were commits.
+ * So an OK counts only if it names every table committed to since the last OK, and each table's
+ * transaction number has advanced by at least one per commit.
  *
- * <p>Transactions of other writers can make up the number. A table that replaced the old one is
- * younger than the last proof of the old one, and no server commits more than {@link
- * #MOST_TRANSACTIONS_A_MILLI} in that time: a higher number is the old table's. A lower one is
- * {@link Verdict#UNDECIDED}, and only the identity of the table can tell.
+ * <p>Transactions of other writers can hide the shortfall. However, a replacement table must have
+ * been created after the old table was last verified, and no server commits more than {@link
+ * #MOST_TRANSACTIONS_A_MILLI} transactions per millisecond. A number too high for that interval
+ * must belong to the old table. A lower one is {@link Verdict#UNDECIDED} and needs a check of the
+ * table's identity.
  *
- * <p>One for each loop; its thread only. No object is made for a frame or for an OK.
+ * <p>One instance per loop; loop thread only. Allocates nothing per frame or per OK.
  */
 public final class OkAudit {
-  /** What an OK is worth. */
+  /** The result of auditing an OK. */
   public enum Verdict {
     /** The rows are in the tables. */
     PROVEN,
     /** The rows are in the tables, unless one was replaced and others have written to it since. */
     UNDECIDED,
-    /** The rows of at least one frame are nowhere, as far as this OK says. */
+    /** The OK does not account for the rows of at least one frame. */
     UNPROVEN
   }
 
-  /** To one table, by all its writers together. */
+  /** Upper bound for one table, across all its writers. */
   private static final long MOST_TRANSACTIONS_A_MILLI = 10;
 
   private static final long NANOS_A_MILLI = 1_000_000;
 
-  /** What is known of a table on this connection; times in milliseconds since it began. */
+  /** A table's state on this connection. Times are milliseconds since the connection opened. */
   private static final class Table {
-    /** The highest transaction named so far. */
+    /** The highest transaction number reported so far. */
     long transaction;
 
-    /** When the table was the old one for certain. */
+    /** The last time at which the table is known not to have been replaced. */
     int proven;
 
-    // For the OK at hand.
+    // State for the current OK.
     int commits;
     int newestSent;
     long named;
@@ -59,9 +60,9 @@ public final class OkAudit {
   private String whichTable;
 
   /**
-   * A new connection, whose tables were just looked at.
+   * Resets the audit for a new connection whose tables were just checked.
    *
-   * @param now nanoseconds of the clock
+   * @param now the clock's time in nanoseconds
    */
   public void begin(long now) {
     beganNanos = now;
@@ -72,20 +73,20 @@ public final class OkAudit {
     touched.clear();
   }
 
-  /** A dictionary message is sent. */
+  /** Records that a dictionary message was sent. */
   public void sentDictionary(long now) {
     onTheirWay.sentDictionary(millis(now));
   }
 
-  /** Looks at the frame to send next; to be called before its bytes are masked. */
+  /** Inspects the next frame to send. Call before its bytes are masked. */
   public void next(byte[] frame, int offset, int length) {
     onTheirWay.next(frame, offset, length);
   }
 
   /**
-   * Whether the next frame should wait for the OKs of those before it. Where several commits are
-   * the first to a table on this connection, and one OK stands for them, no number tells whether
-   * the later ones were lost.
+   * Whether the next frame should wait for the OKs of earlier frames. If one OK covers the first
+   * several commits to a table on this connection, there is no baseline transaction number to
+   * reveal a loss of the later ones.
    */
   public boolean shouldWait() {
     int number = onTheirWay.tableOfNext();
@@ -93,7 +94,7 @@ public final class OkAudit {
       return number >= 0 && isFirstOnItsWay(number);
     }
     if (onTheirWay.isInGroup()) {
-      return false; // nothing is acknowledged before its end
+      return false; // the server acknowledges nothing until the group ends
     }
     for (int i = 0; i < onTheirWay.tables().size(); i++) {
       if (isFirstOnItsWay(i)) {
@@ -108,24 +109,24 @@ public final class OkAudit {
     return !named && onTheirWay.commitsOf(number) > 0;
   }
 
-  /** Whether what was sent last belongs to a deferred group whose end is still to be sent. */
+  /** Whether the last frame sent belongs to an unfinished deferred group. */
   public boolean isInGroup() {
     return onTheirWay.isInGroup();
   }
 
-  /** Whether all that was sent is acknowledged, up to a message. */
+  /** Whether OKs have covered all messages up to {@code sequence}. */
   public boolean isAnswered(long sequence) {
     return audited >= sequence;
   }
 
-  /** The frame looked at last is sent. */
+  /** Records that the frame passed to {@link #next} was sent. */
   public void sent(long now) {
     onTheirWay.sent(millis(now));
   }
 
   /**
-   * Those of the tables that frames on this connection name. A server can name any number of
-   * others, which nobody waits for.
+   * Returns the entries for tables that this connection's frames write to. A server may report any
+   * number of other tables, but no frame waits for those.
    */
   public List<TableTxn> known(List<TableTxn> entries) {
     for (TableTxn entry : entries) {
@@ -140,15 +141,15 @@ public final class OkAudit {
     return !onTheirWay.knowsTables() || onTheirWay.tables().find(entry.table()) >= 0;
   }
 
-  /** A look that began at {@code asked} found all tables to be the ones they were. */
+  /** Records that an identity check started at {@code asked} found no table replaced. */
   public void same(long asked) {
     looked = Math.max(looked, millis(asked));
   }
 
   /**
-   * Judges an OK.
+   * Audits an OK.
    *
-   * @param sequence the last message it acknowledges, none above what was sent
+   * @param sequence the last message it acknowledges; must have been sent
    * @param entries the tables it names
    */
   public Verdict judge(long sequence, List<TableTxn> entries, long now) {
@@ -194,7 +195,7 @@ public final class OkAudit {
                   .formatted(table.named, table.commits, table.transaction);
       return Verdict.UNPROVEN;
     }
-    // Of several first commits the number may be that of the one before the table was dropped.
+    // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
     table.transaction = table.named;
     long sinceProven = 1L + now - Math.max(looked, table.proven);
@@ -205,12 +206,12 @@ public final class OkAudit {
     return Verdict.PROVEN;
   }
 
-  /** What an unproven OK lacks, for people. */
+  /** A human-readable reason why the last unproven OK failed the audit. */
   public String why() {
     return why;
   }
 
-  /** The table that the last unproven OK lacks. */
+  /** The table that the last unproven OK did not account for. */
   public String whichTable() {
     return whichTable;
   }

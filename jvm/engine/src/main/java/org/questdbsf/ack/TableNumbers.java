@@ -15,7 +15,7 @@ import java.util.Map;
 final class TableNumbers {
   private static final int NONE = -1;
 
-  /** Spellings as they stand in frames, by hash with linear probing; a power of two. */
+  /** Hash table of names as spelled in frames. Linear probing; the size is a power of two. */
   private byte[][] spellings = new byte[16][];
 
   private int[] numberOfSpelling = new int[16];
@@ -23,7 +23,7 @@ final class TableNumbers {
   private final Map<String, Integer> numbers = new HashMap<>();
   private final List<String> names = new ArrayList<>();
 
-  /** The number of a table by its name in a frame; a new one where it was not named before. */
+  /** Returns the number for a UTF-8 table name, assigning one if the table is new. */
   int of(byte[] bytes, int offset, int length) {
     int mask = spellings.length - 1;
     int slot = hash(bytes, offset, length) & mask;
@@ -41,7 +41,7 @@ final class TableNumbers {
     return number;
   }
 
-  /** The number of a table; a new one where it was not named before. */
+  /** Returns a table's number, assigning one if the table is new. */
   int add(String name) {
     Integer number = numbers.putIfAbsent(fold(name), names.size());
     if (number != null) {
@@ -51,17 +51,17 @@ final class TableNumbers {
     return names.size() - 1;
   }
 
-  /** The table of a number, as the first frame spelled it. */
+  /** Returns a table's name as the first frame spelled it. */
   String name(int number) {
     return names.get(number);
   }
 
-  /** How many tables were named. */
+  /** The number of known tables. */
   int size() {
     return names.size();
   }
 
-  /** The number of a table, or −1 where no frame has named it. */
+  /** Returns a table's number, or −1 if the table is unknown. */
   int find(String name) {
     return numbers.getOrDefault(fold(name), NONE);
   }

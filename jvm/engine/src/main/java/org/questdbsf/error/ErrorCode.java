@@ -2,8 +2,8 @@ package org.questdbsf.error;
 
 /**
  * Stable codes of every error this project raises, each with its meaning and what to do; the page
- * {@code docs/errors.md} is made from them. A code never changes its meaning; new ones are added at
- * the end of their group.
+ * {@code docs/errors.md} is generated from them. A code never changes its meaning; new ones are
+ * added at the end of their group.
  */
 public enum ErrorCode {
   // Settings
@@ -117,7 +117,7 @@ public enum ErrorCode {
       "The table does not fit the rows, or lacks what was asked for (keys, designated timestamp).",
       "Change the table or the option that the message names."),
 
-  // Life
+  // Lifecycle
   SENDER_CLOSED("The sender is closed.", "Open a new one."),
   INTERNAL_FAULT("A fault in this library.", "Please report it, with the whole message."),
   SPARK_UNSUPPORTED(
@@ -134,12 +134,12 @@ public enum ErrorCode {
     this.advice = advice;
   }
 
-  /** What went wrong, in general; the message of an error says what in particular. Markdown. */
+  /** A general description in Markdown. The exception's message gives the specifics. */
   public String meaning() {
     return meaning;
   }
 
-  /** What to do, in general. Markdown. */
+  /** General advice in Markdown. */
   public String advice() {
     return advice;
   }

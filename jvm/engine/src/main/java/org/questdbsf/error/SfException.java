@@ -1,10 +1,10 @@
 package org.questdbsf.error;
 
 /**
- * The one exception of this project: a stable {@link ErrorCode}, and a message that says what went
+ * The project's exception type: a stable {@link ErrorCode}, and a message that says what went
  * wrong, the value, where (table, column, slot, segment, offset, FSN) and what to do next. Messages
- * never hold a secret. Code that rethrows the error with a longer message takes {@link #detail} or
- * {@link #fault} of it instead of cutting words out of the message.
+ * never hold a secret. Code that rethrows the error with a longer message uses {@link #detail} or
+ * {@link #fault} instead of parsing the message.
  */
 public class SfException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -28,7 +28,7 @@ public class SfException extends RuntimeException {
     this.fault = fault;
   }
 
-  /** An error at a place that somebody may know better: see {@link #fault}. */
+  /** Creates an error with a location that a caller can replace; see {@link #fault}. */
   public static SfException at(ErrorCode code, String place, String fault) {
     return new SfException(code, place, fault, null);
   }
@@ -43,7 +43,7 @@ public class SfException extends RuntimeException {
     return place == null ? fault : place + ": " + fault;
   }
 
-  /** The message without code and place, where it was made {@link #at} one; else the detail. */
+  /** The message without the code and without any location passed to {@link #at}. */
   public String fault() {
     return fault;
   }

@@ -11,7 +11,7 @@ public final class FramePeek {
   /** Called for each symbol of a message. */
   @FunctionalInterface
   interface Symbols {
-    /** The bytes of a symbol; not kept after the call. */
+    /** Receives a symbol's bytes, which are valid only during the call. */
     void symbol(int id, byte[] bytes, int offset, int length);
   }
 
@@ -31,12 +31,12 @@ public final class FramePeek {
   private String table;
   private int rows;
 
-  /** Looks at a message. */
+  /** Inspects a message. */
   public static FramePeek at(byte[] bytes, int offset, int length) {
     return at(bytes, offset, length, IGNORE);
   }
 
-  /** Looks at a message and hands out its symbols. */
+  /** Inspects a message and passes its symbols to the callback. */
   static FramePeek at(byte[] bytes, int offset, int length, Symbols symbols) {
     FramePeek look = new FramePeek();
     look.read(bytes, offset, length, symbols);
@@ -46,7 +46,7 @@ public final class FramePeek {
     return look;
   }
 
-  /** Looks at a message without making any object; {@link #table} is not set. */
+  /** Inspects a message without allocating. Does not set {@link #table}. */
   public void read(byte[] message, int offset, int length) {
     read(message, offset, length, IGNORE);
   }
@@ -73,52 +73,52 @@ public final class FramePeek {
     }
   }
 
-  /** Whether it ends before it should, or is no message at all. */
+  /** Whether the message is truncated or is not valid QWP. */
   public boolean broken() {
     return broken;
   }
 
-  /** Id of the first symbol it carries, or would carry. */
+  /** The first id of the message's symbol delta, even if the delta is empty. */
   public int deltaStart() {
     return deltaStart;
   }
 
-  /** Ids the server knows after it. */
+  /** The number of symbol ids that the server knows after this message. */
   public int deltaEnd() {
     return deltaStart + deltaCount;
   }
 
-  /** Where its table blocks begin in the array that was looked at. */
+  /** Offset of the table blocks in the inspected array. */
   int bodyAt() {
     return bodyAt;
   }
 
-  /** Table blocks of the message, whether they read well or not. */
+  /** The number of table blocks in the header, even if they are malformed. */
   public int tableCount() {
     return tableCount;
   }
 
-  /** Whether it has exactly one table, whose name and rows read well. */
+  /** Whether the message has exactly one table, with a readable name and row count. */
   public boolean hasOneTable() {
     return tableCount == 1 && !broken;
   }
 
-  /** Where the name of its one table begins in the array that was looked at. */
+  /** Offset of the single table's name in the inspected array. */
   public int nameAt() {
     return nameAt;
   }
 
-  /** Bytes of that name. */
+  /** Length of the table name in bytes. */
   public int nameLength() {
     return nameLength;
   }
 
-  /** Its table, or null unless it has exactly one. */
+  /** The table name, or null unless the message has exactly one table. */
   public String table() {
     return broken ? null : table;
   }
 
-  /** Rows of that table, or 0. */
+  /** The row count, or 0 unless the message has exactly one table. */
   public int rows() {
     return broken ? 0 : rows;
   }

@@ -16,7 +16,7 @@ public final class FrameReader {
     this.ring = ring;
   }
 
-  /** Looks at an unacknowledged, published frame. */
+  /** Inspects a published, unacknowledged frame. */
   public FramePeek peek(long fsn) {
     int length = ring.frameLength(fsn);
     frame = frame.length < length ? new byte[length] : frame;
@@ -25,10 +25,10 @@ public final class FrameReader {
   }
 
   /**
-   * The bytes of the frame looked at last, with all symbols that it may name, so that it can be
-   * read by itself.
+   * Returns a self-contained copy of the frame last passed to {@link #peek}, including every symbol
+   * that it may refer to.
    *
-   * @param dictionary that of the connection
+   * @param dictionary the connection's dictionary
    */
   public byte[] copy(long fsn, SymbolDictionary dictionary) {
     int length = ring.frameLength(fsn);

@@ -20,7 +20,7 @@ public final class RecoveredSymbols implements FramePeek.Symbols {
     changedMeaning = false;
   }
 
-  /** Whether the frame gave an id another meaning than the frames before it. */
+  /** Whether the current frame redefined an id of an earlier frame. */
   boolean frameChangedMeaning() {
     return changedMeaning;
   }
@@ -39,7 +39,7 @@ public final class RecoveredSymbols implements FramePeek.Symbols {
     texts.add(Arrays.copyOfRange(bytes, offset, offset + length));
   }
 
-  /** Fills an empty dictionary; false, and it stays empty, where that is not possible. */
+  /** Fills an empty dictionary. If that is not possible, leaves it empty and returns false. */
   public boolean into(SymbolDictionary dictionary) {
     if (gap || texts.size() > QwpLimits.MAX_SYMBOLS) {
       return false;

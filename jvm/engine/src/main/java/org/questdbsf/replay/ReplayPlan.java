@@ -17,7 +17,7 @@ import org.questdbsf.slot.log.SegmentRing;
  * An unfinished group is an aborted transaction and must never be sent. Immutable.
  */
 public final class ReplayPlan {
-  /** Frames that stand or fall together; a frame by itself is a unit of one. */
+  /** Frames that commit or fail together: a deferred group or a single frame. */
   public record Unit(long first, long last) {
     public boolean contains(long fsn) {
       return fsn >= first && fsn <= last;
@@ -45,7 +45,7 @@ public final class ReplayPlan {
     this.dictionaryStarts = dictionaryStarts;
   }
 
-  /** The plan of a ring that holds nothing. */
+  /** Returns the plan for an empty ring. */
   public static ReplayPlan ofEmpty() {
     return new ReplayPlan(new TreeMap<>(), NONE, NONE, -1, List.of());
   }
@@ -54,9 +54,9 @@ public final class ReplayPlan {
    * Reads all unacknowledged frames of a recovered ring, before its loop starts.
    *
    * @param dictionary filled with the symbols of the last frames, so that ids keep their meaning;
-   *     null where nothing will be appended
-   * @throws SfException SLOT_NEWER_FORMAT where frames lean on a dictionary that is not in them: no
-   *     damage, so nobody may give the slot up for it
+   *     null if nothing will be appended
+   * @throws SfException SLOT_NEWER_FORMAT if frames depend on an external dictionary. This is not
+   *     damage, so the caller must not abandon the slot
    */
   public static ReplayPlan read(SegmentRing ring, String slot, SymbolDictionary dictionary)
       throws InterruptedException {
@@ -67,7 +67,7 @@ public final class ReplayPlan {
     long open = NONE;
     long last = ring.publishedFsn();
     for (long fsn = ring.ackedFsn() + 1; fsn <= last; fsn++) {
-      if (Thread.interrupted()) { // there may be gigabytes
+      if (Thread.interrupted()) { // the ring may hold gigabytes
         throw new InterruptedException();
       }
       int length = ring.frameLength(fsn);
@@ -105,7 +105,7 @@ public final class ReplayPlan {
             .formatted(slot, fsn, deltaStart - 1));
   }
 
-  /** Frames that give ids another meaning than those before them; in order. */
+  /** FSNs of the frames that redefine symbol ids, in ascending order. */
   public List<Long> dictionaryStarts() {
     return dictionaryStarts;
   }
@@ -118,24 +118,27 @@ public final class ReplayPlan {
         : new Unit(group.getKey(), group.getValue());
   }
 
-  /** How far an acknowledgement of a frame reaches: inside a group only to the frame before it. */
+  /**
+   * Returns the highest FSN that an ack of {@code fsn} releases. Until a group's last frame is
+   * acknowledged, that is the frame before the group.
+   */
   public long boundary(long fsn) {
     Map.Entry<Long, Long> group = groups.floorEntry(fsn);
     return group == null || fsn >= group.getValue() ? fsn : group.getKey() - 1;
   }
 
-  /** Whether a frame belongs to the uncommitted tail: never to be sent. */
+  /** Whether a frame belongs to the uncommitted tail, which must never be sent. */
   public boolean isRetired(long fsn) {
     return fsn >= tailFirst && fsn <= tailLast;
   }
 
-  /** Last frame of the uncommitted tail; meaningful where {@link #isRetired} says so. */
+  /** Last FSN of the uncommitted tail. Valid only if {@link #isRetired} is true for some frame. */
   public long tailLast() {
     return tailLast;
   }
 
   /**
-   * The frame that must be acknowledged before anything is appended; −1 for none. Behind an
+   * The frame that must be acknowledged before anything is appended; −1 for none. After an
    * uncommitted tail a new frame would commit half a transaction after the next crash.
    */
   public long appendAfter() {

@@ -15,14 +15,14 @@ public final class SymbolEpochs {
 
   private final boolean inEachFrame;
   private final Queue<Epoch> later = new ConcurrentLinkedQueue<>();
-  private SymbolDictionary current; // the producer's
-  private SymbolDictionary shipping; // the loop's
+  private SymbolDictionary current; // producer thread only
+  private SymbolDictionary shipping; // loop thread only
 
   /**
-   * @param inEachFrame whether frames carry their symbols from id 0 on, as in a slot; else only
-   *     those that no frame before them carried
-   * @param first the dictionary that the first new frames go on with
-   * @param starts recovered frames that give ids another meaning than the frames before them
+   * @param inEachFrame whether frames carry all symbols from id 0, as in a slot, or only new
+   *     symbols
+   * @param first the dictionary that new frames start with
+   * @param starts FSNs of the recovered frames that redefine symbol ids
    */
   public SymbolEpochs(boolean inEachFrame, SymbolDictionary first, List<Long> starts) {
     this.inEachFrame = inEachFrame;
@@ -31,19 +31,19 @@ public final class SymbolEpochs {
     starts.forEach(fsn -> later.add(new Epoch(fsn, first)));
   }
 
-  /** Whether frames carry their symbols from id 0 on. */
+  /** Whether each frame carries all symbols from id 0. */
   public boolean inEachFrame() {
     return inEachFrame;
   }
 
-  /** What gives symbols their ids now. Producer's thread only. */
+  /** The dictionary that assigns ids for new frames. Producer thread only. */
   public SymbolDictionary current() {
     return current;
   }
 
   /**
-   * Begins an empty dictionary; before the first frame that goes by it is appended. Producer's
-   * thread only.
+   * Starts an empty dictionary. Call before appending the first frame that uses it. Producer thread
+   * only.
    */
   public SymbolDictionary retire(long firstFsn) {
     current = dictionary();
@@ -51,18 +51,18 @@ public final class SymbolEpochs {
     return current;
   }
 
-  /** One for gathering: what a frame takes of it is the publisher's to bound. */
+  /** Creates a dictionary with no entry limit. The publisher limits how much of it a frame uses. */
   public static SymbolDictionary dictionary() {
     return new SymbolDictionary(Integer.MAX_VALUE);
   }
 
-  /** Whether a published frame goes by another dictionary than those before it. Loop's thread. */
+  /** Whether a published frame starts a new dictionary. Loop thread only. */
   public boolean begins(long fsn) {
     Epoch next = later.peek();
-    return next != null && next.firstFsn <= fsn; // below, where frames were given up
+    return next != null && next.firstFsn <= fsn; // lower if frames were dropped
   }
 
-  /** A connection that begins at a published frame. Loop's thread. */
+  /** Selects the dictionary for a connection that starts at a published frame. Loop thread only. */
   public void enter(long fsn) {
     for (Epoch next = later.peek(); next != null && next.firstFsn <= fsn; next = later.peek()) {
       shipping = next.dictionary;
@@ -70,7 +70,7 @@ public final class SymbolEpochs {
     }
   }
 
-  /** The dictionary of the frames on the present connection. Loop's thread. */
+  /** The dictionary of the current connection. Loop thread only. */
   public SymbolDictionary shipping() {
     return shipping;
   }

@@ -7,7 +7,7 @@ import java.time.Instant;
  * timeouts and ages. Thread-safe. {@link #nanoTime} and {@link #epochMillis} allocate nothing.
  */
 public interface Clock {
-  /** The system's. */
+  /** The system clock. */
   Clock SYSTEM =
       new Clock() {
         @Override
@@ -27,14 +27,14 @@ public interface Clock {
       };
 
   /**
-   * Nanoseconds since some moment, for durations: only the difference of two says something, and
-   * only on the same clock. Never goes back; unlike the time of day, which people may set.
+   * Monotonic time in nanoseconds, for durations. Only the difference between two readings of the
+   * same clock is meaningful. Unlike wall-clock time, it never goes backwards.
    */
   long nanoTime();
 
-  /** The time of day, in milliseconds since 1970 in UTC. */
+  /** Wall-clock time in milliseconds since 1970 UTC. */
   long epochMillis();
 
-  /** The time of day, as exact as it is to be had. */
+  /** Wall-clock time at the best available precision. */
   Instant now();
 }

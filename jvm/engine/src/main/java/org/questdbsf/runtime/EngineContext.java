@@ -12,8 +12,8 @@ import org.questdbsf.slot.io.DiskIo;
  * PerContext}, threads, network and server state. The engine has no other mutable static state.
  * Thread-safe.
  *
- * <p>A process has one, {@link #shared}; a test that wants a clock or a disk of its own, or to know
- * nothing of what other tests did, makes another and closes it.
+ * <p>A process has one, {@link #shared}. A test that needs its own clock or disk, or isolation from
+ * other tests, creates another and closes it.
  */
 public final class EngineContext implements AutoCloseable {
   private static final EngineContext SHARED = new EngineContext(Clock.SYSTEM, DiskIo.PRODUCTION);
@@ -24,13 +24,13 @@ public final class EngineContext implements AutoCloseable {
   private final Map<PerContext<?>, Object> held = new ConcurrentHashMap<>();
   private final Deque<AutoCloseable> toClose = new ArrayDeque<>(); // newest first
 
-  /** A context that shares nothing with another one. */
+  /** Creates an independent context. */
   public EngineContext(Clock clock, DiskIo disk) {
     this.clock = clock;
     this.disk = disk;
   }
 
-  /** The one of this process, with the system's clock and the real disk; never closed. */
+  /** The process-wide context, with the system clock and the real disk. It is never closed. */
   public static EngineContext shared() {
     return SHARED;
   }
@@ -39,23 +39,23 @@ public final class EngineContext implements AutoCloseable {
     return clock;
   }
 
-  /** Where slots are. */
+  /** The disk that holds the slots. */
   public DiskIo disk() {
     return disk;
   }
 
-  /** What was warned about. */
+  /** Tracks the warnings already logged. */
   public WarnOnce warnOnce() {
     return warnOnce;
   }
 
-  /** What there is one of in this context, made at the first call. */
+  /** Returns this context's value for a key, creating it on first use. */
   <T> Object held(PerContext<T> key, Function<EngineContext, T> maker) {
     Object there = held.get(key);
     return there != null ? there : make(key, maker);
   }
 
-  // Not computeIfAbsent: a maker may ask for what another one makes.
+  // Not computeIfAbsent: a factory may request another key's value.
   private synchronized <T> Object make(PerContext<T> key, Function<EngineContext, T> maker) {
     Object there = held.get(key);
     if (there == null) {
@@ -69,9 +69,9 @@ public final class EngineContext implements AutoCloseable {
   }
 
   /**
-   * Ends the threads of a context whose senders are closed.
+   * Stops the context's threads. Close its senders first.
    *
-   * @throws IllegalStateException for the one that is shared
+   * @throws IllegalStateException if this is the shared context
    */
   @Override
   public synchronized void close() throws Exception {

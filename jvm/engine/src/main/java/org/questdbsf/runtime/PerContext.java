@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  *
  * <p>Created on first use. Frequent callers should cache the value.
  *
- * @param <T> thread-safe
+ * @param <T> the value's type, which must be thread-safe
  */
 public final class PerContext<T> {
   private final Function<EngineContext, T> maker;
@@ -24,21 +24,21 @@ public final class PerContext<T> {
     this.maker = maker;
   }
 
-  /** Something that needs nothing. */
+  /** Declares a value that does not depend on the context. */
   public static <T> PerContext<T> of(Supplier<T> maker) {
     return new PerContext<>(context -> maker.get());
   }
 
   /**
-   * Something that works with what the context has.
+   * Declares a value that is created from the context.
    *
-   * @param maker may ask the context for other things, which must not ask for this one
+   * @param maker may request other values from the context, but must not form a cycle
    */
   public static <T> PerContext<T> with(Function<EngineContext, T> maker) {
     return new PerContext<>(maker);
   }
 
-  /** The one of a context. Any thread. */
+  /** Returns the context's value. Any thread. */
   @SuppressWarnings("unchecked")
   public T in(EngineContext context) {
     return (T) context.held(this, maker);

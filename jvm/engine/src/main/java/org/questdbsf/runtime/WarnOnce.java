@@ -12,9 +12,9 @@ public final class WarnOnce {
   WarnOnce() {}
 
   /**
-   * Whether this is the first time that a class warns of something.
+   * Records a warning and returns whether the class is issuing it for the first time.
    *
-   * @param of equal to what it warned of before where that is the same; never forgotten
+   * @param of the warning's subject; compared with {@code equals} and retained forever
    */
   public boolean isFirst(Class<?> by, Object of) {
     return given.add(new Warning(by, of));
