@@ -17,7 +17,7 @@ import org.questdbsf.net.Endpoint;
 public final class CheckCommand {
   private CheckCommand() {}
 
-  /** Runs the command line and ends the JVM with its exit status. */
+  /** Runs the command line and exits the JVM with its status. */
   public static void main(String[] args) throws InterruptedException {
     String connectString = System.getenv(SenderConfig.ENVIRONMENT_VARIABLE);
     System.exit(run(List.of(args), connectString, System.out));

@@ -58,7 +58,10 @@ public final class CheckReport {
     return findings.stream().anyMatch(finding -> finding.level() == Level.ERROR);
   }
 
-  /** One JSON object: {@code findings}, and {@code tables} by the name asked for. */
+  /**
+   * Returns a JSON object with {@code findings} and {@code tables}, the latter keyed by requested
+   * name.
+   */
   public String toJson() {
     StringBuilder json = new StringBuilder("{\"findings\": [");
     for (Finding finding : findings) {

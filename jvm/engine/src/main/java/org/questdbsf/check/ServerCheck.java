@@ -24,7 +24,7 @@ import org.questdbsf.table.TableSpec;
 
 /**
  * Checks the servers of a connect string and a table: connects and logs in as a sender does, sends
- * no frame, and changes nothing. Each server has five seconds. One thread.
+ * no frame, and changes nothing. The timeout is five seconds per server. Not thread-safe.
  */
 public final class ServerCheck {
   private static final long ATTEMPT_MILLIS = 5000;
@@ -54,7 +54,7 @@ public final class ServerCheck {
   /**
    * Checks every server.
    *
-   * @return the first one that answers SQL, to be asked about tables
+   * @return the first server that answers SQL, for use in table checks
    */
   public Optional<Endpoint> servers() throws InterruptedException {
     Optional<Endpoint> answers = Optional.empty();
@@ -67,7 +67,7 @@ public final class ServerCheck {
     return answers;
   }
 
-  /** Whether something that speaks HTTP is there. */
+  /** Tries to connect and reports the outcome. Returns whether an HTTP server responded. */
   private boolean connect(Endpoint endpoint) throws InterruptedException {
     String about = "server " + endpoint;
     try (QwpConnection connection =
@@ -144,7 +144,7 @@ public final class ServerCheck {
   /**
    * Checks a table.
    *
-   * @param createsTable whether the sink would make one that is not there
+   * @param createsTable whether the sink would create a missing table
    * @return its metadata; empty if it is missing or unreadable
    */
   public Optional<TableFacts> table(Endpoint endpoint, String table, boolean createsTable)
@@ -217,7 +217,7 @@ public final class ServerCheck {
           .rows()
           .forEach(row -> names.add(String.valueOf(row.get(0))));
     } catch (SqlFailure failure) {
-      return ""; // that it is not there was said by the same server a moment ago
+      return ""; // only the suggestion is lost; the table is known to be missing
     }
     return EditDistance.nearest(table, names).map(near -> "; did you mean " + near).orElse("");
   }

@@ -10,10 +10,10 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
 /**
- * Runs the SQL statements of its standard input, each ended by a zero character, and answers each
- * with a line of JSON: {@code {"status": 200, "error": null}}. The status is that of HTTP, 0 if no
- * server answered; whether the statement ran is then unknown. The server is the first one of the
- * connect string in {@code QDB_CLIENT_CONF}.
+ * Runs NUL-terminated SQL statements from standard input and answers each with a line of JSON:
+ * {@code {"status": 200, "error": null}}. The status is the HTTP status, or 0 if no server
+ * answered; whether the statement ran is then unknown. The server is the first one of the connect
+ * string in {@code QDB_CLIENT_CONF}.
  */
 public final class SqlCommand {
   private SqlCommand() {}

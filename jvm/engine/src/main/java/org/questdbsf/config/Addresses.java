@@ -13,7 +13,7 @@ public final class Addresses {
 
   private Addresses() {}
 
-  /** The endpoints that the entries name, in their order. */
+  /** Parses the entries into endpoints, preserving their order. */
   public static List<Endpoint> parse(List<String> entries) {
     List<Endpoint> endpoints = new ArrayList<>();
     List<String> seen = new ArrayList<>();
@@ -68,7 +68,7 @@ public final class Addresses {
   }
 
   private static SfException invalid(String entry, String what) {
-    // Neither user and password of a URL nor a key swallowed by ';;' may be shown.
+    // Hide a URL's credentials and any key that ';;' merged into the value.
     String shown = entry.replaceAll("^.*@", "…@").replaceAll("[;=].*$", "…");
     return new SfException(
         ErrorCode.CONFIG_INVALID_VALUE, "addr entry '" + shown + "' " + what + ".");

@@ -1,6 +1,6 @@
 package org.questdbsf.config;
 
-/** Which column of defaults in {@link ConnectKey} applies to keys that were not set. */
+/** Selects the {@link ConnectKey} defaults that apply to unset keys. */
 public enum ConfigPreset {
   /** The plain {@code Sender} (docs/options.md, "Keys of the plain Sender"). */
   ENGINE,

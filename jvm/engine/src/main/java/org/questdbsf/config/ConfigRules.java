@@ -3,7 +3,7 @@ package org.questdbsf.config;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** The rules that concern more than one key, or more than a range. */
+/** Validation rules that involve several keys or go beyond a range check. */
 final class ConfigRules {
   private static final int MAX_SENDER_ID = 200;
 

@@ -23,13 +23,13 @@ import java.util.Optional;
 import org.questdbsf.qwp.QwpLimits;
 
 /**
- * The one table of connect-string keys (docs/options.md): aliases, type, range, default and doc.
- * The key is the constant's name in lower case. {@link UnsupportedKeys} covers other known keys. A
+ * The table of connect-string keys (docs/options.md): aliases, type, range, default and doc. The
+ * key is the constant's name in lower case. {@link UnsupportedKeys} covers other known keys. A
  * default may differ between the plain sender and the Spark sink; a default of null means that
- * there is none, or that it depends on other keys as the doc says.
+ * there is none, or that it depends on other keys as documented.
  */
 public enum ConnectKey {
-  // Where
+  // Servers, TLS and authentication
   ADDR(of(LIST), none(), "Servers: host[:port], comma-separated; port 9000; IPv6 in brackets."),
   TLS(bool(), is("off"), "TLS; what the scheme wss says."),
   TLS_VERIFY(words("on", "unsafe_off"), is("on"), "Whether the server's certificate is checked."),
@@ -169,7 +169,7 @@ public enum ConnectKey {
     return key;
   }
 
-  /** Other spellings. */
+  /** Alternative names of the key. */
   public List<String> aliases() {
     return aliases;
   }
@@ -178,7 +178,7 @@ public enum ConnectKey {
     return type;
   }
 
-  /** The value that holds when the key is not set, or null if there is none. */
+  /** The default value for a preset, or null if there is none. */
   public String defaultText(ConfigPreset preset) {
     return preset == ConfigPreset.SINK ? byDefault.sink : byDefault.engine;
   }
@@ -192,7 +192,7 @@ public enum ConnectKey {
     return type.isSecret();
   }
 
-  /** The key of a name or alias. */
+  /** Looks up a key by name or alias. */
   public static Optional<ConnectKey> named(String name) {
     return Optional.ofNullable(BY_NAME.get(name));
   }

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Grammar of connect strings: {@code ws::key=value;key=value;} or {@code wss::…}, {@code ;;} for a
- * semicolon in a value, the last semicolon optional, keys in lower case, control characters
- * refused. Values are taken as text here; {@link SenderConfig} gives them types.
+ * Parses connect strings: {@code ws::key=value;key=value;} or {@code wss::…}. {@code ;;} escapes a
+ * semicolon in a value, and the last semicolon is optional. Keys are in lower case, and control
+ * characters are refused. Values remain text; {@link SenderConfig} converts them.
  */
 public final class ConnectString {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectString.class);
@@ -30,7 +30,7 @@ public final class ConnectString {
   /**
    * Reads a connect string.
    *
-   * @return the keys that it sets; {@code tls} is always among them, from the scheme
+   * @return the keys that it sets; {@code tls} is always included, derived from the scheme
    * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE or CONFIG_CONFLICT
    */
   public static Map<ConnectKey, String> parse(String text) {
@@ -38,7 +38,7 @@ public final class ConnectString {
   }
 
   /**
-   * Reads a connect string that may hold further keys, such as the options of a sink.
+   * Reads a connect string that may contain extra keys, such as the options of a sink.
    *
    * @param extraKeys names outside {@link ConnectKey} that are passed through unchanged
    */
@@ -67,12 +67,12 @@ public final class ConnectString {
     return Collections.unmodifiableMap(values);
   }
 
-  /** The further keys that were asked for, as written. */
+  /** The extra keys that are set, with their raw values. */
   public Map<String, String> extras() {
     return Collections.unmodifiableMap(extras);
   }
 
-  /** Keys that were accepted without effect; each was warned about once. */
+  /** Keys that were accepted without effect; each caused one warning. */
   public List<String> ignored() {
     return List.copyOf(ignored);
   }
@@ -103,7 +103,7 @@ public final class ConnectString {
     return out.toString();
   }
 
-  /** A value as it may be shown to people: a literal secret is {@code ***}. */
+  /** Returns a value for display, with a literal secret replaced by {@code ***}. */
   static String shown(ConnectKey key, String value) {
     boolean reference = value.startsWith("${env:") || value.startsWith("${file:");
     return key.isSecret() && !reference ? "***" : value;
@@ -219,7 +219,7 @@ public final class ConnectString {
     }
   }
 
-  /** The error for a key that does not exist: what it was replaced by, or the nearest name. */
+  /** Creates the error for an unknown key, suggesting its replacement or the closest name. */
   public static SfException unknown(String name, Set<String> extraKeys) {
     String advice =
         UnsupportedKeys.successor(name)

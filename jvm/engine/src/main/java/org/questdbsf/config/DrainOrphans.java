@@ -2,10 +2,10 @@ package org.questdbsf.config;
 
 /** The values of {@code drain_orphans}, which selects the slots to adopt. */
 public enum DrainOrphans {
-  /** None. */
+  /** Adopts no slots. */
   OFF,
   /** Slots named after this sender_id, either exactly or followed by a hyphen. */
   OWN,
-  /** All in sf_dir. */
+  /** All slots in sf_dir. */
   ALL
 }

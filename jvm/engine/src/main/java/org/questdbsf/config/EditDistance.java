@@ -3,11 +3,13 @@ package org.questdbsf.config;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Finds the name that a mistyped one was probably meant to be. */
+/** Suggests the closest match for a mistyped name. */
 public final class EditDistance {
   private EditDistance() {}
 
-  /** The nearest of the names, if it differs in at most a third of its letters. */
+  /**
+   * Returns the closest name within two edits or a third of the typed length, whichever is more.
+   */
   public static Optional<String> nearest(String typed, Collection<String> names) {
     String best = null;
     int least = Math.max(2, typed.length() / 3) + 1;
@@ -21,7 +23,7 @@ public final class EditDistance {
     return Optional.ofNullable(best);
   }
 
-  /** Insertions, deletions, replacements and swaps of neighbours that turn one into the other. */
+  /** Returns the edit distance: insertions, deletions, substitutions and adjacent swaps. */
   static int between(String a, String b) {
     int[][] cost = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {

@@ -2,12 +2,12 @@ package org.questdbsf.config;
 
 /** How to handle a refused frame. */
 public enum Policy {
-  /** The sender stops for good; the frame and what follows it stay where they are. */
+  /** The sender fails. The frame and all later frames stay in the ring. */
   HALT,
-  /** The frame is kept as a dead letter, then given up, and the next one is sent. */
+  /** The frame is saved to the dead-letter sink, if any, and dropped. Sending continues. */
   DROP,
   /** The frame is resent on a new connection, with pacing, as long as it may still succeed. */
   RETRY,
-  /** As {@link #RETRY}, but at another host: it is the host that refuses. */
+  /** As {@link #RETRY}, but on another host, because the refusal is specific to this one. */
   RETRY_OTHER
 }

@@ -8,7 +8,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
- * A secret, or where to find it: a literal, {@code ${env:NAME}} or {@code ${file:/path}}.
+ * A secret or a reference to one: a literal, {@code ${env:NAME}} or {@code ${file:/path}}.
  * References are resolved at each use, so that a rotated secret needs no restart. {@link #toString}
  * shows a reference as it is written, and a literal as {@code ***}. Immutable.
  */
@@ -44,7 +44,7 @@ public final class SecretRef {
     return new SecretRef(key, text);
   }
 
-  /** Whether the text names where the secret is rather than being it. */
+  /** Whether this is a reference rather than a literal. */
   public boolean isReference() {
     return text.startsWith("${");
   }

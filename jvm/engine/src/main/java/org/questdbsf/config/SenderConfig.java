@@ -56,13 +56,14 @@ public final class SenderConfig {
     ConfigRules.check(this);
   }
 
-  /** Settings of a plain sender from a connect string. */
+  /** Parses the settings of a plain sender from a connect string. */
   public static SenderConfig parse(String connectString) {
     return of(ConnectString.parse(connectString));
   }
 
   /**
-   * Settings of a plain sender from the connect string in {@value #ENVIRONMENT_VARIABLE}.
+   * Parses the settings of a plain sender from the connect string in {@value
+   * #ENVIRONMENT_VARIABLE}.
    *
    * @throws SfException CONFIG_MISSING if the variable is not set
    */
@@ -78,13 +79,13 @@ public final class SenderConfig {
     return parse(text);
   }
 
-  /** Settings of a plain sender from keys. */
+  /** Creates the settings of a plain sender from keys. */
   public static SenderConfig of(Map<ConnectKey, String> values) {
     return of(values, ConfigPreset.ENGINE);
   }
 
   /**
-   * Settings from keys, with the defaults of a preset.
+   * Creates settings from keys, with the defaults of a preset.
    *
    * @throws SfException CONFIG_MISSING, CONFIG_INVALID_VALUE or CONFIG_CONFLICT
    */
@@ -118,7 +119,7 @@ public final class SenderConfig {
     return set.containsKey(key);
   }
 
-  // Where
+  // Servers, TLS and authentication
 
   /** Servers in the order given. */
   public List<Endpoint> endpoints() {
@@ -133,7 +134,7 @@ public final class SenderConfig {
     return string(ConnectKey.TLS_VERIFY).equals("on");
   }
 
-  /** User of basic authentication; empty without, or with a token. */
+  /** The user for basic authentication; empty with a token or without authentication. */
   public Optional<String> username() {
     return optional(ConnectKey.USERNAME);
   }
@@ -194,7 +195,7 @@ public final class SenderConfig {
     return number(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS);
   }
 
-  /** Budget of one outage; 0 means none. */
+  /** The maximum duration of one outage; 0 means no limit. */
   public long reconnectMaxDurationMillis() {
     return number(ConnectKey.RECONNECT_MAX_DURATION_MILLIS);
   }
@@ -207,7 +208,7 @@ public final class SenderConfig {
     return bool(ConnectKey.REQUEST_DURABLE_ACK);
   }
 
-  /** 0 or less: no keepalive. */
+  /** The PING interval while durable acks are pending; 0 or less disables it. */
   public long durableAckKeepaliveIntervalMillis() {
     return number(ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS);
   }
@@ -218,17 +219,17 @@ public final class SenderConfig {
     return bool(ConnectKey.AUTO_FLUSH);
   }
 
-  /** 0: not by rows. */
+  /** The row count that triggers a flush; 0 disables it. */
   public int autoFlushRows() {
     return (int) number(ConnectKey.AUTO_FLUSH_ROWS);
   }
 
-  /** 0: not by bytes. */
+  /** The buffered size that triggers a flush; 0 disables it. */
   public long autoFlushBytes() {
     return number(ConnectKey.AUTO_FLUSH_BYTES);
   }
 
-  /** 0: not by time. */
+  /** The age of the oldest buffered row that triggers a flush; 0 disables it. */
   public long autoFlushIntervalMillis() {
     return number(ConnectKey.AUTO_FLUSH_INTERVAL);
   }
@@ -257,7 +258,7 @@ public final class SenderConfig {
     return (int) number(ConnectKey.MAX_SYMBOLS_PER_SLOT);
   }
 
-  /** 0 or less: close() does not wait. */
+  /** How long close() waits for acknowledgements; 0 or less means no wait. */
   public long closeFlushTimeoutMillis() {
     return number(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS);
   }
@@ -316,7 +317,7 @@ public final class SenderConfig {
 
   // Rejections
 
-  /** Policy asked for by one of the {@code on_*_error} keys; empty when unset or auto. */
+  /** The policy set by one of the {@code on_*_error} keys; empty when unset or auto. */
   public Optional<Policy> errorPolicy(ConnectKey key) {
     return switch (string(key)) {
       case "halt" -> Optional.of(Policy.HALT);
@@ -384,7 +385,7 @@ public final class SenderConfig {
     return set.hashCode() * 31 + preset.hashCode();
   }
 
-  /** The settings that were set, as a connect string without secrets. */
+  /** The explicit settings, as a connect string without secrets. */
   @Override
   public String toString() {
     return ConnectString.redacted(set);

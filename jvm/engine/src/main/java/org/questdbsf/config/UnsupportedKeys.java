@@ -68,7 +68,7 @@ final class UnsupportedKeys {
     return IGNORED.contains(key) || IGNORED_FAMILIES.stream().anyMatch(key::startsWith);
   }
 
-  /** What to do instead of a key that is refused. */
+  /** Returns advice on replacing a refused key. */
   static Optional<String> successor(String key) {
     String named = REMOVED.get(key);
     if (named == null && key.startsWith("sf_fsync")) {

@@ -15,7 +15,7 @@ import org.questdbsf.error.SfException;
  * Also used for the options of the Spark sink, so that both describe values consistently.
  */
 public final class ValueType {
-  /** What a value is read as; the Java type of {@link #parse} in brackets. */
+  /** The kinds of values. Brackets show the Java type that {@link #parse} returns. */
   public enum Kind {
     /** on, off, true, false [Boolean]. */
     BOOL,
@@ -85,7 +85,7 @@ public final class ValueType {
     return new ValueType(kind, 0, Integer.MAX_VALUE, Map.of());
   }
 
-  /** Words, each {@code canonical} or {@code alias=canonical}. */
+  /** Creates an enum type. Each word is {@code canonical} or {@code alias=canonical}. */
   public static ValueType words(String... words) {
     Map<String, String> map = new LinkedHashMap<>();
     for (String word : words) {
@@ -103,12 +103,12 @@ public final class ValueType {
     return kind;
   }
 
-  /** Smallest value allowed, where the kind is a number. */
+  /** The minimum value of a numeric kind. */
   public long min() {
     return min;
   }
 
-  /** Largest value allowed, where the kind is a number. */
+  /** The maximum value of a numeric kind. */
   public long max() {
     return max;
   }
@@ -150,7 +150,7 @@ public final class ValueType {
     };
   }
 
-  /** What a value looks like, for messages and docs. */
+  /** Describes the accepted values, for messages and docs. */
   public String describe() {
     return switch (kind) {
       case BOOL -> "on or off";
@@ -177,7 +177,7 @@ public final class ValueType {
     return low ? ", at least " + min : high ? ", at most " + max : "";
   }
 
-  /** The files are read and written by this process itself: a URL would name a directory "s3:". */
+  /** Refuses URLs. Paths are local, so a URL would name a directory such as "s3:". */
   private static String path(String name, String text) {
     if (URL.matcher(text).matches()) {
       throw invalid(name, text, "is a URL; give a path on a local disk, such as /data/sf");

@@ -3,7 +3,7 @@
  * keys) with {@link org.questdbsf.config.ValueType}, {@link org.questdbsf.config.ConnectString}
  * (the grammar), {@link org.questdbsf.config.SenderConfig} (checked and typed, by {@code
  * ConfigRules}). {@link org.questdbsf.config.Policy} says how to handle a refused frame, {@link
- * org.questdbsf.config.SecretRef} is a secret or where to find it, {@link
+ * org.questdbsf.config.SecretRef} is a secret or a reference to one, {@link
  * org.questdbsf.config.ClearCredentials} warns of credentials without TLS.
  *
  * <p>May depend on: {@code error}, {@code runtime} (for warnings), the limits of {@code qwp}, and

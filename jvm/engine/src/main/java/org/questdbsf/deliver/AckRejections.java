@@ -89,10 +89,11 @@ final class AckRejections {
   /**
    * Rejects an OK entirely.
    *
-   * @param table the table it should have named
-   * @param why what it says of the table instead
-   * @return how the connection is given up
-   * @throws TerminalFailure when the head frame was rejected so often that it is poison
+   * @param table the table that the OK does not account for
+   * @param why what the OK reports for that table
+   * @return the reason to disconnect
+   * @throws TerminalFailure if repeated rejections make the head frame poison or exhaust the outage
+   *     budget
    */
   Disconnect reject(ServerReply.Ok ok, String table, String why, AdmittedConnection admitted)
       throws TerminalFailure {

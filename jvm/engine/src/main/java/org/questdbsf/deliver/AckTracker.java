@@ -14,9 +14,9 @@ import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
 
 /**
- * Turns the server's acknowledgements into the watermark of the ring: cumulative, only what an OK
- * proves ({@link OkAudit}), never beyond what was sent, never into the middle of a deferred group,
- * and in durable mode only what is durable. Loop's thread only.
+ * Advances the ring's watermark from the server's cumulative acknowledgements. The watermark covers
+ * only sent frames that an OK proves ({@link OkAudit}), and never splits a deferred group. In
+ * durable mode it covers only durable frames. Loop's thread only.
  */
 final class AckTracker {
   /** How long undecided OKs wait for the next table lookup while frames are in flight. */
@@ -43,7 +43,7 @@ final class AckTracker {
   private AdmittedConnection admitted;
 
   /**
-   * @param onProgress run after the watermark has moved or an OK went further
+   * @param onProgress runs whenever the watermark or the highest accepted OK may have advanced
    */
   AckTracker(
       SendLoopContext context,
@@ -71,7 +71,7 @@ final class AckTracker {
     audit.begin(clock.nanoTime());
   }
 
-  /** Whether durable confirmations are to come. */
+  /** Whether durable acks are pending. */
   boolean confirmationsPending() {
     return durableAcks.waiting() > 0;
   }
@@ -79,7 +79,7 @@ final class AckTracker {
   /**
    * Handles an OK.
    *
-   * @return how the connection is given up when the OK does not prove what it acknowledges, or null
+   * @return the reason to disconnect if the OK fails the audit, otherwise null
    */
   Disconnect onOk(ServerReply.Ok ok) throws TerminalFailure {
     long now = clock.nanoTime();
@@ -138,14 +138,16 @@ final class AckTracker {
     return !undecided.isEmpty();
   }
 
-  /** Whether to look now: nobody waits behind them, or they have waited long enough. */
+  /**
+   * Whether a lookup is due: the undecided OKs cover all sent frames or have waited long enough.
+   */
   boolean isLookDue(long now) {
     return !undecided.isEmpty()
         && (now - lookAt >= 0
             || !lookFailed && inFlight.isLastSent(undecided.getLast().sequence()));
   }
 
-  /** Nanoseconds until {@link #isLookDue} may change by itself. */
+  /** Nanoseconds until the timer of {@link #isLookDue} expires. */
   long untilLook(long now) {
     return undecided.isEmpty() ? Long.MAX_VALUE : Math.max(1, lookAt - now);
   }
@@ -165,7 +167,7 @@ final class AckTracker {
   /**
    * Records that a lookup was inconclusive because the server's SQL is busy.
    *
-   * @return how the connection is given up after too long, or null
+   * @return the reason to disconnect if OKs have waited too long, otherwise null
    */
   Disconnect unknownTables(long now) {
     lookAt = now + LOOK_NANOS;
@@ -202,7 +204,7 @@ final class AckTracker {
     }
   }
 
-  /** Frames are given up: nothing below them is unacknowledged. */
+  /** Drops the head frames through {@code lastFsn} by advancing the watermark. */
   void giveUp(long lastFsn) {
     context.counters().framesDropped.add(lastFsn - ring.ackedFsn());
     context.counters().bytesSettled.add(inFlight.releaseBytes(lastFsn));

@@ -14,7 +14,7 @@ record AdmittedConnection(QwpConnection connection, int number, long admissionVe
     return connection.endpoint().toString();
   }
 
-  /** Whether a message of this size is more than the server takes. */
+  /** Whether a message of this size exceeds the server's cap. */
   boolean tooLarge(long bytes) {
     int cap = connection.maxBatchBytes();
     return cap > 0 && bytes > cap;

@@ -20,14 +20,14 @@ final class BatchLimitTracker {
     Arrays.fill(tooSmallSince, NEVER);
   }
 
-  /** A host cannot take the head frame. */
+  /** Records that the head frame exceeds a host's cap. */
   void tooSmall(int host, long now) {
     if (tooSmallSince[host] == NEVER) {
       tooSmallSince[host] = now;
     }
   }
 
-  /** A host took it, or said nothing about it. */
+  /** Clears a host's record because its cap is no longer known to be too small. */
   void forget(int host) {
     tooSmallSince[host] = NEVER;
   }
@@ -37,7 +37,7 @@ final class BatchLimitTracker {
     Arrays.fill(tooSmallSince, NEVER);
   }
 
-  /** Whether all hosts have said so for the whole window. */
+  /** Whether every host's cap has been too small for the whole window. */
   boolean hopeless(long now) {
     for (long since : tooSmallSince) {
       if (since == NEVER || now - since < windowNanos) {

@@ -48,7 +48,7 @@ final class Connector {
   private int number;
   private int authRounds;
   private int attempts;
-  private boolean planned; // no outage yet: we gave up the last connection ourselves
+  private boolean planned; // the last disconnect was intentional, not an outage
   private long quietUntil;
   private OutageClock.Start outage;
   private String cause = "not connected yet";
@@ -79,7 +79,7 @@ final class Connector {
     this.backoff = new Backoff(initial, max, random);
   }
 
-  /** The present connection was given up; to be called before the next {@link #connect}. */
+  /** Records a disconnect and pauses if required. Call it before the next {@link #connect}. */
   void lost(Disconnect disconnect) throws InterruptedException {
     cause = disconnect.cause();
     switch (disconnect.kind()) {
@@ -99,7 +99,8 @@ final class Connector {
   }
 
   /**
-   * Blocks until a host is connected, admitted by the admission check, and takes the head frame.
+   * Blocks until a host is connected, passes the admission check, and has a cap that fits the head
+   * frame.
    *
    * @throws TerminalFailure when retrying cannot help, or the outage lasted too long
    * @throws InterruptedException when stopping
@@ -243,9 +244,7 @@ final class Connector {
         attempts);
   }
 
-  /**
-   * Whether the last connection was ended by us for the next dictionary, and nothing failed yet.
-   */
+  /** Whether this reconnect only switches dictionaries and no attempt has failed yet. */
   private boolean isRoutine() {
     return planned && attempts <= 1;
   }
@@ -327,7 +326,7 @@ final class Connector {
     return context.failure(code, category, message, lastHost, null);
   }
 
-  /** What the hosts answered in one round of connecting. */
+  /** The failures in one round of connection attempts. */
   private static final class ConnectRound {
     private final Map<Endpoint, String> answers = new LinkedHashMap<>();
     private int auth;
@@ -354,12 +353,12 @@ final class Connector {
       return durableNotGranted == answers.size();
     }
 
-    /** Whether every host said that it takes no writes, or no frames of this size. */
+    /** Whether every host refused writes or had too small a cap. */
     boolean onlyRoles() {
       return roles == answers.size();
     }
 
-    /** What each host answered. */
+    /** Lists each host's failure. */
     String describe() {
       return answers.entrySet().stream()
           .map(answer -> answer.getKey() + ": " + answer.getValue())

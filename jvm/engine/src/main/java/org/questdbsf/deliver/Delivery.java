@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class Delivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
 
-  /** Publishes what the producer gathered. */
+  /** Publishes the producer's buffered rows. */
   @FunctionalInterface
   public interface FinalFlush {
     void publish() throws InterruptedException;
@@ -63,9 +63,9 @@ public final class Delivery implements AutoCloseable {
   private final SegmentRing ring;
   private final SendLoop loop;
   private final AutoCloseable storage;
-  private final SlotTargetFile targetFile; // null in memory
+  private final SlotTargetFile targetFile; // null for an in-memory ring
   private final AtomicBoolean closing = new AtomicBoolean();
-  private volatile AutoCloseable alsoClosed; // or null
+  private volatile AutoCloseable alsoClosed; // may be null
 
   /**
    * @param storage the slot, or the ring in memory
@@ -100,7 +100,7 @@ public final class Delivery implements AutoCloseable {
     loop.start();
   }
 
-  /** Waits until a server is connected, where {@code initial_connect_retry} asks for that. */
+  /** Waits for the first connection, unless {@code initial_connect_retry=async}. */
   public void awaitFirstConnection() throws InterruptedException {
     if (context.config().initialConnect() != InitialConnect.ASYNC) {
       context.status().await(context.status()::connectedOnce, -1);
@@ -117,7 +117,7 @@ public final class Delivery implements AutoCloseable {
     return context;
   }
 
-  /** The {@code .target} of the slot; null in memory. */
+  /** The slot's {@code .target} file, or null for an in-memory ring. */
   public SlotTargetFile targetFile() {
     return targetFile;
   }
@@ -142,7 +142,7 @@ public final class Delivery implements AutoCloseable {
   }
 
   /**
-   * As {@link #awaitAcked(long)}, for at most so many milliseconds.
+   * As {@link #awaitAcked(long)}, for at most {@code millis} milliseconds.
    *
    * @return whether it was acknowledged
    */
@@ -152,7 +152,7 @@ public final class Delivery implements AutoCloseable {
         .await(() -> ring.ackedFsn() >= fsn, MILLISECONDS.toNanos(Math.max(0, millis)));
   }
 
-  /** Age of the oldest frame that is not acknowledged, 0 when there is none. */
+  /** Age of the oldest unacknowledged frame, or 0 if there is none. */
   public long oldestUnackedMillis() {
     long oldest = ring.ackedFsn() + 1;
     return oldest > ring.publishedFsn()
@@ -181,7 +181,7 @@ public final class Delivery implements AutoCloseable {
     return context.counters();
   }
 
-  /** Throws SENDER_CLOSED once it is being closed. */
+  /** Throws SENDER_CLOSED once closing has begun. */
   public void checkOpen() {
     if (closing.get()) {
       throw context.status().closed();
@@ -222,7 +222,7 @@ public final class Delivery implements AutoCloseable {
     } catch (SfException e) {
       // The terminal error is thrown last, and only if it has not been reported.
       failure = context.status().terminalError().isPresent() ? null : e;
-    } catch (RuntimeException | Error e) { // thread, ring and slot are given back all the same
+    } catch (RuntimeException | Error e) { // still release the thread, ring and slot
       failure = closeFailure(e);
     }
     SfException atRelease = release(StopSignal.Stop.CLOSE);
@@ -273,7 +273,7 @@ public final class Delivery implements AutoCloseable {
       failure = closeAndCatch(alsoClosed);
     }
     if (!stopped) {
-      // Taking segments from a running reader could end the whole process.
+      // Releasing segments while the loop reads them could crash the JVM.
       LOG.error("sender '{}': its thread did not end; ring and slot stay open", context.name());
       return failure;
     }

@@ -22,7 +22,7 @@ import org.questdbsf.target.SlotTarget;
 public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   protected final SenderConfig config;
   protected EngineContext context = EngineContext.shared();
-  protected AdmissionCheck admission; // null where nobody gave one
+  protected AdmissionCheck admission; // null if not set
   protected SenderErrorHandler errorHandler;
   protected Slot slot;
   protected DeadLetterSink deadLetters;
@@ -67,56 +67,59 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     return self();
   }
 
-  /** The bytes this ring shares with others; default: {@code sf_max_total_bytes} of its own. */
+  /**
+   * Sets a budget shared with other rings; default: a private one of {@code sf_max_total_bytes}.
+   */
   public B budget(SegmentBudget budget) {
     this.budget = Objects.requireNonNull(budget, "budget");
     return self();
   }
 
-  /** Sets the maintainer that does the file work; default: the context's. */
+  /** Sets the keeper that does the file work; default: the context's. */
   public B keeper(SegmentKeeper keeper) {
     this.keeper = Objects.requireNonNull(keeper, "keeper");
     return self();
   }
 
   /**
-   * The slot to send, already open; it is closed with the delivery, also when that cannot be
-   * opened. Default: {@code sf_dir}/{@code sender_id} where {@code sf_dir} is set, else a ring in
-   * memory.
+   * Sets an open slot to send. The delivery closes the slot, even if the delivery fails to open.
+   * Default: {@code sf_dir}/{@code sender_id} if {@code sf_dir} is set, otherwise an in-memory
+   * ring.
    */
   public B openedSlot(Slot slot) {
     this.slot = Objects.requireNonNull(slot, "slot");
     return self();
   }
 
-  /** Name of the sender in logs, threads and dead letters; default: the slot's, or a number. */
+  /** Sets the sender's name in logs, threads and dead letters; default: the slot's, or a number. */
   public B name(String name) {
     this.name = Objects.requireNonNull(name, "name");
     return self();
   }
 
-  /** Where dropped frames are kept; default: beside the slot, or nowhere for a ring in memory. */
+  /** Sets the sink for dropped frames; default: beside the slot, or none for an in-memory ring. */
   public B deadLetters(DeadLetterSink deadLetters) {
     this.deadLetters = Objects.requireNonNull(deadLetters, "deadLetters");
     return self();
   }
 
   /**
-   * What {@code .target} of the slot says; written before the first frame, and again when the cap
-   * of a server becomes known. Default: what the settings say, without tables.
+   * Sets the contents of the slot's {@code .target} file. The file is written before the first
+   * frame, and again when a server's cap becomes known. Default: derived from the settings, without
+   * tables.
    */
   public B target(SlotTarget target) {
     this.target = Objects.requireNonNull(target, "target");
     return self();
   }
 
-  /** Shared with the senders that this one takes over from; default: one of its own. */
+  /** Sets the outage clock shared with this sender's predecessors; default: a new one. */
   public B outages(OutageClock outages) {
     this.outages = Objects.requireNonNull(outages, "outages");
     return self();
   }
 
-  /** How often a connection may be tried; default: one of its own. */
+  /** Sets the rate limiter for connection attempts; default: a new one. */
   public B pacer(ReconnectPacer pacer) {
     this.pacer = Objects.requireNonNull(pacer, "pacer");
     return self();
@@ -126,7 +129,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     return keeper != null ? keeper : SegmentKeeper.of(context);
   }
 
-  /** Where the frames are to go. */
+  /** Returns the destination of the frames. */
   protected final SlotTarget target() {
     return target != null ? target : SlotTarget.of(config, List.of(), "questdb-sf");
   }

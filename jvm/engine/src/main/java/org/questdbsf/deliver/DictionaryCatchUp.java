@@ -17,7 +17,7 @@ final class DictionaryCatchUp {
   private final MessageEncoder encoder = new MessageEncoder();
 
   /**
-   * @param onSent run for each dictionary message, when it is sent
+   * @param onSent runs after each dictionary message is sent
    */
   DictionaryCatchUp(Runnable onSent) {
     this.onSent = onSent;
@@ -26,7 +26,7 @@ final class DictionaryCatchUp {
   /**
    * Sends the symbols of a dictionary below {@code end}.
    *
-   * @return false, with nothing sent, when a single one is larger than the server's cap
+   * @return false, with nothing sent, if a single symbol exceeds the server's cap
    */
   boolean send(AdmittedConnection admitted, SymbolDictionary dictionary, int end) {
     int cap = admitted.connection().maxBatchBytes();

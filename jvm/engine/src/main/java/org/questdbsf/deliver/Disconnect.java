@@ -1,24 +1,24 @@
 package org.questdbsf.deliver;
 
 /**
- * Why a connection was given up.
+ * The reason for a disconnect.
  *
- * @param kind what it means for the host
- * @param cause for display
- * @param pauseMillis how long to wait before the next connection, besides all pacing
+ * @param kind determines how the host is ranked
+ * @param cause a description for display
+ * @param pauseMillis the delay before the next connection, in addition to pacing
  */
 record Disconnect(Kind kind, String cause, long pauseMillis) {
-  /** What it means for the host. */
+  /** The kind of disconnect, which determines how the host is ranked. */
   enum Kind {
     /** The host or the network failed; try other hosts first. */
     TRANSPORT,
     /** A frame is at fault, not the host. */
     FRAME,
-    /** Nothing is wrong: a connection has one dictionary, and the next frame needs an empty one. */
+    /** Not a failure: a connection has one dictionary, and the next frame needs an empty one. */
     DICTIONARY,
-    /** The host does not take writes: like a role reject. */
+    /** The host refuses writes. Treated as a role rejection. */
     HOST_REFUSES,
-    /** The head frame is larger than the host takes. */
+    /** The head frame exceeds the host's cap. */
     CAP
   }
 

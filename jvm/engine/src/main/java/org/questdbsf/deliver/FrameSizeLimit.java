@@ -22,12 +22,13 @@ public final class FrameSizeLimit {
   private final IntConsumer onChange;
   private final Map<Endpoint, Integer> stated = new HashMap<>();
   private volatile int smallest;
-  private volatile int largest; // 0 until all hosts have stated theirs
+  private volatile int largest; // 0 until all hosts have advertised a cap
 
   /**
-   * @param maxFrameBytes what fits a segment
-   * @param hosts how many there are
-   * @param remembered the smallest cap seen earlier, or 0; holds until all hosts have stated theirs
+   * @param maxFrameBytes the largest frame that fits a segment
+   * @param hosts the number of hosts
+   * @param remembered the smallest cap seen earlier, or 0; applies until all hosts have advertised
+   *     a cap
    * @param onChange receives the smallest cap when it changes, to persist it
    */
   public FrameSizeLimit(int maxFrameBytes, int hosts, int remembered, IntConsumer onChange) {
@@ -38,7 +39,7 @@ public final class FrameSizeLimit {
     this.onChange = onChange;
   }
 
-  /** A host stated its cap; 0: it did not. */
+  /** Records a host's cap, which is 0 if it advertised none. */
   void seen(Endpoint host, int cap) {
     if (cap < LEAST) {
       return;
@@ -57,18 +58,18 @@ public final class FrameSizeLimit {
     }
   }
 
-  /** The smallest cap that holds, or 0. */
+  /** The smallest cap in effect, or 0 if none is known. */
   public int smallest() {
     return smallest;
   }
 
-  /** The most bytes a new frame may have. */
+  /** The maximum size of a new frame, in bytes. */
   public int limit() {
     int cap = smallest;
     return cap == 0 ? Math.min(maxFrameBytes, UNTIL_SEEN) : limit(cap);
   }
 
-  /** Whether all hosts have stated their caps, and a frame of so many bytes is above each. */
+  /** Whether all hosts have advertised a cap and a frame of this size is too large for each. */
   public boolean fitsNoHost(long bytes) {
     int cap = largest;
     return cap != 0 && bytes > limit(cap);

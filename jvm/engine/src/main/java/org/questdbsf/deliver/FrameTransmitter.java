@@ -18,8 +18,8 @@ import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
 
 /**
- * Sends frames on one connection after another, from the first unacknowledged one on, and reads the
- * replies. One for the life of a loop; loop's thread only.
+ * Sends frames and reads replies. Each connection starts at the first unacknowledged frame. One
+ * instance per loop; loop's thread only.
  */
 final class FrameTransmitter {
   private static final int FRAMES_BETWEEN_MAIL = 16;
@@ -31,7 +31,7 @@ final class FrameTransmitter {
 
   private static final long CLOSE_MILLIS = 1000;
 
-  /** Servers acknowledge what one read brought at once; one that does not is not waited for. */
+  /** The maximum wait for an OK between frames. Servers normally acknowledge after each read. */
   private static final long ACK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long DISCARD_MILLIS = 250;
@@ -95,10 +95,10 @@ final class FrameTransmitter {
   }
 
   /**
-   * Sends on a connection until it is given up.
+   * Sends frames until the connection must end.
    *
-   * @return why it was, or null when the loop is to stop; the connection is closed then
-   * @throws TerminalFailure when the loop cannot go on; the caller closes the connection
+   * @return the reason to disconnect, or null if the loop is stopping and the connection is closed
+   * @throws TerminalFailure if the loop cannot continue; the caller closes the connection
    */
   Disconnect serve(AdmittedConnection next) throws TerminalFailure, InterruptedException {
     admitted = next;
@@ -141,7 +141,7 @@ final class FrameTransmitter {
         continue;
       }
       if (acks.awaitsLook() && endsConnection(event)) {
-        // What was acknowledged before is accepted first: it need not be sent again.
+        // Resolve the undecided OKs first, to avoid resending their frames.
         Disconnect disconnect = lookSince(clock.nanoTime());
         if (disconnect != null) {
           return disconnect;
@@ -271,7 +271,7 @@ final class FrameTransmitter {
   private Disconnect lookAgain() throws TerminalFailure, InterruptedException {
     long now = clock.nanoTime();
     if (acks.isLookDue(now)) {
-      return lookSince(now); // what is acknowledged is in the tables only if they are the same now
+      return lookSince(now); // the OKs are valid only if the tables are still the same
     }
     boolean quiet = inFlight.okFsn() + 1 >= inFlight.nextFsn();
     return context.admission().isDue(quiet, now)
@@ -354,7 +354,7 @@ final class FrameTransmitter {
     long now = clock.nanoTime();
     keepalive.sent(now);
     if (audit.isInGroup()) {
-      keepalive.progressed(now); // nothing of a group is acknowledged before its end
+      keepalive.progressed(now); // the server acknowledges a group only at its end
     }
     return null;
   }
@@ -408,7 +408,7 @@ final class FrameTransmitter {
     for (Mailbox.Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
       if (event.connection() == admitted.number() && event instanceof Mailbox.Reply reply) {
         if (polite && read(reply.reply()) != null) {
-          return; // refused: nothing behind it is read
+          return; // ignore all replies after a refusal
         }
       }
     }

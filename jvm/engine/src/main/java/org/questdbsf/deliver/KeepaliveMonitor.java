@@ -3,12 +3,14 @@ package org.questdbsf.deliver;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a connection has gone without an acknowledgement for too long, and when to send a
- * PING: each second without one, or earlier where the time-out is short, while frames are
- * unacknowledged (servers flush their acknowledgements on it), and in durable mode every keepalive
- * interval while confirmations are pending. Only acknowledgements count: a server that answers
- * PINGs may never acknowledge a frame. Durable confirmations may take {@link #DURABLE_FACTOR} times
- * as long. One per connection; loop's thread only; times are nanoseconds.
+ * Detects acknowledgement timeouts and schedules PINGs, which make servers flush their
+ * acknowledgements. While frames are unacknowledged, a PING is due after each second without
+ * progress, or sooner if the timeout is short. While durable acks are pending, a PING is due every
+ * keepalive interval.
+ *
+ * <p>Only acknowledgements count as progress: a server may answer PINGs and never acknowledge a
+ * frame. Durable acks may take {@link #DURABLE_FACTOR} times the timeout. One per connection;
+ * loop's thread only; times are nanoseconds.
  */
 final class KeepaliveMonitor {
   /** The action that is due. */
@@ -41,18 +43,18 @@ final class KeepaliveMonitor {
     this.lastPing = now;
   }
 
-  /** A message was sent. */
+  /** Records that a message was sent. */
   void sent(long now) {
     lastOutbound = now;
   }
 
-  /** A PING was sent. */
+  /** Records that a PING was sent. */
   void pinged(long now) {
     lastOutbound = now;
     lastPing = now;
   }
 
-  /** Whether anything sent is unacknowledged now. */
+  /** Records whether any sent frame is unacknowledged. */
   void unacknowledged(boolean any, long now) {
     if (any && !waiting) {
       waitingSince = now;
@@ -60,19 +62,19 @@ final class KeepaliveMonitor {
     waiting = any;
   }
 
-  /** An acknowledgement went further, or a frame was sent that is not to be acknowledged yet. */
+  /** Restarts the timeout after a new acknowledgement or after sending a deferred frame. */
   void progressed(long now) {
     waitingSince = now;
   }
 
-  /** What was acknowledged became durable. */
+  /** Records that acknowledged frames became durable. */
   void confirmed(long now) {
     confirmingSince = now;
   }
 
   /**
-   * How long frames have been unacknowledged without progress, or, if that is longer than the
-   * time-out, not durable; 0 when all is well.
+   * Returns how long frames have waited for an OK without progress. If none is waiting, returns the
+   * wait for durable acks once it reaches the timeout, and otherwise 0.
    */
   long waited(long now) {
     if (waiting) {
@@ -110,7 +112,7 @@ final class KeepaliveMonitor {
         : Verdict.NOTHING;
   }
 
-  /** Nanoseconds until {@link #check} may say something else. */
+  /** Nanoseconds until {@link #check} may return a different verdict. */
   long nanosToNextCheck(long now, boolean confirmationsPending) {
     long next = FOREVER;
     if (waiting) {

@@ -14,7 +14,7 @@ import org.questdbsf.net.ws.ServerReply;
  * polls and waits.
  */
 final class Mailbox {
-  /** Something that happened on a connection. */
+  /** An event on a connection. */
   sealed interface Event {
     /** The connection number, used to recognise events from an abandoned connection. */
     int connection();
@@ -27,7 +27,7 @@ final class Mailbox {
   private final ConcurrentLinkedQueue<Event> events = new ConcurrentLinkedQueue<>();
   private volatile Thread waiter;
 
-  /** What a connection reports, addressed to this box. */
+  /** Returns a listener that queues a connection's events in this mailbox. */
   ConnectionEvents eventsOf(int connection) {
     return new ConnectionEvents() {
       @Override
@@ -62,7 +62,7 @@ final class Mailbox {
     }
   }
 
-  /** The oldest event, or null. */
+  /** Removes and returns the oldest event, or null if there is none. */
   Event poll() {
     return events.poll();
   }
@@ -70,13 +70,13 @@ final class Mailbox {
   /**
    * Waits until there is an event or something to do, at most {@code nanos}. May return early.
    *
-   * @param somethingToDo looked at once more after the intention to wait is visible to wakers
+   * @param somethingToDo checked after this thread registers as the waiter, so no wake-up is lost
    */
   void await(long nanos, BooleanSupplier somethingToDo) {
     awaitWake(nanos, () -> !events.isEmpty() || somethingToDo.getAsBoolean());
   }
 
-  /** As {@link #await}, but events already here do not end the wait. */
+  /** As {@link #await}, but queued events do not end the wait. */
   void awaitWake(long nanos, BooleanSupplier done) {
     waiter = Thread.currentThread();
     VarHandle.fullFence();

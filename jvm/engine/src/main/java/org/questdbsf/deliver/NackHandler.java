@@ -49,8 +49,9 @@ final class NackHandler {
   }
 
   /**
-   * @return how the connection is given up: nothing more is read from it
-   * @throws TerminalFailure when the policy, or the poison detector, says so
+   * @return the reason to disconnect; no further replies are read
+   * @throws TerminalFailure if the policy is HALT, the frame is poison, or the outage budget is
+   *     exhausted
    */
   Disconnect onNack(ServerReply.Nack nack, String host) throws TerminalFailure {
     context.counters().serverErrors.increment();
@@ -108,7 +109,7 @@ final class NackHandler {
         try {
           byte[] copy = frameReader.copy(fsn, context.symbols().shipping());
           keptIn = context.deadLetters().store(context.name(), fsn, copy, error);
-        } catch (IOException | RuntimeException e) { // file systems of others throw both
+        } catch (IOException | RuntimeException e) { // third-party file systems throw both
           String why = error.message() + "; not dropped, because it cannot be kept: " + e;
           return refusalRetry.refused(error.withMessage(why), Hope.PASSING);
         }

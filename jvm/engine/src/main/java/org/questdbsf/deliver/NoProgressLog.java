@@ -65,9 +65,9 @@ final class NoProgressLog {
   }
 
   /**
-   * Checks the time that frames have waited.
+   * Checks how long frames have waited.
    *
-   * @return what to warn of, or null
+   * @return the message to log, or null
    */
   String check(long now, long ackedFsn, long publishedFsn) {
     boolean waits = publishedFsn > ackedFsn;

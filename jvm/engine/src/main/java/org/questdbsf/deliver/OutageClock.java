@@ -15,7 +15,7 @@ public final class OutageClock {
   /** The beginning of an outage. */
   record Start(long nanos, Instant at) {}
 
-  private Start running; // null: a server was there
+  private Start running; // null if there is no outage
   private long lastTried;
 
   /**
@@ -30,7 +30,7 @@ public final class OutageClock {
     return running;
   }
 
-  /** A sender goes on trying. */
+  /** Records a connection attempt. */
   synchronized void tried(long now) {
     lastTried = now;
   }

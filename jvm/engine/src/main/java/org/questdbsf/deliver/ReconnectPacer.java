@@ -4,8 +4,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 /**
  * Keeps a sender from hammering its servers, even if each upgrade succeeds and the connection then
- * dies: at most 20 attempts in any second, and once 10 s went by without an acknowledgement, at
- * most one round over the hosts a second. Send loop's thread only; times are nanoseconds.
+ * dies. By default, allows at most 20 attempts in any second. After 10 s without an
+ * acknowledgement, allows at most one round over the hosts per second. Send loop's thread only;
+ * times are nanoseconds.
  */
 public final class ReconnectPacer {
   public static final int MOST_A_SECOND = 20;
@@ -37,10 +38,10 @@ public final class ReconnectPacer {
     return Math.max(0, wait);
   }
 
-  /** An attempt starts. */
+  /** Records the start of an attempt. */
   void attempt(boolean firstOfRound, long now) {
     attempts[made % most] = now;
-    // Wraps long before the int does, and keeps "at least 20 were made".
+    // Wrap to avoid overflow, but keep made >= most once the array is full.
     made = made + 1 == 2 * most ? most : made + 1;
     if (firstOfRound) {
       lastRound = now;
@@ -51,7 +52,7 @@ public final class ReconnectPacer {
     }
   }
 
-  /** Frames were acknowledged. */
+  /** Records that frames were acknowledged. */
   void progressed() {
     noProgress = false;
   }

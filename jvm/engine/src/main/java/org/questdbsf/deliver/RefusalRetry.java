@@ -21,10 +21,13 @@ import org.questdbsf.status.TerminalFailure;
  * Decides whether to retry after the head frame is refused, either by an error frame with a retry
  * policy or by a WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and role
  * changes do not implicate a frame; they are reported if they persist. Transient refusals are
- * retried as long as an outage, {@code reconnect_max_duration_millis}. Loop's thread only.
+ * retried for up to {@code reconnect_max_duration_millis}. Loop's thread only.
  */
 final class RefusalRetry {
-  /** End a plain sender; ordinary strikes for the sink (docs/protocol.md, "Replies"). */
+  /**
+   * Close codes that fail a plain sender but count as ordinary strikes for the sink
+   * (docs/protocol.md, "Replies").
+   */
   private static final Set<Integer> TERMINAL = Set.of(1002, 1003, 1007, 1008, 1009, 1010);
 
   private static final int ABNORMAL = 1006;
@@ -52,7 +55,7 @@ final class RefusalRetry {
     this.frameReader = new FrameReader(context.ring());
   }
 
-  /** The head frame was refused and is to be sent again. */
+  /** Handles a retryable refusal of the head frame. */
   Disconnect refused(SenderError error, Hope hope) throws TerminalFailure {
     long now = context.clock().nanoTime();
     boolean byHost = error.policy() == Policy.RETRY_OTHER;
@@ -74,13 +77,13 @@ final class RefusalRetry {
     if (byHost) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, error.describe());
     }
-    // Refused twice: perhaps another host takes it.
+    // After the second refusal, try another host.
     Disconnect.Kind kind =
         poison.refusals() > 1 ? Disconnect.Kind.TRANSPORT : Disconnect.Kind.FRAME;
     return new Disconnect(kind, error.describe(), poison.pauseMillis());
   }
 
-  /** The connection ended, with or without a close frame. */
+  /** Handles the end of a connection, with or without a close frame. */
   Disconnect closed(CloseInfo info, String host) throws TerminalFailure {
     String text = describe(info);
     boolean frameless = info.code() == CloseInfo.NONE || info.code() == ABNORMAL;
@@ -104,7 +107,7 @@ final class RefusalRetry {
     return new Disconnect(Disconnect.Kind.TRANSPORT, disconnect.cause(), disconnect.pauseMillis());
   }
 
-  /** Nothing was acknowledged for too long, whatever else the server said. */
+  /** Handles an acknowledgement timeout. Other server traffic does not prevent one. */
   Disconnect unacknowledged(String host, boolean durable) throws TerminalFailure {
     long millis = context.config().ackTimeoutMillis();
     String text =
@@ -167,7 +170,7 @@ final class RefusalRetry {
         null);
   }
 
-  /** Frames up to here were accepted or given up. */
+  /** Records that all frames through {@code fsn} were accepted or dropped. */
   void settled(long fsn) {
     poison.settled(fsn);
   }

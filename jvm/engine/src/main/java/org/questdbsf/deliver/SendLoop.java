@@ -26,21 +26,20 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li><b>connecting</b> ({@link Connector}): hosts, back-off, pacing, admission check, head
  *       frame.
- *   <li><b>catching up</b> ({@link DictionaryCatchUp}): before the first frame of a connection, its
- *       symbols.
- *   <li><b>sending</b> ({@link FrameTransmitter}): from {@code ackedFsn + 1} on, whatever the ring
- *       holds.
- *   <li><b>draining</b>: a close frame; the acknowledgements that still come count; nothing is
- *       sent.
- *   <li><b>failed</b>: a {@link TerminalFailure} is latched; frames stay where they are.
+ *   <li><b>catching up</b> ({@link DictionaryCatchUp}): sends earlier symbols before the first
+ *       frame of a connection.
+ *   <li><b>sending</b> ({@link FrameTransmitter}): sends the ring's frames, starting at {@code
+ *       ackedFsn + 1}.
+ *   <li><b>draining</b>: sends only a close frame and processes the remaining acknowledgements.
+ *   <li><b>failed</b>: a {@link TerminalFailure} is latched; frames stay in the ring.
  *   <li>Mailbox: <i>reply</i> (OK, durable ack: {@link AckTracker}; NACK: {@link NackHandler}),
- *       <i>closed</i> ({@link RefusalRetry}), and mere wake-ups: published, writable, stop.
- *   <li>Mail of a connection that was given up is recognised by its number and ignored.
+ *       <i>closed</i> ({@link RefusalRetry}), and wake-ups: published, writable, stop.
+ *   <li>Events from an abandoned connection are recognised by its number and ignored.
  *   <li>The watermark moves only by acknowledgements, by a drop, and past an aborted transaction.
  *   <li>Time: {@link KeepaliveMonitor} bounds each wait; every other wait has an event that ends
  *       it.
- *   <li>Stop interrupts the thread only while it connects or asks the admission check, never at
- *       file work.
+ *   <li>Stop interrupts the thread only while it connects or runs the admission check, never during
+ *       file I/O.
  * </ol>
  */
 public final class SendLoop {
@@ -121,7 +120,7 @@ public final class SendLoop {
       try {
         disconnect = transmitter.serve(admitted);
       } finally {
-        // Closed already when the loop stops; otherwise nothing more is read from it.
+        // Stop reading from the connection. It is already closed if the loop is stopping.
         admitted.connection().abort();
       }
       if (disconnect != null) {
@@ -147,10 +146,10 @@ public final class SendLoop {
   }
 
   /**
-   * Waits until the thread has ended; only then may ring and slot be closed. An interrupt does not
-   * end the wait and is kept.
+   * Waits for the thread to exit. Only then may the ring and slot be closed. Keeps waiting if
+   * interrupted, and restores the interrupt flag.
    *
-   * @return false when it did not end in time: ring and slot must be left alone
+   * @return false on timeout; the ring and slot must then stay open
    */
   public boolean join() {
     boolean interrupted = false;

@@ -26,10 +26,10 @@ import org.questdbsf.table.AdmissionDenied;
  * The dependencies and shared state of a send loop.
  *
  * @param engine provides the clock, threads and network
- * @param name of the slot or lane
- * @param ring where the frames are; the loop is its only consumer
- * @param symbols which frames go by which dictionary
- * @param plan of what was in the ring when it was opened
+ * @param name the name of the slot or lane
+ * @param ring holds the frames; the loop is its only consumer
+ * @param symbols maps frames to dictionaries
+ * @param plan the replay plan for the frames that were in the ring when it was opened
  * @param deadLetters where dropped frames go, or null if they are only reported
  * @param times when frames were published
  * @param sizeLimit receives the batch caps of the servers
@@ -89,7 +89,7 @@ public record SendLoopContext(
     return new TerminalFailure(code, error, cause);
   }
 
-  /** Reports a non-fatal notice. */
+  /** Creates a non-fatal notice. */
   SenderError notice(String message) {
     return new SenderError(
         Category.SCHEMA_MISMATCH,

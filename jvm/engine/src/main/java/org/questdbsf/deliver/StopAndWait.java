@@ -22,7 +22,7 @@ final class StopAndWait {
     suspect = Math.max(suspect, lastFsn);
   }
 
-  /** Frames up to here were accepted or given up. */
+  /** Records that all frames through {@code fsn} were accepted or dropped. */
   void settled(long fsn) {
     if (fsn >= suspect) {
       suspect = NONE;
@@ -33,8 +33,8 @@ final class StopAndWait {
    * Whether a frame may be sent now.
    *
    * @param fsn the next frame
-   * @param okFsn the last frame an OK reached on this connection
-   * @param ackedFsn the last frame that needs not be sent again
+   * @param okFsn the last frame covered by an OK on this connection
+   * @param ackedFsn the last frame that need not be sent again
    */
   boolean maySend(long fsn, long okFsn, long ackedFsn) {
     if (suspect == NONE) {
@@ -44,7 +44,7 @@ final class StopAndWait {
     if (fsn > unit.first()) {
       return true;
     }
-    // In durable mode an OK is not yet an acknowledgement: the suspect waits for that.
+    // In durable mode an OK is not enough: the suspect waits until earlier frames are durable.
     return unit.contains(suspect) ? ackedFsn >= fsn - 1 : okFsn >= fsn - 1;
   }
 }

@@ -3,19 +3,19 @@ package org.questdbsf.deliver;
 import org.questdbsf.runtime.Clock;
 
 /**
- * Signals the loop's thread to stop. The thread is interrupted only inside a region if that is
- * harmless (connecting, asking the admission check), never while it writes a file.
+ * Signals the loop's thread to stop. The thread is interrupted only when that is safe (connecting,
+ * running the admission check), never while it writes a file.
  */
 public final class StopSignal {
-  /** What stopping means for what was sent and not acknowledged. */
+  /** How to treat in-flight frames when stopping. */
   public enum Stop {
-    /** Close politely and count the acknowledgements that still come. */
+    /** Close gracefully and process the remaining acknowledgements. */
     CLOSE,
-    /** Close quickly: nothing may go out later. */
+    /** Close quickly and send nothing more. */
     DISCARD
   }
 
-  /** Work that an interrupt may end. */
+  /** Work that is safe to interrupt. */
   @FunctionalInterface
   interface Interruptible<T, X extends Exception> {
     T run() throws X, InterruptedException;
@@ -48,13 +48,13 @@ public final class StopSignal {
     return stop != null;
   }
 
-  /** How to stop, or null. */
+  /** The requested stop mode, or null if not stopping. */
   Stop how() {
     return stop;
   }
 
   /**
-   * Runs something that {@link #stop} may interrupt. Loop's thread only.
+   * Runs work that {@link #stop} may interrupt. Loop's thread only.
    *
    * @throws InterruptedException when stopping
    */

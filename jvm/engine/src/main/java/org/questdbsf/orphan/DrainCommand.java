@@ -26,16 +26,16 @@ import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.target.SlotTarget;
 
 /**
- * Drains one slot manually: the main class of the standalone jar and what {@code questdb-sf slots
- * drain} starts.
+ * Drains one slot manually. This is the main class of the standalone jar, which {@code questdb-sf
+ * slots drain} starts.
  *
  * <pre>QDB_CLIENT_CONF='ws::addr=HOST:9000;' java -jar questdb-sf-standalone.jar drain SLOT</pre>
  *
  * <p>The connect string comes from the environment, never from the command line, which every user
- * of the host can read. Rejections are treated as the sink does; an outage may last five minutes,
- * or what {@code reconnect_max_duration_millis} says. Progress goes to standard error, one JSON
- * object to standard output at the end. Exit status: 0 drained; 1 the slot was refused, or the
- * server rejected a frame; 2 it could not be done now.
+ * of the host can read. Rejections are handled as in the sink. The outage budget, {@code
+ * reconnect_max_duration_millis}, defaults to five minutes. Progress goes to standard error, one
+ * JSON object to standard output at the end. Exit status: 0 drained; 1 the slot was refused, or the
+ * server rejected a frame; 2 any other failure.
  */
 public final class DrainCommand {
   static final int DRAINED = 0;
@@ -72,13 +72,13 @@ public final class DrainCommand {
     this.progress = progress;
   }
 
-  /** Runs the command line and ends the JVM with its exit status. */
+  /** Runs the command line and exits the JVM with its status. */
   public static void main(String[] args) throws InterruptedException {
     String connectString = System.getenv(SenderConfig.ENVIRONMENT_VARIABLE);
     System.exit(run(args, connectString, System.out, System.err));
   }
 
-  /** The command without the process around it; returns the exit status. */
+  /** Runs the command without exiting the JVM. Returns the exit status. */
   public static int run(
       String[] args, String connectString, PrintStream result, PrintStream progress)
       throws InterruptedException {
@@ -153,7 +153,7 @@ public final class DrainCommand {
     return SenderConfig.of(keys, ConfigPreset.SINK);
   }
 
-  /** Where the slot's frames belong, compared with where they would go. */
+  /** Reads the slot's target and checks it against the configured servers. */
   private Optional<SlotTarget> target(SlotInfo info, SenderConfig config) {
     if (info.target().isEmpty()) {
       return permitted("it does not say where its frames belong (no .target)");

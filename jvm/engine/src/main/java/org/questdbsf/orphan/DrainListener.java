@@ -10,16 +10,18 @@ public interface DrainListener {
   /** Does nothing. */
   DrainListener NONE = new DrainListener() {};
 
-  /** A slot was adopted; frames {@code ackedFsn + 1} to {@code publishedFsn} are to be sent. */
+  /**
+   * Called when a slot is adopted. Frames {@code ackedFsn + 1} to {@code publishedFsn} are pending.
+   */
   default void started(String slot, long ackedFsn, long publishedFsn) {}
 
-  /** All frames of a slot are acknowledged. */
+  /** Called when all frames of a slot are acknowledged. */
   default void drained(String slot, long publishedFsn) {}
 
   /**
-   * A slot could not be drained.
+   * Called when a slot could not be drained.
    *
-   * @param givenUp true if it was marked {@code .failed}; false if it is tried again later
+   * @param givenUp true if it was marked {@code .failed}; false if it will be retried
    */
   default void failed(String slot, SfException error, boolean givenUp) {}
 }

@@ -27,7 +27,7 @@ final class Drainer {
 
   private final Slot slot;
   private final Delivery delivery;
-  private final TableCheck check; // null where nothing says what to ask of the tables
+  private final TableCheck check; // null if the slot has no usable target
 
   private Drainer(Slot slot, Delivery delivery, TableCheck check) {
     this.slot = slot;
@@ -51,8 +51,8 @@ final class Drainer {
       throws InterruptedException {
     Path sfDir = config.sfDir().orElseThrow();
     TableCheck check =
-        check(orphan, config, suspended, context); // first: a target that is refused locks nothing
-    // What an orphan holds is on the disk already: it takes nothing from the lanes' budget.
+        check(orphan, config, suspended, context); // first, so that a refused target locks nothing
+    // An orphan's frames are already on disk, so it does not use the lanes' budget.
     SegmentBudget budget = new SegmentBudget(2 * config.segmentBytes());
     Slot slot =
         Slot.openToLook(
@@ -88,7 +88,7 @@ final class Drainer {
     return check;
   }
 
-  /** Its tables that are suspended; see {@link TableCheck#suspendedTables}. Any thread. */
+  /** The slot's suspended tables; see {@link TableCheck#suspendedTables}. Any thread. */
   Set<String> suspendedTables() {
     return check == null ? Set.of() : check.suspendedTables();
   }
@@ -119,12 +119,12 @@ final class Drainer {
     }
   }
 
-  /** Keeps adopters away from now on, this one included. */
+  /** Marks the slot {@code .failed}, so that all adopters skip it, including this one. */
   void markFailed(SfException error) {
     slot.writeFailed(reason(error));
   }
 
-  /** Leaves a note for display. */
+  /** Writes the error to {@code .last_error}, for display. */
   void noteError(SfException error) {
     slot.writeLastError(reason(error));
   }

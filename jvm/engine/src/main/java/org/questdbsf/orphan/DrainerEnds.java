@@ -48,9 +48,10 @@ final class DrainerEnds {
   }
 
   /**
-   * Waits until all are given back; an interrupt does not end the wait and is kept.
+   * Waits until all slots are released. Keeps waiting if interrupted, and restores the interrupt
+   * flag.
    *
-   * @return whether they are
+   * @return false on timeout
    */
   synchronized boolean await(long millis) {
     long deadline = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);

@@ -31,10 +31,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A huge slot or a slow server does not delay other slots, other pools or {@link #close}.
  *
- * <p>A slot is marked {@code .failed} only for damage that recovery proved and for a frame that the
- * server rejected, and with the plain sender's preset even if the outage budget ran out or a
- * credential was refused. All other failures leave {@code .last_error} and are tried again, less
- * and less often.
+ * <p>A slot is marked {@code .failed} only if recovery proved damage or the server rejected a
+ * frame. With the plain sender's preset, it is also marked if the outage budget runs out,
+ * credentials are refused, or durable acks are unavailable. All other failures leave {@code
+ * .last_error} and are retried with back-off.
  */
 public final class DrainerPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrainerPool.class);
@@ -106,44 +106,47 @@ public final class DrainerPool implements AutoCloseable {
             DrainerThreads.of(context), workers, this::turn, this::untilNextTurn, this::complain);
   }
 
-  /** A pool for the slots in {@code sf_dir} whose frames may go where {@code own} says. */
+  /**
+   * Returns a builder for a pool that adopts the slots in {@code sf_dir} whose target matches
+   * {@code own}.
+   */
   public static DrainerPoolBuilder builder(SenderConfig config, SlotTarget own) {
     return new DrainerPoolBuilder(config, own);
   }
 
-  /** Slots being sent now. */
+  /** The number of slots being drained. */
   public int active() {
     return active.size();
   }
 
-  /** How far the slots being sent now are, by name. */
+  /** The progress of each slot being drained. */
   public List<Progress> progress() {
     return active.stream()
         .map(drainer -> new Progress(drainer.name(), drainer.ackedFsn(), drainer.publishedFsn()))
         .toList();
   }
 
-  /** Slots that were drained. */
+  /** The number of slots that this pool drained. */
   public long succeeded() {
     return succeeded;
   }
 
-  /** Slots that were marked {@code .failed} here. */
+  /** The number of slots that this pool marked {@code .failed}. */
   public long failed() {
     return failed;
   }
 
-  /** Slots in scope that wait for an operator, at the last scan. */
+  /** The number of slots in scope that need an operator, as of the last scan. */
   public int failedSlots() {
     return failedSlots;
   }
 
-  /** Slots in scope that belong to another target, at the last scan. */
+  /** The number of slots in scope that belong to another target, as of the last scan. */
   public int strandedSlots() {
     return strandedSlots;
   }
 
-  /** Tables of the slots being sent now that are suspended; names in lower case. */
+  /** The lower-case names of the suspended tables of the slots being drained. */
   public Set<String> suspendedTables() {
     return active.stream()
         .flatMap(drainer -> drainer.suspendedTables().stream())
@@ -161,7 +164,7 @@ public final class DrainerPool implements AutoCloseable {
       if (scanIsDue()) {
         scan();
       }
-    } catch (RuntimeException | Error e) { // thrown on, it would end adopting for good
+    } catch (RuntimeException | Error e) { // rethrowing would stop adoption permanently
       complain(e);
     }
   }
@@ -176,7 +179,7 @@ public final class DrainerPool implements AutoCloseable {
     return busy ? LOOK_MILLIS : Math.max(1, untilScan);
   }
 
-  /** Whether to scan; where the scan fails, the next one is not made at once. */
+  /** Whether a scan is due. Also schedules the next, so a failed scan is not retried at once. */
   private synchronized boolean scanIsDue() {
     boolean due = !closed && clock.nanoTime() - nextScan >= 0;
     if (due) {
@@ -185,7 +188,7 @@ public final class DrainerPool implements AutoCloseable {
     return due;
   }
 
-  /** There is room for another slot, and what a running scan saw is out of date. */
+  /** Requests a scan because capacity was freed, and invalidates any scan in progress. */
   private synchronized void scanSoon() {
     nextScan = clock.nanoTime();
     ends++;
@@ -215,7 +218,7 @@ public final class DrainerPool implements AutoCloseable {
   private void endNow(Drainer drainer, Runnable how) {
     try {
       how.run();
-    } catch (RuntimeException | Error e) { // a listener's: the slot is given back already
+    } catch (RuntimeException | Error e) { // from a listener; the slot is already released
       complain(e);
     } finally {
       ended(drainer.name());
@@ -281,7 +284,7 @@ public final class DrainerPool implements AutoCloseable {
     long endsBefore = ends;
     OrphanScanner.Scan found = scanner.scan();
     synchronized (this) {
-      if (failed == failedBefore) { // else the scan may not have seen it; the next one does
+      if (failed == failedBefore) { // otherwise the scan's count may be stale
         failedSlots = found.failed();
       }
       strandedSlots = found.stranded();
@@ -291,7 +294,7 @@ public final class DrainerPool implements AutoCloseable {
         .forEach(this::adopt);
   }
 
-  /** Skip if a slot ended since the scan began: it may be this one, and may now be marked. */
+  /** Claims a slot, unless any drainer ended during the scan: the slot may now be marked failed. */
   private synchronized boolean claim(String slot, long endsBefore) {
     boolean room = active.size() + starting.size() < config.maxBackgroundDrainers();
     boolean mayBegin = room && !closed && ends == endsBefore;
@@ -304,7 +307,7 @@ public final class DrainerPool implements AutoCloseable {
       workers.execute(() -> start(orphan));
       begun = true;
     } finally {
-      if (!begun) { // no thread to be had: the next scan finds it again
+      if (!begun) { // no thread available; the next scan retries
         unclaim(orphan.name());
       }
     }
@@ -314,7 +317,7 @@ public final class DrainerPool implements AutoCloseable {
     starting.remove(slot);
   }
 
-  /** Opens a slot, which may read gigabytes, and begins to send it; on a thread of its own. */
+  /** Opens a slot and starts sending. Runs on its own thread, since it may read gigabytes. */
   private void start(OrphanScanner.Orphan orphan) {
     try {
       Drainer drainer = open(orphan);
@@ -364,7 +367,7 @@ public final class DrainerPool implements AutoCloseable {
     return true;
   }
 
-  /** Opening alone is interrupted by close: elsewhere an interrupt would close files. */
+  /** Opens a slot. Close interrupts only this step; elsewhere an interrupt would close files. */
   private Drainer open(OrphanScanner.Orphan orphan) throws InterruptedException {
     synchronized (this) {
       if (closed) {
@@ -378,7 +381,7 @@ public final class DrainerPool implements AutoCloseable {
     } finally {
       synchronized (this) {
         opening.remove(Thread.currentThread());
-        // An interrupt that came too late must not hit what follows.
+        // Clear a late interrupt so that it cannot affect later work.
         Thread.interrupted();
       }
     }

@@ -29,7 +29,7 @@ public final class DrainerPoolBuilder {
     this.own = own;
   }
 
-  /** Where dropped frames are kept; default: beside the slots. */
+  /** Sets the sink for dropped frames; default: beside the slots. */
   public DrainerPoolBuilder deadLetters(DeadLetterSink sink) {
     this.deadLetters = sink;
     return this;
@@ -40,7 +40,7 @@ public final class DrainerPoolBuilder {
     return errorHandlers(slot -> handler);
   }
 
-  /** The same, a handler for each slot by its name; null: the log. */
+  /** Sets a function from slot name to handler. If it returns null, errors are logged. */
   public DrainerPoolBuilder errorHandlers(Function<String, SenderErrorHandler> bySlot) {
     this.errors = bySlot;
     return this;
@@ -63,7 +63,7 @@ public final class DrainerPoolBuilder {
     return this;
   }
 
-  /** Sets the maintainer that does the file work; default: the context's. */
+  /** Sets the keeper that does the file work; default: the context's. */
   public DrainerPoolBuilder keeper(SegmentKeeper shared) {
     this.keeper = shared;
     return this;
@@ -75,7 +75,7 @@ public final class DrainerPoolBuilder {
     return this;
   }
 
-  /** Time between two scans, and the first pause before a slot is tried again. */
+  /** Sets the scan interval, which is also the initial delay before a slot is retried. */
   public DrainerPoolBuilder scanMillis(long millis) {
     this.scanMillis = millis;
     return this;

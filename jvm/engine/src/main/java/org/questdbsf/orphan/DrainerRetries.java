@@ -30,9 +30,9 @@ final class DrainerRetries {
   }
 
   /**
-   * The slot failed.
+   * Records a failure.
    *
-   * @return milliseconds until it may be tried again
+   * @return milliseconds until the slot may be retried
    */
   synchronized long failed(String slot) {
     Retry before = retries.get(slot);
@@ -42,7 +42,7 @@ final class DrainerRetries {
     return delay;
   }
 
-  /** The slot is drained. */
+  /** Clears the back-off of a drained slot. */
   synchronized void forget(String slot) {
     retries.remove(slot);
   }

@@ -20,7 +20,7 @@ final class DrainerThreads {
   private final ThreadPoolExecutor workers =
       new ThreadPoolExecutor(
           0,
-          Integer.MAX_VALUE, // as many as there are pools and slots being opened or given back
+          Integer.MAX_VALUE, // one per pool and per slot being opened or released
           1,
           TimeUnit.SECONDS,
           new SynchronousQueue<>(),
@@ -28,7 +28,7 @@ final class DrainerThreads {
 
   private DrainerThreads() {}
 
-  /** Those of a context. */
+  /** Returns the context's shared instance. */
   static DrainerThreads of(EngineContext context) {
     return SHARED.in(context);
   }

@@ -23,10 +23,10 @@ final class DrainerTurns implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param threads keep the time
-   * @param workers give threads for turns
-   * @param work one turn; throws nothing
-   * @param untilNextMillis time to the next, asked for after each
+   * @param threads provides the timer
+   * @param workers runs the turns
+   * @param work one turn; must not throw
+   * @param untilNextMillis supplies the delay after each turn
    * @param complain receives the reason if no thread is available
    */
   DrainerTurns(
@@ -53,7 +53,7 @@ final class DrainerTurns implements AutoCloseable {
   private void begin() {
     try {
       workers.execute(this::turn);
-    } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread to be had
+    } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available
       complain.accept(e);
       next(NO_THREAD_MILLIS);
     }

@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds unowned slots that contain frames. A slot is a candidate if it is in scope by its name, has
- * segments and no {@code .failed}, and its {@code .target} says that its frames may go where this
- * sender's go. Slots for another target are stranded: counted, and logged once with advice. Takes
- * no lock; one thread.
+ * segments and no {@code .failed}, and its {@code .target} matches this sender's target. Slots for
+ * another target are stranded: counted, and logged once with advice. Takes no lock; not
+ * thread-safe.
  */
 final class OrphanScanner {
   private static final Logger LOG = LoggerFactory.getLogger(OrphanScanner.class);
@@ -31,7 +31,7 @@ final class OrphanScanner {
    *
    * @param candidates slots to drain, by name
    * @param stranded slots for another target
-   * @param failed slots that wait for an operator, those that cannot be looked at among them
+   * @param failed slots that need an operator, including unreadable ones
    */
   record Scan(List<Orphan> candidates, int stranded, int failed) {}
 
@@ -47,13 +47,13 @@ final class OrphanScanner {
   private final Set<String> named = new HashSet<>();
 
   /**
-   * Looks for what a sender may adopt.
+   * Creates a scanner for the slots that a sender may adopt.
    *
-   * @param own where this sender's frames go
+   * @param own this sender's target
    */
   OrphanScanner(SenderConfig config, SlotTarget own, DiskIo io) {
     this.sfDir = config.sfDir().orElseThrow();
-    // A plain sender reopens the slot of its own name; lanes have numbers behind it.
+    // A plain sender reopens the slot named sender_id. Lane slots have a numeric suffix.
     this.ownSlot = config.preset() == ConfigPreset.ENGINE ? config.senderId() : null;
     this.scope =
         switch (config.drainOrphans()) {

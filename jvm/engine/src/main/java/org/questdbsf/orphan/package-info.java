@@ -2,10 +2,10 @@
  * Drains slots that have no owner. {@link org.questdbsf.orphan.DrainerPool} finds them ({@code
  * OrphanScanner}), drains each through a {@code Delivery} ({@code Drainer}), and schedules them
  * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerTurns}, {@code
- * DrainerRetries}, {@code DrainerEnds}); {@link org.questdbsf.orphan.DrainCommand} does it for one
- * slot, by hand.
+ * DrainerRetries}, {@code DrainerEnds}); {@link org.questdbsf.orphan.DrainCommand} drains one slot
+ * manually.
  *
- * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). It delivers what is in a
- * ring. Must not depend on: rows.
+ * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). It delivers frames that
+ * are already in a ring. Must not depend on: rows.
  */
 package org.questdbsf.orphan;

@@ -10,8 +10,8 @@ import org.questdbsf.reject.Refusal.Hope;
 
 /**
  * Selects the {@link Policy} for a refusal: the key of its category, else {@code on_server_error},
- * else the default for its {@link Hope}. {@code NackHandler} in {@code deliver} asks for it and
- * carries it out. Immutable.
+ * else the default for its {@link Hope}. {@code NackHandler} in {@code deliver} applies the policy.
+ * Immutable.
  */
 public final class ErrorPolicy {
   private static final Map<Category, ConnectKey> KEYS =
@@ -28,9 +28,9 @@ public final class ErrorPolicy {
   private final Map<Category, Policy> configured = new EnumMap<>(Category.class);
 
   /**
-   * @param config what the keys say
-   * @param defaults for what no key names
-   * @param canKeep whether there is a place for dropped frames; without, none is dropped by default
+   * @param config supplies the configured policies
+   * @param defaults the policies for unset keys
+   * @param canKeep whether a dead-letter sink exists; if not, nothing is dropped by default
    */
   public ErrorPolicy(SenderConfig config, PolicyDefaults defaults, boolean canKeep) {
     this.defaults = defaults;
@@ -62,7 +62,7 @@ public final class ErrorPolicy {
     };
   }
 
-  /** Of frames that only their own rows are to blame for: others of the sender can go on. */
+  /** The default policy if only the frame's own rows are at fault, so later frames can succeed. */
   private Policy aside() {
     return defaults == PolicyDefaults.ENGINE && canKeep ? Policy.DROP : Policy.HALT;
   }

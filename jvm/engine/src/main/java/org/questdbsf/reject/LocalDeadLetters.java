@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps dropped frames beside the slots, in {@code <sf_dir>/.rejected}: {@code <slot>-<fsn>.qwp}
+ * Stores dropped frames beside the slots, in {@code <sf_dir>/.rejected}: {@code <slot>-<fsn>.qwp}
  * with the message as it was sent, and {@code .txt} with the reason. Files are readable by their
- * owner only, since they hold rows, and appear whole or not at all. The same frame is kept once,
- * also when it is refused again after a crash. A row that was in no frame is {@code
- * <slot>-row-<milliseconds since 1970>.qwp}.
+ * owner only, since they hold rows, and appear atomically. The same frame is stored once, even if
+ * it is refused again after a crash. An oversized row is stored as {@code <slot>-row-<milliseconds
+ * since 1970>.qwp}.
  */
 public final class LocalDeadLetters implements DeadLetterSink {
   private static final Logger LOG = LoggerFactory.getLogger(LocalDeadLetters.class);
@@ -33,7 +33,9 @@ public final class LocalDeadLetters implements DeadLetterSink {
 
   private final Path directory;
 
-  /** Keeps them in {@code .rejected} under a directory of slots; made when first needed. */
+  /**
+   * Creates a sink for {@code .rejected} under {@code sfDir}. Creates the directory on first use.
+   */
   public LocalDeadLetters(Path sfDir) {
     this.directory = sfDir.resolve(".rejected");
   }
@@ -96,7 +98,7 @@ public final class LocalDeadLetters implements DeadLetterSink {
     Path unfinished = file.resolveSibling(file.getFileName() + ".tmp");
     Files.deleteIfExists(unfinished);
     Files.createFile(unfinished, PosixFilePermissions.asFileAttribute(OWNER));
-    // A stream, not a channel: an interrupt must not close it half-way.
+    // Use a stream, because an interrupt would close a channel mid-write.
     try (FileOutputStream out = new FileOutputStream(unfinished.toFile())) {
       out.write(bytes);
       out.getFD().sync();

@@ -4,10 +4,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Counts how often the frame at the head of the line was refused (docs/protocol.md, "Replies"). A
- * refusal that is not caused by a transient server condition is a strike. A frame is poison when it
- * has enough strikes and the first of them is old enough. Reaching the frame with an
- * acknowledgement forgets it; a mere reconnect does not. Send loop's thread only.
+ * Counts how often the head frame was refused (docs/protocol.md, "Replies"). A refusal that is not
+ * caused by a transient server condition is a strike. A frame is poison when it has enough strikes
+ * and the first of them is old enough. Acknowledging the frame resets the count; a reconnect does
+ * not. Send loop's thread only.
  */
 public final class PoisonDetector {
   private static final long NONE = -1;
@@ -56,7 +56,7 @@ public final class PoisonDetector {
     }
   }
 
-  /** Everything up to {@code fsn} is acknowledged, or given up. */
+  /** Records that all frames through {@code fsn} were acknowledged or dropped. */
   public void settled(long fsn) {
     if (suspect != NONE && fsn >= suspect) {
       suspect = NONE;
@@ -65,7 +65,7 @@ public final class PoisonDetector {
     }
   }
 
-  /** Whether both limits are reached. */
+  /** Whether the suspect has enough strikes and the first one is old enough. */
   public boolean isPoison(long now) {
     return suspect != NONE && strikes >= maxStrikes && now - firstStrike >= windowNanos;
   }
@@ -74,7 +74,7 @@ public final class PoisonDetector {
     return refusals;
   }
 
-  /** When the suspect was refused first, in nanoseconds; meaningless without a refusal. */
+  /** When the suspect was first refused, in nanoseconds; meaningless without a refusal. */
   public long firstRefusal() {
     return firstRefusal;
   }

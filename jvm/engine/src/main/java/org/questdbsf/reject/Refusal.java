@@ -18,11 +18,11 @@ public record Refusal(Hope hope, String advice) {
     PASSING,
     /** The cause is unknown. */
     UNCLEAR,
-    /** The same bytes will be refused until somebody changes the table or the server. */
+    /** The same bytes will be refused until the table or the server changes. */
     NONE
   }
 
-  /** A text that servers are known to answer. */
+  /** A known server message prefix and its meaning. */
   private record Known(Category category, String beginning, Refusal meaning) {}
 
   private static final Refusal PASSING = new Refusal(Hope.PASSING, "");
@@ -74,7 +74,7 @@ public record Refusal(Hope hope, String advice) {
           new Known(Category.WRITE_ERROR, "table busy [", PASSING),
           new Known(Category.WRITE_ERROR, "table is dropped [", PASSING));
 
-  /** The meaning of an error frame of this category with this text. */
+  /** Classifies an error frame by its category and message. */
   public static Refusal of(Category category, String text) {
     for (Known known : KNOWN) {
       if (known.category == category && text.startsWith(known.beginning)) {
@@ -84,13 +84,13 @@ public record Refusal(Hope hope, String advice) {
     return switch (category) {
       case SCHEMA_MISMATCH, PARSE_ERROR, SECURITY_ERROR -> FINAL;
       case NOT_WRITABLE -> PASSING;
-      // A connection begins with the whole dictionary.
+      // A new connection resends the whole dictionary.
       case DICTIONARY_GAP -> NEW_CONNECTION;
       default -> UNCLEAR;
     };
   }
 
-  /** The server's message, and what to do about them. */
+  /** Appends the advice, if any, to the server's message. */
   public String explain(String text) {
     return advice.isEmpty() ? text : text + ". " + advice;
   }

@@ -7,16 +7,16 @@ import org.questdbsf.config.Policy;
 /**
  * A refusal by the server, or a sender's terminal error.
  *
- * @param category what kind it is
- * @param policy what was done about it
- * @param status status byte of the server's error frame, 0 to 255; −1 where the error was made here
- * @param messageSequence the server's number of the message on that connection, from 0; −1 where
- *     the error was made here
- * @param fromFsn first frame it is about
- * @param toFsn last frame it is about; below {@code fromFsn} when it is about none
+ * @param category the kind of error
+ * @param policy the policy that was applied
+ * @param status status byte of the server's error frame, 0 to 255; −1 for a client-side error
+ * @param messageSequence the server's number of the message on that connection, from 0; −1 for a
+ *     client-side error
+ * @param fromFsn the first affected frame
+ * @param toFsn the last affected frame; below {@code fromFsn} if there is none
  * @param table the table, or null unless the frame held exactly one
- * @param rows rows in the refused frame, or 0 if that is not known
- * @param message the server's message, or ours; never null
+ * @param rows rows in the refused frame, or 0 if unknown
+ * @param message the server's or the client's message; never null
  * @param endpoint {@code host:port} of the server, or null if none was connected
  * @param at when it was received
  * @param deadLetter where the dropped frame was kept, for display, or null
@@ -69,7 +69,7 @@ public record SenderError(
     return with(category, policy, other, deadLetter);
   }
 
-  /** The same refusal, kept as a dead letter. */
+  /** Returns a copy with the location of the dead letter. */
   public SenderError withDeadLetter(String where) {
     return with(category, policy, message, where);
   }

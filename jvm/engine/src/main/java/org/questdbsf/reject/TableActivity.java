@@ -23,14 +23,14 @@ public final class TableActivity {
 
   private TableActivity() {}
 
-  /** The one for a set of servers. */
+  /** Returns the context's shared instance for these servers. */
   public static TableActivity of(List<Endpoint> endpoints, EngineContext context) {
     return BY_TARGET
         .in(context)
         .computeIfAbsent(List.copyOf(endpoints), key -> new TableActivity());
   }
 
-  /** Rows of these tables were accepted at {@code now} (nanoseconds). */
+  /** Records that rows of these tables were accepted at {@code now} (nanoseconds). */
   public void accepted(List<TableTxn> tables, long now) {
     for (TableTxn table : tables) {
       lastAccepted.put(table.table(), now);
@@ -48,9 +48,9 @@ public final class TableActivity {
   }
 
   /**
-   * These servers acknowledge without naming tables.
+   * Records that these servers acknowledge without naming tables.
    *
-   * @return whether that is new
+   * @return true on the first call only
    */
   public boolean foundNameless() {
     return nameless.compareAndSet(false, true);
@@ -58,7 +58,7 @@ public final class TableActivity {
 
   /** Whether rows of a table were accepted after {@code since} (nanoseconds). */
   public boolean acceptedSince(String table, long since) {
-    // Servers answer with the table's own spelling; a frame may have another. Seldom asked.
+    // The server and the frame may spell the name in different case. Rarely called, so scan.
     return lastAccepted.entrySet().stream()
         .anyMatch(last -> last.getKey().equalsIgnoreCase(table) && last.getValue() - since > 0);
   }

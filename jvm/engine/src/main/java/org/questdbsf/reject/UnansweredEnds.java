@@ -1,10 +1,10 @@
 package org.questdbsf.reject;
 
 /**
- * Counts connections that ended after the same frame was sent, without a reply. One such end is an
- * outage like any other; many in a row may mean that the server cannot read what it gets: it ends a
- * connection whose framing it does not understand without a close frame. The frame is never given
- * up for that, since a broken network looks the same. Loop's thread only.
+ * Counts consecutive connections that ended without a reply to the same frame. A single one is an
+ * ordinary outage. Many may mean that the server cannot parse the framing, in which case it
+ * disconnects without a close frame. The frame is never dropped for this, since a broken network
+ * looks the same. Loop's thread only.
  */
 public final class UnansweredEnds {
   /** Reports after this many consecutive disconnects, then after twice as many, and so on. */
@@ -16,10 +16,9 @@ public final class UnansweredEnds {
   private long firstEnd;
 
   /**
-   * A connection ended at {@code now} (nanoseconds) after the frame at the head of the line was
-   * sent.
+   * Records a disconnect at {@code now} (nanoseconds) after the head frame was sent.
    *
-   * @return how many have ended so in a row
+   * @return the number of consecutive disconnects for this frame
    */
   public int ended(long headFsn, long now) {
     if (suspect != headFsn) {
@@ -31,7 +30,7 @@ public final class UnansweredEnds {
     return ++ends;
   }
 
-  /** When the first connection of the row ended, in nanoseconds. */
+  /** When the first of the consecutive disconnects occurred, in nanoseconds. */
   public long firstEnd() {
     return firstEnd;
   }

@@ -16,20 +16,20 @@ import java.util.stream.Stream;
  * A jar or class directory that contains this library. The version comes from the engine's own
  * resource file, because repackaging replaces the manifest.
  *
- * @param version as the build named it
- * @param place the path of the jar or directory, or its URL where it is no file
+ * @param version the version that the build recorded
+ * @param place the path of the jar or directory, or its URL if it is not a file
  */
 public record BuildInfo(String version, String place) {
   private static final String ENTRY = "org/questdbsf/sender/version.txt";
   private static final BuildInfo LOADED = of(BuildInfo.class.getResource("version.txt"));
 
-  /** The one that the running classes come from. */
+  /** Returns the copy of the library that the running classes come from. */
   public static BuildInfo loaded() {
     return LOADED;
   }
 
   /**
-   * All that a class loader and its parents see, first the one that the running classes come from.
+   * Returns all copies visible to a class loader and its parents, the running copy first.
    *
    * @throws UncheckedIOException if one cannot be read
    */
@@ -44,7 +44,7 @@ public record BuildInfo(String version, String place) {
   private static BuildInfo of(URL entry) {
     try {
       URLConnection connection = entry.openConnection();
-      connection.setUseCaches(false); // a cached jar would stay open, and be read when it is gone
+      connection.setUseCaches(false); // a cached jar would stay open and serve stale data
       try (InputStream in = connection.getInputStream()) {
         String version = new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
         return new BuildInfo(version, placeOf(entry.toString()));
@@ -55,7 +55,8 @@ public record BuildInfo(String version, String place) {
   }
 
   /**
-   * What is around the entry: {@code jar:file:/a/b.jar!/} and {@code file:/a/classes/} as paths.
+   * Returns the jar or directory that contains the entry. Converts {@code jar:file:/a/b.jar!/} and
+   * {@code file:/a/classes/} to paths.
    */
   private static String placeOf(String entry) {
     String around = entry.substring(0, entry.length() - ENTRY.length());
@@ -63,7 +64,7 @@ public record BuildInfo(String version, String place) {
     return whole.startsWith("file:") ? Path.of(URI.create(whole)).toString() : whole;
   }
 
-  /** For messages. */
+  /** Returns the version and location, for display. */
   @Override
   public String toString() {
     return version + " (" + place + ")";

@@ -17,18 +17,18 @@ import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.SenderState;
 
 /**
- * Cuts blocks of rows into frames that fit, encodes them, and appends them to the ring. Where the
- * symbols have become too many, frames go on with an empty dictionary. Producer's thread only;
- * nothing per frame is allocated once the encoder has grown.
+ * Cuts blocks of rows into frames that fit, encodes them, and appends them to the ring. Starts an
+ * empty symbol dictionary when the current one is full. Producer's thread only; nothing per frame
+ * is allocated once the encoder has grown.
  */
 final class FramePublisher {
-  /** What to do with a row that fits no frame: the first of its block that is not published. */
+  /** Handles a row that is too large for a frame. The row is its block's first unpublished row. */
   @FunctionalInterface
   interface OnTooLarge {
     /**
-     * Throws, or has {@linkplain TableBlock#published(int) done} with the row.
+     * Either throws or marks the row as {@linkplain TableBlock#published(int) published}.
      *
-     * @param bytes of a message with this row alone
+     * @param bytes the size of a message with only this row
      */
     void row(TableBlock block, long bytes, SfException tooLarge);
   }
@@ -38,19 +38,19 @@ final class FramePublisher {
   private final SegmentRing ring;
   private final FrameSizeLimit sizeLimit;
   private final SymbolEpochs symbols;
-  private final PlainTables tables; // null where somebody else has the tables checked
+  private final PlainTables tables; // null if the caller supplied the admission check
   private final long deadlineMillis;
   private final MessageEncoder encoder;
   private final RowSize rowSize = new RowSize();
   private final Supplier<String> stallDetail = this::doing;
 
-  private int shippedSymbols; // ids of the current dictionary that are in frames
+  private int shippedSymbols; // number of symbols in the current dictionary already published
   private volatile long appendingSince;
 
   /**
-   * @param context of the loop that sends the frames
+   * @param context the context of the loop that sends the frames
    * @param tables receives the columns of the frames before they are published, or null
-   * @param deadlineMillis longest wait for room, below 0 for none
+   * @param deadlineMillis the maximum wait for ring space; negative for no limit
    */
   FramePublisher(SendLoopContext context, PlainTables tables, long deadlineMillis) {
     this.context = context;
@@ -61,16 +61,16 @@ final class FramePublisher {
     this.shippedSymbols = symbols.inEachFrame() ? symbols.current().size() : 0;
     this.tables = tables;
     this.deadlineMillis = deadlineMillis;
-    // More than a frame may have is never needed.
+    // The buffer never needs to exceed the maximum frame size.
     long room = Math.min(context.config().initBufSize(), ring.maxFrameBytes());
     this.encoder = new MessageEncoder((int) room);
   }
 
   /**
-   * Publishes the ended rows of a block that are not published, and clears it; see {@link
+   * Publishes a block's completed, unpublished rows and clears the block; see {@link
    * Sender#publish}.
    *
-   * @param firstNumber what messages call the first row of the block
+   * @param firstNumber the number of the block's first row in error messages
    * @return FSN of the newest frame
    */
   long publish(TableBlock block, long firstNumber, OnTooLarge onTooLarge)
@@ -100,8 +100,8 @@ final class FramePublisher {
   }
 
   /**
-   * Refuses the open row where no frame takes it: larger than {@link FrameSizeLimit#limit}, which
-   * {@link TableBlock#rowBytes} can only rule out.
+   * Refuses the open row if its exact size exceeds {@link FrameSizeLimit#limit}. {@link
+   * TableBlock#rowBytes} is only an upper bound.
    */
   void checkLargeRow(TableBlock block) throws InterruptedException {
     long bytes = rowSize.messageBytes(block, block.rows());
@@ -113,7 +113,7 @@ final class FramePublisher {
     }
   }
 
-  /** Whether the dictionary should take no more than so many ids. */
+  /** Whether the dictionary is full with {@code ids} symbols. */
   boolean isFull(int ids) {
     return ids >= context.config().maxSymbolsPerSlot()
         || symbols.inEachFrame() && symbols.current().encodedBytes(0, ids) > sizeLimit.limit() / 4;
@@ -124,7 +124,7 @@ final class FramePublisher {
     shippedSymbols = 0;
   }
 
-  /** Behind what recovery left unclear nothing may be appended before it is out of the ring. */
+  /** Waits for the recovered frames that must be acknowledged before any append. */
   private void awaitAppendable() throws InterruptedException {
     long clear = context.plan().appendAfter();
     if (ring.ackedFsn() < clear) {
@@ -142,7 +142,7 @@ final class FramePublisher {
     }
   }
 
-  /** What the send loop is doing, for messages of back-pressure. */
+  /** Describes the send loop's state for back-pressure messages. */
   private String doing() {
     SenderState state = context.status().state();
     String host = state.host() == null ? "no host yet" : "host " + state.host();
@@ -157,7 +157,7 @@ final class FramePublisher {
     };
   }
 
-  /** The end of the next frame; the row itself when no frame takes it. */
+  /** Returns the next frame's end row (exclusive), or {@code from} if that row is too large. */
   private int endOfFrame(TableBlock block, int from, int rows) throws InterruptedException {
     int to = largestFrame(block, from, rows);
     if (to > from) {
@@ -168,14 +168,14 @@ final class FramePublisher {
       awaitFirstCap();
     }
     if (bytes <= sizeLimit.limit()) {
-      // The symbols of other rows before it may be in the way.
+      // The row fits alone, so start a dictionary without the symbols of earlier rows.
       retireSymbols();
       block.moveTo(symbols.current());
     }
     return largestFrame(block, from, rows);
   }
 
-  /** The first server connected may take more than is safe without knowing it. */
+  /** Waits for the first connection if no cap is known. The cap may exceed the default limit. */
   private void awaitFirstCap() throws InterruptedException {
     if (sizeLimit.smallest() == 0) {
       await(() -> context.status().connectedOnce(), "a server to say how large a frame may be");
@@ -191,8 +191,7 @@ final class FramePublisher {
     long bytes = size(block, from, to);
     long aim = Math.min(context.config().frameBytes(), hard);
     if (bytes > aim && to > from + 1) {
-      // Symbols come with each frame: where they are most of it, small frames would be nothing
-      // else.
+      // Raise the target size so that symbols do not dominate the frame.
       aim = Math.min(hard, Math.max(aim, 4 * overhead(block, from, to)));
     }
     while (bytes > aim && to > from + 1) {
@@ -203,7 +202,7 @@ final class FramePublisher {
     return bytes > hard || deltaEnd(block, from, to) > QwpLimits.MAX_SYMBOLS ? from : to;
   }
 
-  /** Bytes of a frame with all rows of a block that are not published, if it were one. */
+  /** Returns the size in bytes of a single frame with all of a block's unpublished rows. */
   long frameBytes(TableBlock block) {
     return size(block, block.published(), block.rows());
   }
@@ -261,7 +260,7 @@ final class FramePublisher {
                         + ", within a segment)"));
   }
 
-  /** Since when the producer has been appending one frame, in nanoseconds; 0 when it is not. */
+  /** Returns when the current append began, in nanoseconds, or 0 if none is in progress. */
   long appendingSince() {
     return appendingSince;
   }

@@ -35,9 +35,9 @@ final class LargeRows {
   }
 
   /**
-   * Drops the first row of a block that is not published.
+   * Drops a block's first unpublished row.
    *
-   * @throws SfException FRAME_TOO_LARGE, as given, where the row is not dropped
+   * @throws SfException FRAME_TOO_LARGE if the row is not dropped
    */
   void setAside(TableBlock block, long bytes, SfException tooLarge) {
     if (policy != Policy.DROP || !context.sizeLimit().fitsNoHost(bytes)) {
@@ -68,7 +68,7 @@ final class LargeRows {
     try {
       byte[] message = message(block);
       return context.deadLetters().store(context.name(), DeadLetterSink.NO_FRAME, message, error);
-    } catch (IOException | RuntimeException e) { // file systems of others throw both
+    } catch (IOException | RuntimeException e) { // third-party file systems throw both
       throw new SfException(
           ErrorCode.FRAME_TOO_LARGE,
           error.message() + "; not dropped, because it cannot be kept: " + e,
@@ -76,7 +76,7 @@ final class LargeRows {
     }
   }
 
-  /** A message with the row and its symbols alone. */
+  /** Encodes a message with only the first unpublished row and its symbols. */
   private static byte[] message(TableBlock block) {
     int row = block.published();
     SymbolDictionary own = SymbolEpochs.dictionary();

@@ -20,14 +20,14 @@ import org.questdbsf.target.SlotTargetFile;
  */
 final class PlainTables {
   private final TableCheck check;
-  private final SlotTargetFile note; // null in memory
+  private final SlotTargetFile note; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
 
-  /** The columns of all blocks of a table: two blocks may have the same one with two types. */
+  /** The columns of all blocks of a table. A column may appear with more than one type. */
   private static final class Known {
     final Set<TableSpec.Column> columns = new LinkedHashSet<>();
     QwpType designated;
-    TableSpec asked; // by whom the frames are that an earlier process left; null where nobody asked
+    TableSpec asked; // the spec that an earlier process recorded in the slot, or null
 
     /** Prefer nanoseconds: a column that accepts them also accepts microseconds. */
     void designated(QwpType type) {
@@ -36,7 +36,8 @@ final class PlainTables {
   }
 
   /**
-   * @param note of the sender's slot: tables of frames that an earlier process left are checked too
+   * @param note the slot's target file, or null; the tables that an earlier process recorded there
+   *     are also checked
    */
   PlainTables(TableCheck check, SlotTargetFile note) {
     this.check = check;
@@ -61,9 +62,9 @@ final class PlainTables {
   }
 
   /**
-   * Asks for the check of a block's columns, before a frame that has new ones is published.
+   * Registers a block's columns for checking. Call it before publishing a frame with new columns.
    *
-   * @throws org.questdbsf.error.SfException DISK_FAILED where the slot cannot note it
+   * @throws org.questdbsf.error.SfException DISK_FAILED if the slot cannot record the columns
    */
   void announce(TableBlock block) {
     Known known = known(block.table());

@@ -10,8 +10,8 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 
 /**
- * The row being written by {@link Sender#table}: values by column, then {@link #at} or {@link
- * #atNow}. A sender has one row at a time, and this object is the same for all of them.
+ * The row started by {@link Sender#table}. Set its columns, then call {@link #at} or {@link
+ * #atNow}. A sender has one open row at a time and reuses this object.
  *
  * <p>Columns that get no value are null in this row; a column set twice keeps its first value. A
  * null reference means null. Setters throw {@link SfException} with NAME_INVALID, TYPE_CONFLICT or
@@ -26,12 +26,12 @@ public final class Row {
     this.writer = writer;
   }
 
-  /** A SYMBOL: a string with few distinct values. */
+  /** Sets a SYMBOL column, for strings with few distinct values. */
   public Row symbol(String column, CharSequence value) {
     return text(column, QwpType.SYMBOL, value);
   }
 
-  /** A VARCHAR. */
+  /** Sets a VARCHAR column. */
   public Row stringColumn(String column, CharSequence value) {
     return text(column, QwpType.VARCHAR, value);
   }
@@ -46,49 +46,49 @@ public final class Row {
     return this;
   }
 
-  /** A BOOLEAN; QuestDB has no null there: a row without a value is false. */
+  /** Sets a BOOLEAN column. The type has no null, so an unset value is false. */
   public Row boolColumn(String column, boolean value) {
     writer.column(column, QwpType.BOOLEAN).putBoolean(value);
     return this;
   }
 
-  /** A BYTE; a row without a value is 0. */
+  /** Sets a BYTE column. An unset value is 0. */
   public Row byteColumn(String column, byte value) {
     return integer(column, QwpType.BYTE, value);
   }
 
-  /** A SHORT; a row without a value is 0. */
+  /** Sets a SHORT column. An unset value is 0. */
   public Row shortColumn(String column, short value) {
     return integer(column, QwpType.SHORT, value);
   }
 
-  /** The smallest int is QuestDB's null and refused. */
+  /** Sets an INT column. Refuses {@code Integer.MIN_VALUE}, which is QuestDB's null. */
   public Row intColumn(String column, int value) {
     return integer(column, QwpType.INT, value);
   }
 
   /**
-   * A whole number, for a new column LONG. An existing column of another number type takes it as
-   * long as the values fit: those beyond the range of BYTE, SHORT and INT, and beyond 2^53 in
-   * DOUBLE, are refused with the table's check or by the server. The smallest long is QuestDB's
-   * null and refused.
+   * Sets an integer value. A new column gets type LONG. An existing column of another numeric type
+   * accepts values that fit. The table check or the server refuses values outside the range of
+   * BYTE, SHORT or INT, or beyond 2^53 for DOUBLE. Refuses {@code Long.MIN_VALUE}, which is
+   * QuestDB's null.
    */
   public Row longColumn(String column, long value) {
     writer.column(column, QwpType.LONG).putWholeNumber(value);
     return this;
   }
 
-  /** A DATE, in milliseconds since 1970. */
+  /** Sets a DATE column, in milliseconds since 1970. */
   public Row dateColumn(String column, long millis) {
     return integer(column, QwpType.DATE, millis);
   }
 
-  /** A CHAR; 0, which is QuestDB's null, and halves of surrogate pairs are refused. */
+  /** Sets a CHAR column. Refuses surrogates and 0, which is QuestDB's null. */
   public Row charColumn(String column, char value) {
     return integer(column, QwpType.CHAR, value);
   }
 
-  /** An IPv4 address, first octet highest, 1 to 2^32 − 1. */
+  /** Sets an IPV4 column. The address is 1 to 2^32 − 1; its first octet is the most significant. */
   public Row ipv4Column(String column, long address) {
     return integer(column, QwpType.IPV4, address);
   }
@@ -98,19 +98,19 @@ public final class Row {
     return this;
   }
 
-  /** A FLOAT; QuestDB reads NaN as null, and infinities too: those are refused. */
+  /** Sets a FLOAT column. NaN means null. Refuses infinities, which QuestDB would read as null. */
   public Row floatColumn(String column, float value) {
     writer.column(column, QwpType.FLOAT).putFloat(value);
     return this;
   }
 
-  /** A DOUBLE; QuestDB reads NaN as null, and infinities too: those are refused. */
+  /** Sets a DOUBLE column. NaN means null. Refuses infinities, which QuestDB would read as null. */
   public Row doubleColumn(String column, double value) {
     writer.column(column, QwpType.DOUBLE).putDouble(value);
     return this;
   }
 
-  /** A DECIMAL of up to 76 digits. */
+  /** Sets a DECIMAL column of up to 76 digits. */
   public Row decimalColumn(String column, BigDecimal value) {
     ColumnBuffer buffer = writer.column(column, QwpType.DECIMAL256);
     if (value == null) {
@@ -121,7 +121,7 @@ public final class Row {
     return this;
   }
 
-  /** A UUID; 80000000-0000-0000-8000-000000000000 is QuestDB's null and refused. */
+  /** Sets a UUID column. Refuses 80000000-0000-0000-8000-000000000000, which is QuestDB's null. */
   public Row uuidColumn(String column, UUID value) {
     ColumnBuffer buffer = writer.column(column, QwpType.UUID);
     if (value == null) {
@@ -132,19 +132,19 @@ public final class Row {
     return this;
   }
 
-  /** A LONG256, lowest 64 bits first. */
+  /** Sets a LONG256 column, lowest 64 bits first. */
   public Row long256Column(String column, long l0, long l1, long l2, long l3) {
     writer.column(column, QwpType.LONG256).putLong256(l0, l1, l2, l3);
     return this;
   }
 
-  /** A GEOHASH of 1 to 60 bits. */
+  /** Sets a GEOHASH column of 1 to 60 bits. */
   public Row geohashColumn(String column, long bits, int precisionBits) {
     writer.column(column, QwpType.GEOHASH).putGeohash(bits, precisionBits);
     return this;
   }
 
-  /** A BINARY; the bytes are copied. */
+  /** Sets a BINARY column. Copies the bytes. */
   public Row binaryColumn(String column, byte[] value) {
     ColumnBuffer buffer = writer.column(column, QwpType.BINARY);
     if (value == null) {
@@ -155,13 +155,13 @@ public final class Row {
     return this;
   }
 
-  /** An array of doubles in row-major order; infinities are refused. */
+  /** Sets a column to an array of doubles in row-major order. Refuses infinities. */
   public Row doubleArrayColumn(String column, double[] flat, int... shape) {
     writer.column(column, QwpType.DOUBLE_ARRAY).putDoubleArray(flat, shape);
     return this;
   }
 
-  /** A TIMESTAMP, or a TIMESTAMP_NANOS where the unit is nanoseconds. */
+  /** Sets a TIMESTAMP column, or a TIMESTAMP_NANOS column if the unit is nanoseconds. */
   public Row timestampColumn(String column, long value, ChronoUnit unit) {
     QwpType type = timestampType(unit);
     writer.column(column, type).putLong(scaled(value, unit));
@@ -169,8 +169,8 @@ public final class Row {
   }
 
   /**
-   * A TIMESTAMP in microseconds; a part below is cut off, as {@code Instant.now()} has it on most
-   * systems. Give nanoseconds to {@link #timestampColumn(String, long, ChronoUnit)} to keep them.
+   * Sets a TIMESTAMP column, truncated to microseconds. {@code Instant.now()} is more precise on
+   * most systems; to keep nanoseconds, use {@link #timestampColumn(String, long, ChronoUnit)}.
    */
   public Row timestampColumn(String column, Instant value) {
     if (value == null) {
@@ -186,21 +186,21 @@ public final class Row {
   }
 
   /**
-   * Ends the row with its designated timestamp, and flushes if that is due. When the flush throws
-   * the row is kept: do not write it again. A time before 1970 or after 9999 (nanoseconds: after
-   * 2261) is refused, and the row then stays open.
+   * Ends the row with its designated timestamp, and auto-flushes if due. If the flush throws, the
+   * row is kept: do not write it again. A time before 1970 or after 9999 (nanoseconds: after 2261)
+   * is refused, and the row then stays open.
    */
   public void at(long timestamp, ChronoUnit unit) throws InterruptedException {
     writer.designated(timestampType(unit)).putLong(scaled(timestamp, unit));
     sender.endRow();
   }
 
-  /** As {@link #at(long, ChronoUnit)}, in microseconds; a part below is cut off. */
+  /** As {@link #at(long, ChronoUnit)}, truncated to microseconds. */
   public void at(Instant timestamp) throws InterruptedException {
     at(micros(timestamp), ChronoUnit.MICROS);
   }
 
-  /** Ends the row; the server gives it its own time. */
+  /** Ends the row and lets the server assign the timestamp. */
   public void atNow() throws InterruptedException {
     sender.endRow();
   }

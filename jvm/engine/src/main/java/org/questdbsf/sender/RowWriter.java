@@ -88,9 +88,9 @@ final class RowWriter {
   }
 
   /**
-   * Ends the row begun.
+   * Ends the open row.
    *
-   * @throws SfException FRAME_TOO_LARGE where no frame takes it; it is still begun then
+   * @throws SfException FRAME_TOO_LARGE if the row is too large for a frame; it then stays open
    */
   void end() throws InterruptedException {
     if (current().rowBytes() > sizeLimit.limit()) {
@@ -103,9 +103,9 @@ final class RowWriter {
     }
   }
 
-  /** Whether the rows gathered should be flushed now. */
+  /** Whether the buffered rows should be flushed now. */
   boolean isFlushDue() {
-    // Sizes cost a walk over the rows; a row more or less does not matter.
+    // Computing the size scans the rows, so do it only periodically.
     boolean weigh = rows % ROWS_BETWEEN_WEIGHINGS == 0;
     if (!config.autoFlush()) {
       if (weigh) {
@@ -145,7 +145,7 @@ final class RowWriter {
     return bytes;
   }
 
-  /** Publishes all ended rows; no row may be begun. What cannot be published is kept. */
+  /** Publishes all completed rows and keeps any that fail. No row may be open. */
   void flush() throws InterruptedException {
     if (row != null) {
       throw new SfException(
@@ -175,7 +175,7 @@ final class RowWriter {
         if (e.code() != ErrorCode.FRAME_TOO_LARGE) {
           throw e;
         }
-        tooLarge = e; // the servers have come to take less than when the row was written
+        tooLarge = e; // the servers lowered their caps after the row was written
       }
     }
     if (tooLarge != null) {
@@ -183,7 +183,7 @@ final class RowWriter {
     }
   }
 
-  /** Publishes all ended rows on close, and discards an open row. */
+  /** Publishes all completed rows on close, and discards an open row. */
   void publishRest() throws InterruptedException {
     cancel();
     if (rows > 0) {

@@ -19,17 +19,17 @@ import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableTypes;
 
 /**
- * Sends rows to QuestDB by way of a store-and-forward ring. Rows go in one by one ({@link #table}),
- * or in whole blocks ({@link #publish}); a background loop sends them, and sends again what was not
- * acknowledged after each reconnect.
+ * Sends rows to QuestDB through a store-and-forward ring. Write rows one by one ({@link #table}),
+ * or in whole blocks ({@link #publish}). A background loop sends them and replays unacknowledged
+ * frames after each reconnect.
  *
  * <p>Unless the builder was given another admission check, tables are checked by SQL before rows go
- * to them. If one would change their values, nothing more is sent, and the sender ends with
+ * to them. If a table would alter the values, the sender stops sending and fails with
  * TABLE_MISMATCH. See {@link TableTypes}.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
  * #discard} and {@link #close} may be called from any thread; the producer must have stopped before
- * {@code close}, which publishes what it left.
+ * {@code close}, which publishes the remaining rows.
  */
 public final class Sender implements AutoCloseable {
   private static final long STALL_MILLIS = 100;
@@ -51,13 +51,13 @@ public final class Sender implements AutoCloseable {
     this.row = new Row(this, rows);
   }
 
-  /** The adopter that belongs to this sender and ends with it. */
+  /** Attaches an adopter, which closes with this sender. */
   void adopt(DrainerPool pool) {
     adopter = pool;
     delivery.closeWith(pool);
   }
 
-  /** A plain sender from a connect string; see {@link SenderBuilder#build}. */
+  /** Creates a plain sender from a connect string; see {@link SenderBuilder#build}. */
   public static Sender fromConfig(String connectString) throws InterruptedException {
     return builder(SenderConfig.parse(connectString)).build();
   }
@@ -66,7 +66,7 @@ public final class Sender implements AutoCloseable {
     return new SenderBuilder(config);
   }
 
-  /** Begins a row; its values follow, then {@link Row#at} or {@link Row#atNow}. */
+  /** Begins a row. Set its columns, then call {@link Row#at} or {@link Row#atNow}. */
   public Row table(String name) {
     delivery.checkOpen();
     rows.begin(name);
@@ -86,7 +86,7 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Publishes all ended rows; with {@code sf_durability=flush} returns when they are on disk.
+   * Publishes all completed rows; with {@code sf_durability=flush} returns when they are on disk.
    *
    * @return FSN of the newest frame published, −1 when there is none
    * @throws SfException as {@link #publish}
@@ -105,14 +105,14 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Flushes, and waits until everything published is acknowledged or dropped. With a slot, or with
-   * dead letters of your own, frames whose rows do not fit the table, and rows that have become too
-   * large for a frame, are kept there ({@code sf_dir/.rejected}) and dealt with: they are not in
-   * the table and not waited for. Compare {@link SenderCounters#rowsDropped} before and after, or
-   * set an error handler. In memory, or with {@code on_server_error=halt}, nothing is dropped and
-   * this throws.
+   * Flushes, and waits until everything published is acknowledged or dropped. With a slot or a
+   * custom dead-letter sink, the sender drops frames that do not fit their table and rows that have
+   * become too large for a frame. It saves them as dead letters (by default in {@code
+   * sf_dir/.rejected}) and does not wait for them. To detect drops, compare {@link
+   * SenderCounters#rowsDropped} before and after, or set an error handler. In memory, or with
+   * {@code on_server_error=halt}, nothing is dropped and this throws.
    *
-   * @return false when that took longer than {@code millis}
+   * @return false if the wait took longer than {@code millis}
    * @throws SfException the terminal error
    */
   public boolean drain(long millis) throws InterruptedException {
@@ -120,8 +120,8 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * The dictionary that new blocks of this sender use. Publishing may begin another; blocks follow
-   * when they are next published. Producer's thread only.
+   * Returns the dictionary for new blocks. Publishing may start a new dictionary; existing blocks
+   * switch to it when they are next published. Producer's thread only.
    */
   public SymbolDictionary dictionary() {
     return context.symbols().current();
@@ -131,7 +131,7 @@ public final class Sender implements AutoCloseable {
    * Records the table requirements in the slot, so that a later adopter also enforces them. Call it
    * before the first row of a table that the target did not name. Has no effect in memory.
    *
-   * @throws SfException DISK_FAILED when it cannot be written to the slot
+   * @throws SfException DISK_FAILED if the requirements cannot be written to the slot
    */
   public void requireTables(Collection<TableSpec> tables) {
     if (delivery.targetFile() != null) {
@@ -139,20 +139,20 @@ public final class Sender implements AutoCloseable {
     }
   }
 
-  /** An empty block for rows of a table, to be handed to {@link #publish}. */
+  /** Creates an empty block for a table's rows. Fill it and pass it to {@link #publish}. */
   public TableBlock newBlock(String table) {
     return new TableBlock(table, dictionary(), context.config().maxNameLen());
   }
 
   /**
-   * Publishes the ended rows of a block in one or more frames and clears it. Waits for room in the
-   * ring, interruptibly. When it throws, the block knows which of its rows are {@linkplain
-   * TableBlock#published() published}; publishing it again goes on with the others.
+   * Publishes the completed rows of a block in one or more frames and clears it. Waits for space in
+   * the ring, interruptibly. If this throws, the block records which of its rows are {@linkplain
+   * TableBlock#published() published}; publishing it again resumes with the remaining rows.
    *
    * @return FSN of the newest frame
-   * @throws SfException FRAME_TOO_LARGE at a row that fits no frame, which {@link #checkRow} would
-   *     have refused: those before it are published; BACKPRESSURE_TIMEOUT, or the terminal error of
-   *     this sender
+   * @throws SfException FRAME_TOO_LARGE for an oversized row that {@link #checkRow} would have
+   *     refused (earlier rows are published); BACKPRESSURE_TIMEOUT, or the terminal error of this
+   *     sender
    */
   public long publish(TableBlock block) throws InterruptedException {
     return publish(block, 0);
@@ -161,7 +161,7 @@ public final class Sender implements AutoCloseable {
   /**
    * As {@link #publish(TableBlock)}.
    *
-   * @param firstNumber what messages call the first row of the block
+   * @param firstNumber the number of the block's first row in error messages
    */
   public long publish(TableBlock block, long firstNumber) throws InterruptedException {
     checkError();
@@ -169,7 +169,7 @@ public final class Sender implements AutoCloseable {
     try {
       return publisher.publish(block, firstNumber, Sender::refuse);
     } catch (SfException e) {
-      // A terminal error ends a wait for room: it counts as seen.
+      // If a terminal error ended the wait for space, throw it and mark it as reported.
       checkError();
       throw e;
     }
@@ -180,8 +180,8 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Waits until a frame is acknowledged (durably, if that was asked for), or dropped after a
-   * refusal as the policy says, which counts as dealt with: see {@link #drain}.
+   * Waits until a frame is acknowledged (durably, if requested) or dropped by the error policy; see
+   * {@link #drain}.
    *
    * @throws SfException the terminal error, or SENDER_CLOSED
    */
@@ -190,7 +190,7 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * As {@link #awaitAcked(long)}, for at most so many milliseconds.
+   * As {@link #awaitAcked(long)}, for at most {@code millis} milliseconds.
    *
    * @return whether it was acknowledged
    */
@@ -198,7 +198,7 @@ public final class Sender implements AutoCloseable {
     return delivery.awaitAcked(fsn, millis);
   }
 
-  /** Most rows that {@link #publish} puts into one frame. */
+  /** The maximum number of rows that {@link #publish} puts into one frame. */
   public int frameRows() {
     return context.config().frameRows();
   }
@@ -216,7 +216,7 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Bytes of a frame with all ended rows of a block that are not published, if it were one.
+   * Returns the size in bytes of a single frame with all of a block's completed, unpublished rows.
    * Producer's thread only.
    */
   public long frameBytes(TableBlock block) {
@@ -232,15 +232,15 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Makes everything published as safe as {@code sf_durability} asks: with {@code flush} it returns
-   * when that is on stable storage, else at once. Producer's thread only.
+   * Applies {@code sf_durability} to all published frames. With {@code flush}, waits until they are
+   * on stable storage; otherwise returns immediately. Producer's thread only.
    */
   public void persist() throws InterruptedException {
     checkError();
     ring.persist();
   }
 
-  /** Waits until everything published is on stable storage; at once for a ring in memory. */
+  /** Waits until all published frames are on stable storage. An in-memory ring does not wait. */
   public void force() throws InterruptedException {
     checkError();
     ring.force();
@@ -261,7 +261,7 @@ public final class Sender implements AutoCloseable {
     return delivery.ackedFsn();
   }
 
-  /** Age of the oldest frame that is not acknowledged, 0 when there is none. Any thread. */
+  /** Age of the oldest unacknowledged frame, or 0 if there is none. Any thread. */
   public long oldestUnackedMillis() {
     return delivery.oldestUnackedMillis();
   }
@@ -271,7 +271,7 @@ public final class Sender implements AutoCloseable {
     return ring.bytesUsed();
   }
 
-  /** How often a producer had to wait for room. Any thread. */
+  /** The number of times the producer waited for ring space. Any thread. */
   public long backpressureStalls() {
     return ring.backpressureStalls();
   }
@@ -281,7 +281,7 @@ public final class Sender implements AutoCloseable {
     return delivery.counters();
   }
 
-  /** The adopter of orphaned slots that {@code drain_orphans} asked for. Any thread. */
+  /** The adopter of orphaned slots, if {@code drain_orphans} enables one. Any thread. */
   public Optional<DrainerPool> drainers() {
     return Optional.ofNullable(adopter);
   }
@@ -313,30 +313,30 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Whether the dictionary has grown so far that the next frame will go by an empty one: {@code
-   * max_symbols_per_slot}, and in a slot, where each frame carries all of it, a quarter of what a
-   * frame may have. A caller with several senders may prefer to open another. Producer's thread
-   * only.
+   * Whether the dictionary is full, so that the next frame starts an empty one. The limit is {@code
+   * max_symbols_per_slot}. In a slot, each frame carries the whole dictionary, so it is also
+   * limited to a quarter of the maximum frame size. A caller with several senders may prefer to
+   * open another. Producer's thread only.
    */
   public boolean mustRetire() {
     return publisher.isFull(dictionary().size());
   }
 
   /**
-   * Stops at once: nothing that is not acknowledged goes out after this returns. Frames in memory
-   * are gone, those in a slot stay for its next owner. Never throws.
+   * Stops immediately; no frame is sent after this returns. Frames in memory are lost, and frames
+   * in a slot remain for its next owner. Never throws.
    */
   public void discard() {
     delivery.discard();
   }
 
   /**
-   * Publishes the rows gathered, waits for acknowledgements up to {@code
-   * close_flush_timeout_millis}, then stops the loop and closes ring or slot. A second call does
-   * nothing.
+   * Publishes the buffered rows, waits for acknowledgements up to {@code
+   * close_flush_timeout_millis}, then stops the loop and closes the ring or slot. A second call
+   * does nothing.
    *
-   * @throws SfException the terminal error, if it has not been reported yet, or why gathered rows
-   *     could not be published
+   * @throws SfException the terminal error, if it has not been reported yet, or the failure to
+   *     publish the buffered rows
    */
   @Override
   public void close() {

@@ -29,8 +29,8 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
    * Opens the ring and starts the send loop. With {@code initial_connect_retry=off} or {@code on}
    * it returns when a server is connected, with {@code async} at once.
    *
-   * @throws org.questdbsf.error.SfException when the slot cannot be opened, or no server is there
-   *     in time
+   * @throws org.questdbsf.error.SfException when the slot cannot be opened, or no server is
+   *     reachable in time
    * @throws InterruptedException when interrupted; nothing is left open
    */
   public Sender build() throws InterruptedException {
@@ -55,7 +55,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     }
   }
 
-  /** A lane waits for room as long as its task runs; a plain sender up to its deadline. */
+  /** A lane waits for ring space as long as its task runs. A plain sender has a deadline. */
   private long appendDeadlineMillis() {
     return config.preset() == ConfigPreset.SINK ? -1 : config.appendDeadlineMillis();
   }

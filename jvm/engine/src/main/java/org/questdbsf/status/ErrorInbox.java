@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * grow and the newest error is the most informative. Without a user handler, each error is logged.
  *
  * <p>Handlers run on threads that all inboxes of a context share and that exist only while there is
- * something to deliver; an inbox uses at most one at a time, so that a slow handler holds up no
+ * something to deliver. An inbox uses at most one thread at a time, so a slow handler delays no
  * other sender.
  */
 public final class ErrorInbox {
@@ -38,9 +38,9 @@ public final class ErrorInbox {
   private boolean dispatching;
 
   /**
-   * @param handler the user's, or null
+   * @param handler the user's handler, or null
    * @param delivered called for each error after the user's handler
-   * @param context whose threads and clock these are
+   * @param context provides the threads and clock
    */
   public ErrorInbox(
       String sender,
@@ -72,12 +72,12 @@ public final class ErrorInbox {
         });
   }
 
-  /** Whether it logs what it is given, having no handler of the user. */
+  /** Whether errors are logged because there is no user handler. */
   public boolean logs() {
     return handler == null;
   }
 
-  /** Puts an error in; any thread, never blocks. */
+  /** Queues an error. Any thread; never blocks. */
   public void offer(SenderError error) {
     synchronized (waiting) {
       if (waiting.size() == capacity) {
@@ -139,8 +139,8 @@ public final class ErrorInbox {
   }
 
   /**
-   * Gives the handler a moment to finish. Called from the handler itself it returns at once. An
-   * interrupt ends the wait and is kept.
+   * Waits briefly for the handler to finish, unless called from the handler itself. If interrupted,
+   * restores the interrupt flag and returns.
    */
   public void close() {
     long end = context.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);

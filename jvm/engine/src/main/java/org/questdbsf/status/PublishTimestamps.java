@@ -11,13 +11,13 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class PublishTimestamps {
   private static final int FRAMES = 4096;
 
-  // Two longs a frame: its FSN plus one (0: none), and the nanoseconds.
+  // Two longs per frame: its FSN plus one (0 if empty) and its publish time in nanoseconds.
   private final AtomicLongArray slots = new AtomicLongArray(2 * FRAMES);
 
-  // Frames of an earlier process count from now.
+  // Fallback for frames without a timestamp. Recovered frames age from construction.
   private volatile long lastKnown;
 
-  /** None yet, at {@code now} (nanoseconds). */
+  /** Creates an empty record at {@code now} (nanoseconds). */
   public PublishTimestamps(long now) {
     lastKnown = now;
   }
@@ -47,8 +47,8 @@ public final class PublishTimestamps {
   }
 
   /**
-   * Nanoseconds when a frame was published; if that was not noted, when the last acknowledged one
-   * was, which is not later.
+   * Returns a frame's publish time in nanoseconds. If none was recorded, returns that of the last
+   * acknowledged frame as a lower bound.
    */
   public long of(long fsn) {
     return of(fsn, lastKnown);

@@ -55,12 +55,12 @@ public final class SenderCounters {
     return framesSent.sum();
   }
 
-  /** Frames sent that had been sent before. */
+  /** Frames that were resent. */
   public long framesReplayed() {
     return framesReplayed.sum();
   }
 
-  /** Frames that the server acknowledged, durably if that was asked for. */
+  /** Frames that the server acknowledged, durably if requested. */
   public long framesAcked() {
     return framesAcked.sum();
   }
@@ -70,45 +70,45 @@ public final class SenderCounters {
     return acksRejected.sum();
   }
 
-  /** Frames given up by policy, or retired because their transaction was never committed. */
+  /** Frames dropped by policy, or retired because their transaction was never committed. */
   public long framesDropped() {
     return framesDropped.sum();
   }
 
-  /** Frames that its slot lacked when it was opened; nobody knows whether they arrived. */
+  /** Frames missing from the slot when it was opened. They may or may not have been delivered. */
   public long framesMissing() {
     return framesMissing.sum();
   }
 
   /**
-   * Rows in frames given up by policy, if that could be read, and rows that had become too large
-   * for a frame.
+   * Rows in frames dropped by policy (if the row count was readable), plus dropped rows that had
+   * become too large for a frame.
    */
   public long rowsDropped() {
     return rowsDropped.sum();
   }
 
-  /** Rows put into the ring. */
+  /** Rows appended to the ring. */
   public long rowsWritten() {
     return rowsWritten.sum();
   }
 
-  /** Frames put into the ring. */
+  /** Frames appended to the ring. */
   public long framesWritten() {
     return framesWritten.sum();
   }
 
-  /** Bytes of frames put into the ring, without segment overhead. */
+  /** Bytes of frames appended to the ring, without segment overhead. */
   public long bytesWritten() {
     return bytesWritten.sum();
   }
 
   /**
-   * Bytes of frames put into the ring that are neither acknowledged nor given up; frames that an
-   * earlier process left are not among them.
+   * Bytes of published frames that are neither acknowledged nor dropped. Excludes frames from an
+   * earlier process.
    */
   public long unackedBytes() {
-    long settled = bytesSettled.sum(); // before what was written, so that it is never above
+    long settled = bytesSettled.sum(); // read first, so it cannot run ahead of bytesWritten
     return Math.max(0, bytesWritten.sum() - settled);
   }
 
@@ -117,7 +117,7 @@ public final class SenderCounters {
     return serverErrors.sum();
   }
 
-  /** Errors that did not fit the inbox. */
+  /** Errors dropped because the inbox was full. */
   public long errorNotificationsDropped() {
     return errorNotificationsDropped.sum();
   }
@@ -127,22 +127,22 @@ public final class SenderCounters {
     return errorNotificationsDelivered.sum();
   }
 
-  /** Milliseconds from publication to acknowledgement, median; 0 before the first. */
+  /** The median time from publication to acknowledgement, in milliseconds; 0 before any ack. */
   public long ackLatencyP50Millis() {
     return ackLatency.getValueAtPercentile(50);
   }
 
-  /** The same, 99th percentile. */
+  /** The 99th percentile of the acknowledgement latency, in milliseconds. */
   public long ackLatencyP99Millis() {
     return ackLatency.getValueAtPercentile(99);
   }
 
-  /** The same, largest. */
+  /** The maximum acknowledgement latency, in milliseconds. */
   public long ackLatencyMaxMillis() {
     return ackLatency.getMaxValue();
   }
 
-  /** All of them by metric name, in the order of the documentation. */
+  /** Returns the counters by metric name, in the documented order. */
   public Map<String, Long> snapshot() {
     Map<String, Long> all = new LinkedHashMap<>();
     all.put("rows_written", rowsWritten());

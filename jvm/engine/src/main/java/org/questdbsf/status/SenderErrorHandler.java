@@ -3,10 +3,9 @@ package org.questdbsf.status;
 import org.questdbsf.reject.SenderError;
 
 /**
- * Receives errors between this sender and its server. Called one error at a time for a sender, on a
- * thread of the engine, never on the producer's or the send loop's: it may be slow (errors that do
- * not fit the inbox meanwhile are dropped, oldest first, and counted) and may close the sender. Its
- * exceptions are logged.
+ * Receives a sender's errors, one at a time. It runs on an engine thread, never on the producer's
+ * or the send loop's, so it may be slow and may close the sender. If the inbox overflows meanwhile,
+ * the oldest errors are dropped and counted. Exceptions from the handler are logged.
  */
 @FunctionalInterface
 public interface SenderErrorHandler {

@@ -8,23 +8,22 @@ import java.time.Instant;
  * @param kind the state
  * @param since when this state began
  * @param cause the most recent problem, or null
- * @param host {@code host:port} of the server connected, or tried last; null before the first
+ * @param host {@code host:port} of the connected or last tried server; null before the first
+ *     attempt
  * @param attempts attempts to connect since the connection was lost; 0 while connected
  */
 public record SenderState(Kind kind, Instant since, String cause, String host, int attempts) {
-  /** From best to worst. */
+  /** The states, from best to worst. */
   public enum Kind {
-    /** Connected, or nothing was to be sent yet. */
+    /** Connected, or the first connection attempt has not finished. */
     OK,
-    /** Connected; the producer waits for room in the ring. */
+    /** Connected; the producer is waiting for space in the ring. */
     BACKPRESSURE,
     /** Connected; frames were sent, and none has been acknowledged for 5 seconds or more. */
     UNANSWERED,
-    /**
-     * The server refuses a frame that is sent again and again, or ends each connection after it.
-     */
+    /** The server keeps refusing a frame, or disconnects each time it is sent. */
     REJECTING,
-    /** Not connected; trying. */
+    /** Disconnected and trying to reconnect. */
     RECONNECTING,
     /** Ended by a terminal error. */
     FAILED

@@ -19,12 +19,12 @@ public final class SenderStatus {
   private final String name;
   private final Clock clock;
   private final Object progress = new Object();
-  private volatile int waiters; // written under progress
+  private volatile int waiters; // written while holding the progress lock
   private volatile boolean connectedOnce;
   private volatile boolean ended;
   private volatile TerminalFailure failure;
   private volatile boolean failureSeen;
-  private SenderState trouble; // in force until frames are acknowledged; the loop's own
+  private SenderState trouble; // applies until frames are acknowledged; loop's thread only
   private volatile SenderState state;
 
   public SenderStatus(String name, Clock clock) {
@@ -33,22 +33,22 @@ public final class SenderStatus {
     this.state = new SenderState(Kind.OK, clock.now(), null, null, 0);
   }
 
-  /** Trying to connect, for {@code cause}; {@code since} is when the outage began. */
+  /** Records a connection attempt during an outage that began at {@code since}. */
   public void reconnecting(Instant since, String cause, String host, int attempts) {
-    // The first attempt ever is no outage, however slow. Nor is the first one after a refusal: it
-    // is part of sending the frame again.
+    // The very first attempt is not an outage, however slow it is. Nor is the first attempt after a
+    // refusal, which is part of the retry.
     boolean tried = attempts > 0;
     if (tried || connectedOnce && trouble == null) {
       state = new SenderState(Kind.RECONNECTING, since, cause, host, attempts);
     }
   }
 
-  /** A server refuses the head frame again and again. */
+  /** Records that a server is refusing the head frame. */
   public void rejecting(String cause, String host) {
     trouble(Kind.REJECTING, clock.now(), cause, host);
   }
 
-  /** Connected, and nothing has been acknowledged for so long, though frames were sent. */
+  /** Records that a connected server has left frames unacknowledged for {@code nanos}. */
   public void unanswered(long nanos, String host) {
     if (trouble == null) {
       Instant since = clock.now().minusNanos(nanos);
@@ -62,14 +62,14 @@ public final class SenderStatus {
     state = trouble;
   }
 
-  /** A server is connected. Trouble stays in force until frames are acknowledged. */
+  /** Records a connection. REJECTING and UNANSWERED persist until frames are acknowledged. */
   public void connected(String host) {
     state = trouble == null ? ok(host) : trouble;
     connectedOnce = true;
     announce();
   }
 
-  /** Frames were acknowledged or given up. */
+  /** Records that frames were acknowledged or dropped. */
   public void progressed() {
     if (trouble != null) {
       trouble = null;
@@ -82,7 +82,7 @@ public final class SenderStatus {
     return new SenderState(Kind.OK, clock.now(), state.cause(), host, 0);
   }
 
-  /** The loop ends for good. */
+  /** Records the loop's terminal failure. */
   public void failed(TerminalFailure why) {
     SenderState now = state;
     state =
@@ -92,7 +92,7 @@ public final class SenderStatus {
     announce();
   }
 
-  /** The loop's thread does nothing more. */
+  /** Records that the loop's thread has finished. */
   public void ended() {
     ended = true;
     announce();
@@ -111,9 +111,9 @@ public final class SenderStatus {
   /**
    * Waits for a condition, which is checked after each step of the loop.
    *
-   * @param nanos longest wait; below 0: no limit
-   * @return whether it holds
-   * @throws SfException the terminal error, or SENDER_CLOSED when the loop ended before it held
+   * @param nanos the timeout; negative for no limit
+   * @return whether the condition is true
+   * @throws SfException the terminal error, or SENDER_CLOSED if the loop ends first
    */
   public boolean await(BooleanSupplier holds, long nanos) throws InterruptedException {
     long end = clock.nanoTime() + nanos;
@@ -130,7 +130,7 @@ public final class SenderStatus {
           if (left <= 0) {
             return false;
           }
-          // Rounded up: a wait of 0 would be one without limit.
+          // Round up, because wait(0) waits forever.
           progress.wait(nanos < 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1);
         }
         return true;
@@ -140,7 +140,7 @@ public final class SenderStatus {
     }
   }
 
-  /** Waits until something holds, the loop has ended, or {@code millis} are over. */
+  /** Waits until a condition is true, the loop ends, or {@code millis} elapse. */
   public boolean awaitQuietly(BooleanSupplier holds, long millis) throws InterruptedException {
     boolean held =
         await(
@@ -167,7 +167,7 @@ public final class SenderStatus {
     return now == null ? Optional.empty() : Optional.of(now.error());
   }
 
-  /** Throws the terminal error, if there is one, and notes that somebody saw it. */
+  /** Throws the terminal error, if there is one, and marks it as reported. */
   public void checkError() {
     TerminalFailure now = failure;
     if (now != null) {
@@ -177,7 +177,7 @@ public final class SenderStatus {
   }
 
   /** Records that the user's handler received an error. */
-  @SuppressWarnings("ReferenceEquality") // the very same error
+  @SuppressWarnings("ReferenceEquality") // compares identity on purpose
   public void delivered(SenderError error) {
     TerminalFailure now = failure;
     if (now != null && now.error() == error) {

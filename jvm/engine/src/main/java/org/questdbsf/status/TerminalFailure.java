@@ -21,7 +21,7 @@ public final class TerminalFailure extends Exception {
     return error;
   }
 
-  /** A fresh exception for one caller: a shared one would show another thread's stack. */
+  /** Creates a new exception per caller, since a shared one would show another thread's stack. */
   public SfException toException(String sender) {
     // Category and policy describe a refusal; for other failures the code is clearer.
     String what = error.status() < 0 ? error.message() : error.describe();

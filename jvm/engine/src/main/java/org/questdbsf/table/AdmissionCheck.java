@@ -8,7 +8,7 @@ import org.questdbsf.net.Endpoint;
  * which calls {@link #admit} on its own thread after each connect, before the first frame.
  */
 public interface AdmissionCheck {
-  /** Lets everything through. */
+  /** Admits every connection. */
   AdmissionCheck ADMIT_ALL =
       new AdmissionCheck() {
         @Override
@@ -38,13 +38,13 @@ public interface AdmissionCheck {
      * table.
      */
     REPLACED,
-    /** The server did not say. */
+    /** The lookup was inconclusive. */
     UNKNOWN
   }
 
   /**
-   * Called on a connection that was admitted, when {@link #version} has grown since: what was
-   * checked on this connection need not be checked again.
+   * Checks new requirements on an admitted connection after {@link #version} has increased. Earlier
+   * checks on this connection need not be repeated.
    *
    * @return whether a table that was checked before has been replaced
    * @throws AdmissionDenied if nothing more may be sent
@@ -66,11 +66,11 @@ public interface AdmissionCheck {
   }
 
   /**
-   * Whether {@link #admitAgain} should be called before the next frame. The loop's thread, before
-   * each frame; cheap.
+   * Whether {@link #admitAgain} should be called before the next frame. Must be cheap: the loop's
+   * thread calls it before each frame.
    *
-   * @param quiet whether all that was sent is acknowledged
-   * @param now nanoseconds of the clock
+   * @param quiet whether all sent frames are acknowledged
+   * @param now the clock's time in nanoseconds
    */
   default boolean isDue(boolean quiet, long now) {
     return false;
@@ -79,16 +79,16 @@ public interface AdmissionCheck {
   /**
    * The maximum age, in nanoseconds, of a lookup reused from another loop.
    *
-   * @param quiet whether all that was sent is acknowledged
+   * @param quiet whether all sent frames are acknowledged
    */
   default long mayBeOld(boolean quiet) {
     return 0;
   }
 
   /**
-   * Called on a connection that was admitted, to see whether what was found still holds.
+   * Verifies that the tables on an admitted connection are unchanged.
    *
-   * @param since the earliest acceptable start of the lookup, by the clock
+   * @param since the earliest acceptable start of the lookup, in clock nanoseconds
    * @throws AdmissionDenied if nothing more may be sent
    */
   default LookResult admitAgain(Endpoint endpoint, long since)
@@ -100,8 +100,8 @@ public interface AdmissionCheck {
   default void onNotice(Consumer<String> listener) {}
 
   /**
-   * Grows when there is more to check than at the last call of {@link #admit} or {@link
-   * #admitMore}. Any thread; cheap: the loop reads it before each frame.
+   * Returns a counter that increases when {@link #admit} or {@link #admitMore} has new requirements
+   * to check. Any thread. Must be cheap: the loop reads it before each frame.
    */
   long version();
 }

@@ -24,7 +24,7 @@ public final class AdmissionDenied extends Exception {
     this.table = table;
   }
 
-  /** A denial because of this table. */
+  /** Creates a denial caused by a table. */
   static AdmissionDenied of(
       boolean terminal, ErrorCode code, String table, String message, Exception cause) {
     return new AdmissionDenied(terminal, table, new SfException(code, message, cause));
@@ -39,7 +39,7 @@ public final class AdmissionDenied extends Exception {
     return table;
   }
 
-  /** What is wrong, and what to do. */
+  /** The error, which describes the problem and the remedy. */
   public SfException error() {
     return (SfException) getCause();
   }

@@ -20,7 +20,9 @@ import org.questdbsf.qwp.QwpType;
  * one by one.
  */
 public final class CreateTable {
-  /** Bytes of a statement in a request; a server's head has 64 KB by default, some proxy's 16. */
+  /**
+   * The maximum encoded statement size. Servers allow 64 KB headers by default, some proxies 16 KB.
+   */
   private static final int MOST_BYTES = 12 * 1024;
 
   private static final int SHOWN_CHARACTERS = 200;
@@ -31,14 +33,14 @@ public final class CreateTable {
   private CreateTable() {}
 
   /**
-   * The statement for a WAL table: with its designated timestamp, its dedup keys, and as many of
-   * the other columns as fit.
+   * Builds the statement for a WAL table with its designated timestamp, its dedup keys, and as many
+   * of the other columns as fit.
    *
    * @param designated name of the designated timestamp
    * @param designatedAt how many of the columns come before it
    * @param ttl such as {@code 30 DAYS} or {@code 2h}, or null
-   * @param dedupKeys columns of DEDUP UPSERT KEYS; the designated timestamp is added if missing, as
-   *     QuestDB demands it; empty: no dedup
+   * @param dedupKeys columns of DEDUP UPSERT KEYS, or empty for no dedup; QuestDB requires them to
+   *     include the designated timestamp
    * @throws SfException CONFIG_INVALID_VALUE, CONFIG_MISSING or NAME_INVALID
    */
   public static String statement(
@@ -115,7 +117,7 @@ public final class CreateTable {
 
   /** Whether the server would create exactly this column from the first row that has it. */
   static boolean isMadeByRows(TableSpec.Column column) {
-    return column.type() != QwpType.LONG_ARRAY // of which QuestDB has no column
+    return column.type() != QwpType.LONG_ARRAY // QuestDB has no such column type
         && column.equals(TableTypes.plain(column.name(), column.type()));
   }
 
@@ -123,12 +125,12 @@ public final class CreateTable {
     return identifier(column.name()) + " " + column.sqlType();
   }
 
-  /** The statement that adds a column, one at a time as WAL tables want it. */
+  /** Builds the statement that adds a column. WAL tables accept only one column per statement. */
   static String addition(String table, TableSpec.Column column) {
     return "ALTER TABLE " + identifier(table) + " ADD COLUMN IF NOT EXISTS " + definition(column);
   }
 
-  /** Bytes of a part of a statement in a request, the comma and blank before it included. */
+  /** The URL-encoded size of a statement fragment, including the preceding comma and space. */
   private static int bytes(CharSequence part) {
     return URLEncoder.encode(part.toString(), StandardCharsets.UTF_8).length() + 4;
   }
@@ -158,7 +160,7 @@ public final class CreateTable {
     return keys;
   }
 
-  /** A name in double quotes. */
+  /** Quotes a name as an SQL identifier. */
   static String identifier(String name) {
     boolean control = name.chars().anyMatch(Character::isISOControl);
     if (name.isEmpty() || control || name.indexOf('"') >= 0) {
@@ -171,7 +173,7 @@ public final class CreateTable {
     return '"' + name + '"';
   }
 
-  /** A text in single quotes. */
+  /** Quotes a string as an SQL literal. */
   static String text(String value) {
     return "'" + value.replace("'", "''") + "'";
   }

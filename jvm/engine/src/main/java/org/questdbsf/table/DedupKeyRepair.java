@@ -20,10 +20,10 @@ import org.questdbsf.runtime.PerContext;
  * Restores the dedup keys of a table that was dropped and that the server recreated from in-flight
  * rows. Without the keys, resent rows would be duplicated.
  *
- * <p>Applies only if the table was to be created with keys, this process has seen it with them, and
- * another table of that name has none at all: a table that is found without keys at first, or with
- * other keys, is left alone. The state is shared by all lanes of a context, since a new lane may be
- * the first to meet the new table. Any thread.
+ * <p>Applies only if the table spec requests creation with keys, this process has seen the table
+ * with those keys, and its replacement has none. A table that never had keys, or has different
+ * keys, is left alone. The state is shared by all lanes of a context, since a new lane may be the
+ * first to meet the new table. Any thread.
  */
 final class DedupKeyRepair {
   private record At(Endpoint endpoint, String table) {}
@@ -44,7 +44,7 @@ final class DedupKeyRepair {
     this.hadKeys = HAD_KEYS.in(sql.context());
   }
 
-  /** Records a table that has the keys it was to be created with. */
+  /** Records the table's identity if it has the requested keys. */
   void note(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
     if (isAskedFor(spec) && TableCompatibility.sameNames(wanted(spec, found), found.dedupKeys())) {
       hadKeys.put(at(endpoint, spec), found.identity());
@@ -82,8 +82,8 @@ final class DedupKeyRepair {
    * Enables the keys and waits until they are visible. A new table's columns also appear with a
    * delay.
    *
-   * @return the table as it is then
-   * @throws AdmissionDenied when the server refuses, or they do not show for 10 s
+   * @return the updated table metadata
+   * @throws AdmissionDenied if the server refuses, or the keys are not visible within 10 s
    */
   TableLookup.Found enable(Endpoint endpoint, TableSpec spec, TableLookup.Found found)
       throws AdmissionDenied, InterruptedException {

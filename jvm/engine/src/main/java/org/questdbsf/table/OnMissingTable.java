@@ -2,13 +2,12 @@ package org.questdbsf.table;
 
 /** How to handle a missing table: {@code on_missing_table}. */
 public enum OnMissingTable {
-  /** Nothing is sent; the sender ends with an error that names the table. */
+  /** Nothing is sent; the sender fails with an error that names the table. */
   FAIL,
-  /** It is created with the requested DDL. */
+  /** The table is created with the requested DDL. */
   CREATE,
   /**
-   * The server makes it when the first rows come, as it does for plain rows. The sink does not ask
-   * for this.
+   * The server creates the table from the first rows. Plain senders use this; the sink does not.
    */
   BY_SERVER
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * legal. Any thread; times are microseconds since 1970.
  */
 public final class RetentionFloor {
-  /** No row is below it. */
+  /** No floor: no timestamp is below this value. */
   public static final long NONE = Long.MIN_VALUE;
 
   private static final long MICROS = 1_000_000L;
@@ -23,7 +23,7 @@ public final class RetentionFloor {
   private volatile ChronoUnit unit = ChronoUnit.HOURS;
 
   /**
-   * Takes over what a check found.
+   * Updates the floor from the result of a table check.
    *
    * @param value TTL in units; 0: none
    * @param unitName HOUR, DAY, WEEK, MONTH or YEAR
@@ -35,7 +35,7 @@ public final class RetentionFloor {
     observe(newestMicros);
   }
 
-  /** Forgets the newest row: the table is a new one. */
+  /** Forgets the newest row after the table was replaced. */
   void forget() {
     newest.set(NONE);
   }
@@ -64,7 +64,7 @@ public final class RetentionFloor {
     return floor.toEpochSecond() * MICROS + Math.floorMod(from, MICROS);
   }
 
-  /** The TTL as people write it, or none. */
+  /** Returns the TTL in readable form, or "none". */
   @Override
   public String toString() {
     return amount == 0 ? "none" : amount + " " + unit.name();

@@ -12,10 +12,10 @@ import org.questdbsf.net.sql.SqlFailure;
 final class SqlErrors {
   private static final int BAD_REQUEST = 400;
 
-  /** Not allowed, or no such service. */
+  /** HTTP statuses for a forbidden request or a missing service. */
   private static final Set<Integer> DENIED = Set.of(403, 404, 405);
 
-  /** What may stand before the reason; the number is that of the server's system. */
+  /** Optional prefixes before the reason. The number is the server's OS error code. */
   private static final Pattern BEFORE =
       Pattern.compile("^(Could not create table, )?(\\[-?\\d+]: )?");
 
@@ -43,18 +43,18 @@ final class SqlErrors {
     return e.httpStatus() == 0 ? said : "HTTP " + e.httpStatus() + ", " + said;
   }
 
-  /** Whether the statement itself is refused: asking again will not help. */
+  /** Whether the server rejected the statement itself, so a retry cannot help. */
   static boolean isFinal(SqlFailure e) {
     String reason = BEFORE.matcher(judged(e)).replaceFirst("");
     return e.httpStatus() == BAD_REQUEST && PASSING.stream().noneMatch(reason::startsWith);
   }
 
-  /** Whether the user may not do this here, or nobody may: asking again will not help. */
+  /** Whether the request is forbidden or the service is missing, so a retry cannot help. */
   static boolean isDenied(SqlFailure e) {
     return DENIED.contains(e.httpStatus());
   }
 
-  /** Whether there is no table of the name that was asked for. */
+  /** Whether the error reports that the table does not exist. */
   static boolean saysMissing(SqlFailure e) {
     return judged(e).startsWith("table does not exist");
   }

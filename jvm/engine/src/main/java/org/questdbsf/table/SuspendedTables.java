@@ -46,8 +46,8 @@ public final class SuspendedTables {
   /**
    * Records the status that a server reported for a table.
    *
-   * @param asked when it was asked: only one of two overlapping lookups counts
-   * @param now when the answer is there, by the same clock
+   * @param asked when the lookup began; only one of two overlapping lookups counts
+   * @param now when the response arrived, on the same clock
    */
   void observe(Endpoint endpoint, String table, boolean suspended, long asked, long now) {
     AtomicBoolean changed = new AtomicBoolean();
@@ -79,7 +79,7 @@ public final class SuspendedTables {
     noticeListener.accept(text);
   }
 
-  /** Which of these tables are suspended on a server; names in lower case, here and there. */
+  /** Returns the given tables that are suspended on a server. All names are in lower case. */
   Set<String> among(Set<String> tables, Endpoint endpoint) {
     return words.entrySet().stream()
         .filter(one -> one.getValue().suspended && one.getKey().endpoint.equals(endpoint))

@@ -18,19 +18,19 @@ import org.questdbsf.runtime.Clock;
  * OkAudit}), and the table identity that SQL reports. Loop's thread only.
  */
 final class TableChangeDetector {
-  /** What a check found under a name. */
+  /** The result of a table's last check. */
   record Seen(String identity, String designated, List<String> dedupKeys) {
     static Seen of(TableLookup.Found found) {
       return new Seen(found.identity(), found.designated(), List.copyOf(found.dedupKeys()));
     }
 
-    /** Servers make tables without keys, and name the designated timestamp themselves. */
+    /** A server-created table has no keys and the default name for its designated timestamp. */
     boolean maybeMadeByServer() {
       return dedupKeys.isEmpty() && SERVERS_DESIGNATED.equalsIgnoreCase(designated);
     }
   }
 
-  /** What a server calls the designated timestamp of a table that it makes for rows. */
+  /** The name of the designated timestamp in a server-created table. */
   private static final String SERVERS_DESIGNATED = "timestamp";
 
   private record At(Endpoint endpoint, String table) {}
@@ -40,7 +40,7 @@ final class TableChangeDetector {
 
   private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Looking takes at most a quarter of the time, however slow the server's SQL is. */
+  /** Lookups take at most a quarter of the time, however slow the server's SQL is. */
   private static final int COST_FACTOR = 4;
 
   private final long quietNanos;
@@ -59,9 +59,9 @@ final class TableChangeDetector {
   }
 
   /**
-   * @param quietNanos how old a lookup may be when nothing is in flight
-   * @param busyNanos how old a lookup may be in any case
-   * @param costFactor a lookup may be so many times as old as it took
+   * @param quietNanos the maximum age of a lookup when nothing is in flight
+   * @param busyNanos the maximum age of a lookup otherwise
+   * @param costFactor the minimum interval between lookups, as a multiple of their duration
    */
   TableChangeDetector(long quietNanos, long busyNanos, int costFactor, Clock clock) {
     this.quietNanos = quietNanos;
@@ -71,7 +71,7 @@ final class TableChangeDetector {
     this.checkedAt = clock.nanoTime();
   }
 
-  /** A table was checked and may be sent to. */
+  /** Records that a table passed its check. */
   void checked(Endpoint endpoint, String table, Seen found) {
     At at = at(endpoint, table);
     seen.put(at, found);
@@ -80,7 +80,7 @@ final class TableChangeDetector {
     checkedAt = clock.nanoTime();
   }
 
-  /** A table is not there, and may be sent to: the server makes it. */
+  /** Records that a table is missing and that the server may create it. */
   void absent(Endpoint endpoint, String table) {
     unknown(endpoint, table);
     absent.add(at(endpoint, table));
@@ -97,17 +97,17 @@ final class TableChangeDetector {
     return seen(endpoint, table) != null || isAbsent(endpoint, table);
   }
 
-  /** The later of a time and the last check: an older lookup knows less than that check. */
+  /** Returns the later of {@code since} and the last check, which supersedes older lookups. */
   long notBefore(long since) {
     return since - checkedAt >= 0 ? since : checkedAt;
   }
 
-  /** When a table was checked last, through a connection that was made for it. */
+  /** When a table was last checked. Each check uses a new connection. */
   long checkedAt() {
     return checkedAt;
   }
 
-  /** The server does not say what the table is. */
+  /** Records that the server provides no metadata for the table. */
   void unknown(Endpoint endpoint, String table) {
     At at = at(endpoint, table);
     seen.remove(at);
@@ -115,7 +115,7 @@ final class TableChangeDetector {
     doubts.remove(at);
   }
 
-  /** What the last check found, or null. */
+  /** The result of the table's last check, or null. */
   Seen seen(Endpoint endpoint, String table) {
     return seen.get(at(endpoint, table));
   }
@@ -128,21 +128,21 @@ final class TableChangeDetector {
         .toList();
   }
 
-  /** An acknowledgement does not account for rows of a table. */
+  /** Records that an acknowledgement did not account for a table's rows. */
   void doubt(Endpoint endpoint, String table) {
     doubts.add(at(endpoint, table));
   }
 
-  /** Whether an acknowledgement has lost rows of the table, and no check has followed. */
+  /** Whether an acknowledgement has failed the audit for this table since its last check. */
   boolean doubted(Endpoint endpoint, String table) {
     return doubts.contains(at(endpoint, table));
   }
 
   /**
-   * All tables were looked at.
+   * Records a lookup of all tables.
    *
-   * @param began when the lookup began, by the clock
-   * @param nanos what a lookup costs, estimated from this one
+   * @param began when the lookup began, in clock nanoseconds
+   * @param nanos the estimated duration of a lookup
    */
   void looked(long began, long nanos) {
     lookedAt = began;
@@ -150,7 +150,7 @@ final class TableChangeDetector {
   }
 
   /**
-   * Whether to look again.
+   * Whether another lookup is due.
    *
    * @param quiet whether nothing is in flight
    */

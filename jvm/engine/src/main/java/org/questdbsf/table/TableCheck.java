@@ -27,15 +27,15 @@ import org.slf4j.LoggerFactory;
  * table changes. {@link TableChangeDetector} decides when to check again, and {@link
  * DedupKeyRepair} repairs a table that the server has recreated.
  *
- * <p>Columns that the rows carry and the table lacks are legal: the server adds them. Where the
- * server gives no access to SQL (401, 403, 404, 405) there is one WARN and rows are sent unchecked,
+ * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If the server
+ * denies access to SQL (401, 403, 404, 405), one warning is logged and rows are sent unchecked,
  * unless a requested guarantee depends on the check, or the rows would spoil a table that the
- * server makes. A table that SQL cannot read is an error: rows sent to it are lost.
+ * server creates. A table that SQL cannot read is an error: rows sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = LoggerFactory.getLogger(TableCheck.class);
 
-  /** Answers of a server that gives this user no SQL. */
+  /** HTTP statuses that mean that this user has no SQL access. */
   private static final List<Integer> NO_SQL = List.of(401, 403, 404, 405);
 
   private record Required(TableSpec spec, long version) {}
@@ -55,14 +55,14 @@ public final class TableCheck implements AdmissionCheck {
   private final TableChangeDetector changes;
   private final DedupKeyRepair repair;
   private Consumer<String> noticeListener = text -> {};
-  private long checkedVersion; // on the connection at hand
+  private long checkedVersion; // on the current connection
 
   /** Checks through {@code /exec} on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
     this(sql, new SuspendedTables());
   }
 
-  /** The same, where several lanes share what they know of suspended tables. */
+  /** Creates a check that shares its record of suspended tables with other lanes. */
   public TableCheck(SqlOverHttp sql, SuspendedTables suspended) {
     this(sql, suspended, new TableChangeDetector(sql.context().clock()));
   }
@@ -101,14 +101,14 @@ public final class TableCheck implements AdmissionCheck {
     return Optional.ofNullable(facts.get(key(table)));
   }
 
-  /** Which rows the table would discard for their age; holds across reconnects. */
+  /** Returns the table's retention floor, which stays valid across reconnects. */
   public RetentionFloor retentionFloor(String table) {
     return floors.computeIfAbsent(key(table), name -> new RetentionFloor());
   }
 
   /**
-   * Which of its tables are suspended on the server it was last admitted to, as of the last lookup
-   * on it; names in lower case. Any thread.
+   * Returns the lower-case names of the checked tables that are suspended on the last admitted
+   * server, as of its latest lookup. Any thread.
    */
   public Set<String> suspendedTables() {
     Endpoint endpoint = admitted;
@@ -180,9 +180,9 @@ public final class TableCheck implements AdmissionCheck {
         TableLookup.TableSummary now = there.get(key(name));
         if (before == null) {
           if (now != null && changes.isAbsent(endpoint, name)) {
-            check(endpoint, table.spec); // made meanwhile: it is the one from now on
+            check(endpoint, table.spec); // created since the last check: track it from now on
           }
-          continue; // or not checked yet, or cannot be
+          continue; // was absent, is not checked yet, or cannot be checked
         }
         if (now != null && before.identity().equals(now.identity())) {
           if (now.suspended() != null) {
@@ -194,7 +194,7 @@ public final class TableCheck implements AdmissionCheck {
         }
       }
     } catch (SqlFailure e) {
-      // Nothing says that a table is gone: rows need not wait for a server too busy for SQL.
+      // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
       LOG.debug("Tables on {} are not looked at again now: {}", endpoint, SqlErrors.of(e));
       cost = clock.nanoTime() - began;
       result = LookResult.UNKNOWN;
@@ -206,7 +206,7 @@ public final class TableCheck implements AdmissionCheck {
 
   private LookResult check(Endpoint endpoint, long above)
       throws AdmissionDenied, InterruptedException {
-    // Read first: a table added meanwhile has a higher version and is asked for again.
+    // Read the version first: a table added concurrently has a higher one and is checked next time.
     long upTo = version.get();
     LookResult result = LookResult.SAME;
     for (Required table : List.copyOf(required.values())) {
@@ -373,7 +373,7 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   private void warnOnce(String what, String format, Object... arguments) {
-    if (sql.context().warnOnce().isFirst(TableCheck.class, what)) { // for all lanes together
+    if (sql.context().warnOnce().isFirst(TableCheck.class, what)) { // once across all lanes
       LOG.warn(format, arguments);
     }
   }

@@ -15,16 +15,16 @@ import org.questdbsf.qwp.QwpType;
 
 /** Compares a table with its requirements. Every mismatch is terminal, because it will persist. */
 final class TableCompatibility {
-  /** What a server calls the designated timestamp of a table that it makes. */
+  /** The name of the designated timestamp in a server-created table. */
   private static final String SERVERS_TIMESTAMP = "timestamp";
 
   private TableCompatibility() {}
 
   /**
-   * Refuses an ordinary column with the name that a server gives to the designated timestamp of a
-   * table that it makes: a table with both cannot be read, and all its rows are lost.
+   * Refuses an ordinary column with the server's default name for the designated timestamp. If the
+   * server creates a table with both, the table is unreadable and all its rows are lost.
    *
-   * @param state why the server may have to make the table
+   * @param state why the server may have to create the table
    */
   static void refuseSecondTimestamp(Endpoint endpoint, TableSpec spec, String state)
       throws AdmissionDenied {

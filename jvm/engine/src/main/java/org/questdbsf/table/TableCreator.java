@@ -45,7 +45,7 @@ final class TableCreator {
           endpoint,
           CreateTable.shown(spec.createDdl()));
     } catch (SqlFailure e) {
-      refused = e; // perhaps another lane was quicker: the second lookup will show
+      refused = e; // another lane may have created it; the lookup below checks
     }
     try {
       Optional<TableLookup.Found> found = lookup.find(endpoint, spec.table());
@@ -80,8 +80,8 @@ final class TableCreator {
   }
 
   /**
-   * Adds the columns for which the statement had no room, but for those that the server makes from
-   * the rows. Another lane may do it as well.
+   * Adds the columns that did not fit the CREATE statement, except those that the server creates
+   * from the rows. Another lane may do this concurrently.
    */
   private TableLookup.Found withAllColumns(
       Endpoint endpoint, TableSpec spec, TableLookup.Found found)

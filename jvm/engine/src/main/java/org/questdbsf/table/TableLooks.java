@@ -25,13 +25,13 @@ import org.questdbsf.runtime.PerContext;
  */
 final class TableLooks {
   /**
-   * What a lookup found.
+   * The result of a lookup.
    *
-   * @param began when it began, by the clock
-   * @param dialed when its connection began to be made
-   * @param nanos what it took
-   * @param names the tables that were looked for, in lower case
-   * @param there those that are there, by these names; null if the lookup failed
+   * @param began when the lookup began, in clock nanoseconds
+   * @param dialed when its connection attempt began
+   * @param nanos its duration
+   * @param names the requested table names, in lower case
+   * @param there the existing tables by lower-case name; null if the lookup failed
    * @param failure why it failed, or null
    */
   record Answer(
@@ -47,7 +47,7 @@ final class TableLooks {
           && names.containsAll(question.tables);
     }
 
-    /** The tables that are there, by their names in lower case. */
+    /** Returns the existing tables by lower-case name. */
     Map<String, TableLookup.TableSummary> tables() throws SqlFailure {
       if (failure != null) {
         throw failure;
@@ -64,7 +64,7 @@ final class TableLooks {
     long dialedSince;
     long began;
     boolean over;
-    Answer answer; // null where its maker did not come to one
+    Answer answer; // null if the lookup was aborted
 
     private Turn(Question first) {
       dialedSince = first.dialedSince;
@@ -87,13 +87,13 @@ final class TableLooks {
   /** The minimum interval between the starts of two lookups. */
   private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Looking takes at most a quarter of the time where the server's SQL is slow, ... */
+  /** Limits lookups to a quarter of the time when the server's SQL is slow. */
   private static final int COST_FACTOR = 4;
 
-  /** ... but no loop waits longer than this for a lookup to begin. */
+  /** The maximum pause between lookups, regardless of their cost. */
   private static final long MOST_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Tables that nobody asked for this long are not looked at any more. */
+  /** A table that is not requested for this long is left out of later lookups. */
   private static final long FORGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final PerContext<Map<Object, TableLooks>> SERVERS =
@@ -103,7 +103,7 @@ final class TableLooks {
   private final Clock clock;
 
   // Guarded by this.
-  private final Map<String, Long> wanted = new HashMap<>(); // by name, when it was asked for
+  private final Map<String, Long> wanted = new HashMap<>(); // last request time by table name
   private Answer last;
   private Turn running;
   private Turn next;
@@ -121,7 +121,7 @@ final class TableLooks {
    * Looks up tables, or reuses the result of another loop's lookup.
    *
    * @param tables names in lower case
-   * @param since the earliest acceptable start of the lookup, by the clock
+   * @param since the earliest acceptable start of the lookup, in clock nanoseconds
    * @param dialedSince the earliest acceptable start of its connection, since the server behind an
    *     address can change
    * @throws SqlFailure when the secret of the connection cannot be resolved
@@ -185,7 +185,7 @@ final class TableLooks {
     }
   }
 
-  /** Waits until it is time; from then on nobody can join. */
+  /** Waits until the lookup may start. No tables can be added to it afterwards. */
   private synchronized void begin(Turn turn) throws InterruptedException {
     for (long left = 1; left > 0; ) {
       left = running == null ? lookAt - clock.nanoTime() : Long.MAX_VALUE;

@@ -22,12 +22,12 @@ import org.questdbsf.net.sql.SqlSession;
  */
 final class TableLookup {
   /**
-   * What the server said.
+   * A table's metadata as reported by the server.
    *
    * @param identity changes when the table is dropped and created again
-   * @param view what it is instead of a table, for display; null for a table
-   * @param designatedType its SQL type, or null without a designated timestamp
-   * @param ttlValue 0: none
+   * @param view the kind of view, for display; null for a table
+   * @param designatedType the designated timestamp's SQL type, or null if there is none
+   * @param ttlValue 0 if there is no TTL
    */
   record Found(
       String table,
@@ -44,10 +44,10 @@ final class TableLookup {
       long newestMicros) {}
 
   /**
-   * What the list of all tables says of one.
+   * A table's entry in {@code tables()}.
    *
-   * @param table as the server writes it
-   * @param suspended null if this server does not say it there
+   * @param table the name as the server spells it
+   * @param suspended null if this server's {@code tables()} lacks the column
    */
   record TableSummary(String table, String identity, Boolean suspended) {}
 
@@ -56,8 +56,8 @@ final class TableLookup {
   private static final int BAD_REQUEST = 400;
 
   /**
-   * Characters, each up to nine bytes of a URL: such a statement stays well below what servers
-   * take.
+   * Characters of table names per query. Even at nine URL-encoded bytes each, the statement stays
+   * well below the server's limit.
    */
   private static final int NAMES_A_QUERY = 3000;
 
@@ -67,7 +67,7 @@ final class TableLookup {
     this.sql = sql;
   }
 
-  /** The table, or empty if it is not there. */
+  /** Returns the table's metadata, or empty if the table does not exist. */
   Optional<Found> find(Endpoint endpoint, String table) throws SqlFailure, InterruptedException {
     SqlResult row = entry(endpoint, table);
     while (!row.rows().isEmpty()) {
@@ -91,7 +91,7 @@ final class TableLookup {
   /**
    * Returns the current identity and status of the named tables.
    *
-   * @return by name in lower case; without those that are not there
+   * @return the existing tables by lower-case name
    */
   static Map<String, TableSummary> look(SqlSession sql, Collection<String> tables, long dialedSince)
       throws SqlFailure, InterruptedException {

@@ -11,12 +11,12 @@ import org.questdbsf.qwp.QwpType;
  * @param table name of the table
  * @param columns columns that the rows carry, without the designated timestamp
  * @param designatedType TIMESTAMP or TIMESTAMP_NANOS; null if the server assigns the time
- * @param createDdl statement that creates the table, made by {@link CreateTable}; null if it may
+ * @param createDdl statement that creates the table, built by {@link CreateTable}; null if it may
  *     not be created
- * @param dedupKeys keys that {@code createDdl} gives the table; a table that is there with other
- *     keys is warned about
+ * @param dedupKeys keys that {@code createDdl} gives the table; an existing table with different
+ *     keys causes a warning
  * @param requireDedup whether a table without dedup keys is refused
- * @param updateKeys keys that the table must have, no more and no fewer; empty: any
+ * @param updateKeys the exact keys that the table must have; empty to accept any
  * @param onMissing how to handle a missing table
  */
 public record TableSpec(
@@ -66,7 +66,7 @@ public record TableSpec(
         OnMissingTable.BY_SERVER);
   }
 
-  /** The same, for rows with other columns. */
+  /** Returns a copy with different columns and designated timestamp type. */
   public TableSpec with(List<Column> columns, QwpType designatedType) {
     return new TableSpec(
         table, columns, designatedType, createDdl, dedupKeys, requireDedup, updateKeys, onMissing);
@@ -81,7 +81,7 @@ public record TableSpec(
     return new Builder(table);
   }
 
-  /** Gathers a {@link TableSpec} and makes the statement that creates the table. */
+  /** Builds a {@link TableSpec}, including its CREATE TABLE statement. */
   public static final class Builder {
     private final String table;
     private final List<Column> columns = new ArrayList<>();
@@ -99,20 +99,20 @@ public record TableSpec(
       this.table = table;
     }
 
-    /** A column whose SQL type follows from its wire type. */
+    /** Adds a column whose SQL type follows from its wire type. */
     public Builder column(String name, QwpType type) {
       return column(name, type, TableTypes.sqlName(type));
     }
 
-    /** A column with an SQL type of its own, such as {@code DECIMAL(18,4)}. */
+    /** Adds a column with an explicit SQL type, such as {@code DECIMAL(18,4)}. */
     public Builder column(String name, QwpType type, String sqlType) {
       columns.add(new Column(name, type, sqlType));
       return this;
     }
 
     /**
-     * The designated timestamp; its name is used only if the table is created, and its place, which
-     * is after the columns so far.
+     * Adds the designated timestamp after the columns added so far. Its name and position matter
+     * only if the table is created.
      */
     public Builder designated(String name, QwpType type) {
       this.designatedAt = columns.size();
@@ -121,13 +121,13 @@ public record TableSpec(
       return this;
     }
 
-    /** HOUR, DAY, WEEK, MONTH or YEAR. */
+    /** Sets the partition unit: HOUR, DAY, WEEK, MONTH or YEAR. */
     public Builder partitionBy(String unit) {
       this.partitionBy = unit;
       return this;
     }
 
-    /** Time to live such as {@code 30 DAYS}, or null for none. */
+    /** Sets the time to live, such as {@code 30 DAYS}, or null for none. */
     public Builder ttl(String text) {
       this.ttl = text;
       return this;
@@ -154,9 +154,9 @@ public record TableSpec(
     }
 
     /**
-     * Checks and builds.
+     * Validates and builds the spec.
      *
-     * @throws org.questdbsf.error.SfException if the table cannot be created as asked for
+     * @throws org.questdbsf.error.SfException if the table cannot be created as requested
      */
     public TableSpec build() {
       List<String> keys = withDesignated(dedupKeys);
@@ -169,7 +169,7 @@ public record TableSpec(
           table, columns, designatedType, ddl, keys, requireDedup, updateKeys, onMissing);
     }
 
-    /** QuestDB demands the designated timestamp among the keys; it may be left out here. */
+    /** Adds the designated timestamp to the keys if it is missing, because QuestDB requires it. */
     private List<String> withDesignated(List<String> keys) {
       if (keys.isEmpty()
           || designated == null

@@ -11,11 +11,11 @@ import org.questdbsf.net.sql.SqlResult;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Empties a table. Rows that are sent afterwards stay: the server keeps the order of the two. */
+/** Truncates a table. The server preserves ordering, so rows sent afterwards are kept. */
 public final class TableTruncation {
   private static final Logger LOG = LoggerFactory.getLogger(TableTruncation.class);
 
-  /** How often to poll for an empty table, and the pause between polls. */
+  /** The maximum number of polls for the truncation to be applied. */
   private static final int LOOKS = 200;
 
   private static final long PAUSE_MILLIS = 50;
@@ -23,12 +23,12 @@ public final class TableTruncation {
   private TableTruncation() {}
 
   /**
-   * Runs TRUNCATE TABLE on the first host that does it; a replica refuses, the next one may not.
-   * Blocking, interruptible.
+   * Runs TRUNCATE TABLE on each host until one succeeds, since replicas refuse it. Blocks
+   * interruptibly.
    *
-   * @param hosts of one database, at least one
-   * @throws SfException TABLE_MISMATCH if a host refuses it and none does it, CONNECT_FAILED if
-   *     none answers
+   * @param hosts the hosts of one database, at least one
+   * @throws SfException if no host succeeds: TABLE_MISMATCH if any refused, CONNECT_FAILED if none
+   *     answered
    */
   public static void run(SqlOverHttp sql, List<Endpoint> hosts, String table)
       throws InterruptedException {
@@ -70,7 +70,7 @@ public final class TableTruncation {
       try {
         SqlResult found = sql.query(host, query);
         if (found.rows().isEmpty()) {
-          return; // not by WAL: it was applied at once
+          return; // not a WAL table: applied immediately
         }
         long applied = ((Number) found.value(0, "writerTxn")).longValue();
         emptied = emptied == null ? ((Number) found.value(0, "sequencerTxn")).longValue() : emptied;

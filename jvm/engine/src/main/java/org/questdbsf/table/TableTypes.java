@@ -10,24 +10,24 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 
 /**
- * Wire types and QuestDB's column types: which type a new column gets, and which existing column
- * takes a value unchanged.
+ * Maps wire types to QuestDB's column types. Selects the type of a new column and decides whether
+ * an existing column stores values unchanged.
  *
- * <p>A server converts far more than fits here, often silently: a LONG in a DOUBLE column loses
- * digits, nanoseconds in a TIMESTAMP column lose three, a text in a CHAR column loses all but its
- * first character. So a pair fits only if every value of the wire type reads back as the same
- * value. A number written out as text does not: it was a number.
+ * <p>The server performs many more conversions than this class allows, often silently: a LONG in a
+ * DOUBLE column loses digits, nanoseconds in a TIMESTAMP column lose three, and a string in a CHAR
+ * column loses all but its first character. So a pair fits only if every value of the wire type
+ * reads back as the same value. A number stored as text does not count as the same value.
  */
 public final class TableTypes {
   private static final Pattern GEOHASH = Pattern.compile("GEOHASH\\((\\d+)([CB])\\)");
   private static final Pattern DECIMAL = Pattern.compile("DECIMAL\\((\\d+),\\s*(\\d+)\\)");
 
-  /** Stands for LONG where the values fit every number type, or are refused by the server. */
+  /** Pseudo-type for LONG values that a numeric column either stores exactly or refuses. */
   private static final String WHOLE_NUMBERS = "whole numbers";
 
   private TableTypes() {}
 
-  /** The type that a new column gets, for wire types that say it all. */
+  /** Returns the default SQL type of a new column with this wire type. */
   public static String sqlName(QwpType type) {
     return switch (type) {
       case TIMESTAMP_NANOS -> "TIMESTAMP_NS";
@@ -43,7 +43,7 @@ public final class TableTypes {
     };
   }
 
-  /** A column of plain rows, with whole numbers told apart that no number type would change. */
+  /** Describes a plain sender's column, marking integers that a narrower type would not alter. */
   public static TableSpec.Column plain(ColumnBuffer column) {
     return column.holdsPlainNumbers()
         ? new TableSpec.Column(column.name(), column.type(), WHOLE_NUMBERS)
@@ -51,8 +51,8 @@ public final class TableTypes {
   }
 
   /**
-   * A column of plain rows. Digits of decimals, precision of geohashes and dimensions of arrays are
-   * those of each frame, and left to the server: it refuses what differs from its column.
+   * Describes a plain sender's column. Decimal digits, geohash precision and array dimensions can
+   * vary by frame. The server checks them and refuses a mismatch.
    */
   static TableSpec.Column plain(String name, QwpType type) {
     String sqlType =
@@ -65,15 +65,14 @@ public final class TableTypes {
   }
 
   /**
-   * Whether a column of the table takes what the rows carry, unchanged. The whole table: wire types
-   * by column types; column types that are not in a row take nothing of its type, although servers
-   * let through what the remarks say.
+   * Whether a table column stores the rows' values unchanged. Each case lists all compatible column
+   * types for a wire type. The comments show what the server does with other column types.
    */
   static boolean fits(TableSpec.Column column, String tableType) {
     String there = tableType.toUpperCase(Locale.ROOT);
     return switch (column.type()) {
       case BOOLEAN -> isOne(there, "BOOLEAN"); // as numbers: 1; as text: true
-      // As times: that many units since 1970; INT as IPV4: its bits; all as texts.
+      // Integers as times: units since 1970; INT as IPV4: its bits; all convert to text.
       case BYTE ->
           isOne(there, "BYTE", "SHORT", "INT", "LONG", "FLOAT", "DOUBLE") || whole(there, 3);
       case SHORT -> isOne(there, "SHORT", "INT", "LONG", "FLOAT", "DOUBLE") || whole(there, 5);
@@ -82,18 +81,19 @@ public final class TableTypes {
       case FLOAT -> isOne(there, "FLOAT", "DOUBLE"); // as integers: NaN is 0; DECIMAL: inf is null
       case DOUBLE -> isOne(there, "DOUBLE"); // as FLOAT: rounded, 1e300 is null
       case SYMBOL -> isOne(there, "SYMBOL", "VARCHAR", "STRING");
-      // As CHAR and GEOHASH: cut; as numbers, times, UUID, LONG256: parsed; as BINARY: its bytes.
+      // As CHAR and GEOHASH: truncated; as numbers, times, UUID, LONG256: parsed; as BINARY: its
+      // bytes.
       case VARCHAR -> isOne(there, "VARCHAR", "STRING", "SYMBOL");
-      case CHAR -> isOne(there, "CHAR"); // as texts: a null, which is sent as 0, becomes U+0000
-      case BINARY -> isOne(there, "BINARY"); // as numbers, DATE and GEOHASH: parsed as a text
-      // As texts: cut to milliseconds. TIMESTAMP_NS ends in 2262: servers refuse what is later.
+      case CHAR -> isOne(there, "CHAR"); // as text: a null, which is sent as 0, becomes U+0000
+      case BINARY -> isOne(there, "BINARY"); // as numbers, DATE and GEOHASH: parsed as text
+      // As text: truncated to milliseconds. TIMESTAMP_NS ends in 2262; servers refuse later times.
       case TIMESTAMP -> isOne(there, "TIMESTAMP", "TIMESTAMP_NS");
-      case TIMESTAMP_NANOS -> isOne(there, "TIMESTAMP_NS"); // as TIMESTAMP: cut to microseconds
+      case TIMESTAMP_NANOS -> isOne(there, "TIMESTAMP_NS"); // as TIMESTAMP: truncated to micros
       case DATE -> isOne(there, "DATE"); // as TIMESTAMP: refused
       case UUID -> isOne(there, "UUID");
       case LONG256 -> isOne(there, "LONG256");
       case IPV4 -> isOne(there, "IPV4");
-      case GEOHASH -> geohashFits(column.sqlType(), there); // as texts: its bits
+      case GEOHASH -> geohashFits(column.sqlType(), there); // as text: its bits
       case DECIMAL64, DECIMAL128, DECIMAL256 -> decimalFits(column.sqlType(), there);
       case DOUBLE_ARRAY -> arrayFits(column.sqlType(), there);
       case LONG_ARRAY -> false; // as DOUBLE[]: the bits of the longs read as doubles
@@ -104,13 +104,13 @@ public final class TableTypes {
     return List.of(types).contains(type);
   }
 
-  /** Whether it is a decimal with so many digits in front of its point. */
+  /** Whether the type is a decimal with at least {@code digits} digits before the point. */
   private static boolean whole(String type, int digits) {
     Matcher m = DECIMAL.matcher(type);
     return m.matches() && Integer.parseInt(m.group(1)) - Integer.parseInt(m.group(2)) >= digits;
   }
 
-  /** As INT, -2^31 is null; as DOUBLE, what is beyond 2^53 is rounded. */
+  /** An INT column turns -2^31 into null, and a DOUBLE column rounds values beyond 2^53. */
   private static boolean longFits(String carried, String there) {
     return isOne(there, "LONG")
         || whole(there, 19)

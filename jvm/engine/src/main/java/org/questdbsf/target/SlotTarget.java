@@ -24,11 +24,11 @@ import org.questdbsf.table.TableSpec;
  *
  * @param targetId {@code target_id} of the sender
  * @param user identity of the sender: {@code basic:NAME}, {@code token} or {@code none}. A token
- *     has no name that may be written down
+ *     has no name that is safe to store
  * @param hosts servers of the sender
  * @param tables the table requirements, which an adopter also enforces
- * @param batchCap smallest cap of a server that was seen, in bytes; 0 if none was
- * @param application what wrote the slot, for display
+ * @param batchCap the smallest server cap seen, in bytes; 0 if unknown
+ * @param application the application that wrote the slot, for display
  * @param writtenOn host that wrote it, for display
  */
 public record SlotTarget(
@@ -65,20 +65,21 @@ public record SlotTarget(
         hostName());
   }
 
-  /** The same with a cap that was seen. */
+  /** Returns a copy with the given batch cap. */
   public SlotTarget withBatchCap(int bytes) {
     return new SlotTarget(targetId, user, hosts, tables, bytes, application, writtenOn);
   }
 
-  /** The same with other tables. */
+  /** Returns a copy with the given tables. */
   public SlotTarget withTables(Collection<TableSpec> others) {
     return new SlotTarget(
         targetId, user, hosts, List.copyOf(others), batchCap, application, writtenOn);
   }
 
   /**
-   * Why frames for this target must not go to another, or empty if they may: both name the same
-   * {@code target_id}, or, where one names none, user and at least one host are the same.
+   * Explains why frames for this target must not go to {@code other}, or returns empty if the
+   * targets match. If both have a {@code target_id}, only the IDs are compared. Otherwise they must
+   * share the user and at least one host.
    */
   public Optional<String> difference(SlotTarget other) {
     if (targetId.isPresent() && other.targetId.isPresent()) {
@@ -122,7 +123,7 @@ public record SlotTarget(
    * Reads the content of {@code .target}.
    *
    * @param slot name of the slot, for messages
-   * @throws SfException SLOT_NEWER_FORMAT or SLOT_REFUSED if it cannot be understood
+   * @throws SfException SLOT_NEWER_FORMAT or SLOT_REFUSED if it cannot be parsed
    */
   public static SlotTarget fromMap(String slot, Map<String, String> map) {
     String format = map.get("format");

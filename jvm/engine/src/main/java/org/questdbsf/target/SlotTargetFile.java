@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@code .target} of a sender's own slot: says where the frames belong, and remembers the
- * smallest batch cap of a server, so that the next owner writes no frame that is too large.
+ * The {@code .target} of a sender's own slot. Records the frames' destination and the smallest
+ * batch cap of a server, so that the next owner writes no frame that is too large.
  */
 public final class SlotTargetFile {
   private static final Logger LOG = LoggerFactory.getLogger(SlotTargetFile.class);
@@ -21,9 +21,9 @@ public final class SlotTargetFile {
   private SlotTarget target; // guarded by this
 
   /**
-   * Writes {@code .target}, before the first frame. Frames that are there already keep the target
-   * they were written for, also when somebody else sends them. A {@code .target} that cannot be
-   * read is left unchanged; a warning is logged.
+   * Writes {@code .target} before the first frame. Existing frames keep their original target, even
+   * if a different sender sends them. A {@code .target} that cannot be read is left unchanged; a
+   * warning is logged.
    */
   public SlotTargetFile(Slot slot, SlotTarget target) {
     this.slot = slot;
