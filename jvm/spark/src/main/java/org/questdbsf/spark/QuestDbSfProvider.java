@@ -11,15 +11,15 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkUse;
 
-/** What {@code format("questdb-sf")} finds. Writes only. */
+/** The write-only data source behind {@code format("questdb-sf")}. */
 public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
 
   /** The name for {@code format(..)}. */
   public static final String SHORT_NAME = "questdb-sf";
 
   /**
-   * Spark 3.5 makes a table in its own catalog without asking the provider for more than its name,
-   * and could neither read nor write it afterwards.
+   * Also refuses catalog tables. Spark 3.5 asks the provider only for its name before it creates
+   * one, and then can neither read nor write it.
    */
   @Override
   public String shortName() {
@@ -27,22 +27,22 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
     return SHORT_NAME;
   }
 
-  /** Spark asks for a schema only where it means to read. */
+  /** Always throws: Spark infers a schema only for reads. */
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
     throw SinkException.of(SparkUse.read());
   }
 
-  /** True: the rows' schema is the writer's, so {@link #getTable} can check it at start. */
+  /** Returns true, so that {@link #getTable} gets the writer's schema and checks it at start. */
   @Override
   public boolean supportsExternalMetadata() {
     return true;
   }
 
   /**
-   * Called for writes, and for reads whose user gave a schema.
+   * Called for writes, and for reads with a user-supplied schema.
    *
-   * @throws SfException SPARK_UNSUPPORTED for a read; else what is wrong with options and schema
+   * @throws SfException SPARK_UNSUPPORTED for a read; other codes for invalid options or schema
    */
   @Override
   public Table getTable(

@@ -49,7 +49,9 @@ final class SfBatchWrite implements BatchWrite {
     }
   }
 
-  /** At least once needs none, and with it a slow commit under speculation kills the job. */
+  /**
+   * At-least-once needs no coordinator. With one, a slow commit under speculation fails the job.
+   */
   @Override
   public boolean useCommitCoordinator() {
     return false;
@@ -62,12 +64,12 @@ final class SfBatchWrite implements BatchWrite {
     }
   }
 
-  /** Never throws. What tasks have written stays: a batch write is not undone. */
+  /** Never throws. Written rows stay: a batch write is not rolled back. */
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
       run.aborted(SfCommitMessage.reports(messages));
-    } catch (RuntimeException e) { // thrown on, it would hide why the job failed
+    } catch (RuntimeException e) { // rethrowing would hide why the job failed
       LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
     }
   }

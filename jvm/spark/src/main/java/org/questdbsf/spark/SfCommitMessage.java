@@ -12,8 +12,8 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * Carries a {@link TaskReport} from a task to the driver. As bytes, since Spark writes it with
- * whatever serializer the user chose, and Kryo cannot write records.
+ * Carries a {@link TaskReport} from a task to the driver. Holds it as bytes, because Spark uses the
+ * user's serializer and Kryo cannot write records.
  */
 final class SfCommitMessage implements WriterCommitMessage {
   private static final long serialVersionUID = 1L;
@@ -25,7 +25,7 @@ final class SfCommitMessage implements WriterCommitMessage {
     try (ObjectOutputStream out = new ObjectOutputStream(buffer)) {
       out.writeObject(report);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // not in memory
+      throw new UncheckedIOException(e); // cannot happen in memory
     }
     this.bytes = buffer.toByteArray();
   }
@@ -42,7 +42,7 @@ final class SfCommitMessage implements WriterCommitMessage {
     try (ObjectInputStream in = new ObjectInputStream(new ByteArrayInputStream(bytes))) {
       return (TaskReport) in.readObject();
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // not in memory
+      throw new UncheckedIOException(e); // cannot happen in memory
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException("driver and executors run different versions", e);
     }

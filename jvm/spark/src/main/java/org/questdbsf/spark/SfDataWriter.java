@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the rows of one task. Borrows a lane at the first row, and gives it back when the task
- * ends in whatever way. One thread.
+ * Writes the rows of one task. Borrows a lane at the first row and returns it however the task
+ * ends. Not thread-safe.
  */
 final class SfDataWriter implements DataWriter<InternalRow> {
   private static final Logger LOG = LoggerFactory.getLogger(SfDataWriter.class);
@@ -116,7 +116,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     rows = new TaskRows(settings, loan.lane(), task);
   }
 
-  /** The lane has too many symbols: what it took is made safe, the rest goes to another. */
+  /** Commits and returns a lane that has too many symbols. The next row borrows another. */
   private void changeLane() throws InterruptedException {
     commitRows();
     bytesBefore += rows.bytes();
@@ -135,7 +135,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Gives a lane back once; registered with Spark, so that no way out of a task misses it. */
+  /** Returns a lane exactly once. Registered with Spark, so it runs however the task ends. */
   private static final class Return implements TaskCompletionListener {
     private final LanePools.Loan loan;
     private final boolean onDisk;
@@ -164,7 +164,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  /** Whether the row at hand is at fault, where it was not taken. */
+  /** Whether a failed append was caused by the current row. */
   private static boolean isAboutRow(SfException e) {
     return switch (e.code()) {
       case VALUE_INVALID, NAME_INVALID, FRAME_TOO_LARGE -> true;
@@ -201,7 +201,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         : new SfException(e.code(), sentence(e.detail()) + range + inTable, e);
   }
 
-  /** The server's words need not end as sentences do. */
+  /** Adds a final period, which server messages may lack. */
   private static String sentence(String text) {
     return text.endsWith(".") ? text : text + ".";
   }
@@ -220,7 +220,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         commitRows();
       }
       if (deadLetters != null) {
-        deadLetters.commit(); // last: a task that fails before writes all of its rows again
+        deadLetters.commit(); // last, because a retry of a failed task writes all rows again
         deadLetters.event().ifPresent(pool.telemetry()::note);
       }
     } catch (InterruptedException e) {
@@ -237,7 +237,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     return new SfCommitMessage(report);
   }
 
-  /** Fills Spark's own columns for output, and the SQL tab with what the commit has counted. */
+  /** Updates Spark's output metrics and the SQL tab with the final counts. */
   private void report() {
     if (context != null) {
       SqlTab.show(context, currentMetricsValues());
@@ -254,7 +254,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     return deadLetters == null ? 0 : deadLetters.rows();
   }
 
-  /** Never throws: what made Spark abort must not be buried under another error. */
+  /** Never throws, so the cause of the abort is not hidden. */
   @Override
   public void abort() {
     quietly(metrics::abort);

@@ -28,7 +28,9 @@ final class SfStreamingWrite implements StreamingWrite {
     return new SfWriterFactory(settings, schema);
   }
 
-  /** At least once needs none, and with it a slow commit under speculation kills the job. */
+  /**
+   * At-least-once needs no coordinator. With one, a slow commit under speculation fails the job.
+   */
   @Override
   public boolean useCommitCoordinator() {
     return false;
@@ -44,7 +46,7 @@ final class SfStreamingWrite implements StreamingWrite {
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
       table.ledger().commit(SfCommitMessage.reports(messages));
-    } catch (RuntimeException e) { // thrown on, it would hide why the batch failed
+    } catch (RuntimeException e) { // rethrowing would hide why the batch failed
       LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
     }
     LOG.info(

@@ -79,7 +79,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
   }
 
   /**
-   * Checks everything at the first call; later micro-batches use what was found then.
+   * Runs the start checks on the first call. Later micro-batches reuse the result.
    *
    * @param overwrite whether the table will be emptied before the first task writes
    */
@@ -111,7 +111,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
     return started;
   }
 
-  /** A batch write begins; on the thread that will start its job. */
+  /** Begins a batch write. Call it on the thread that will start the job. */
   BatchRun beginBatch(LaneSettings settings) {
     return BatchRun.begin(session.sparkContext(), settings.queryId(), run);
   }
@@ -126,14 +126,14 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
 
   /**
    * The metrics of this run, in {@code StreamingQueryProgress.sink.metrics}. In local mode they are
-   * those of this moment; otherwise those that the last tasks brought.
+   * current; otherwise they come from the latest reports.
    */
   @Override
   public Map<String, String> metrics() {
     return run.metrics();
   }
 
-  /** Lanes that live in this JVM need no task to bring their reports. */
+  /** Reads the state of lanes in this JVM directly, without waiting for a task. */
   private synchronized void refresh() {
     LanePool pool = started == null ? null : LanePools.present(started);
     if (pool != null) {

@@ -13,7 +13,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.plan.LaneSettings;
 
-/** Makes the writers of tasks; travels to the executors. */
+/** Creates each task's writer. Serialized to the executors. */
 final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
   private static final long serialVersionUID = 1L;
 
@@ -38,9 +38,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     return new SfDataWriter(settings, schema, partitionId, taskId, epochId);
   }
 
-  /**
-   * The version goes first: to another one the rest may be unreadable, or read as something else.
-   */
+  /** Writes the version first, because another version might fail on the rest or misread it. */
   private void writeObject(ObjectOutputStream out) throws IOException {
     BuildInfo driver = BuildInfo.loaded();
     out.writeUTF(driver.version());

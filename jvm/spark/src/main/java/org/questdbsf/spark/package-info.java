@@ -1,8 +1,8 @@
 /**
- * The Spark sink {@code questdb-sf}: the classes that Spark asks for by its own interfaces, and six
- * rooms behind them. Only this package and its rooms see Spark, and they see it through Java
- * interfaces: no class of Scala's library is referred to, so one jar serves Scala 2.12 and 2.13 (a
- * test reads every class file for it).
+ * The Spark sink {@code questdb-sf}: the classes that implement Spark's interfaces, and six rooms
+ * behind them. Only this package and its rooms see Spark, and they see it through Java interfaces:
+ * no class of Scala's library is referred to, so one jar serves Scala 2.12 and 2.13 (a test checks
+ * every class file).
  *
  * <p>Reading order. On the driver: {@link org.questdbsf.spark.QuestDbSfProvider} (and {@link
  * org.questdbsf.spark.QuestDbProvider}, its other name), {@link org.questdbsf.spark.SfTable} (one
@@ -14,8 +14,8 @@
  * <p>The rooms, each depending only on those before it:
  *
  * <ul>
- *   <li>{@code options}: what users set.
- *   <li>{@code plan}: options and schema become a plan that travels to the executors.
+ *   <li>{@code options}: user settings.
+ *   <li>{@code plan}: options and schema become a plan that is sent to the executors.
  *   <li>{@code encode}: Spark's rows become columns of a frame. Executors.
  *   <li>{@code report}: the executors' reports to the driver. Depends on no other room.
  *   <li>{@code lane}: senders, lent to one task at a time. Executors.

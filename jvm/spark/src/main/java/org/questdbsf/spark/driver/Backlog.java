@@ -14,12 +14,12 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * What waits in a set of lanes, as the driver knows it: the executors' gauges, and the committed
+ * The driver's view of the pending data in a set of lanes: the executors' gauges, and the committed
  * rows that are not acknowledged yet, by slot and FSN. Batch writes that share lanes share one
  * backlog, because the lanes report only to the write that used them last. Thread-safe.
  */
 final class Backlog {
-  /** A lane: a slot on a host, and the number of its use. */
+  /** Identifies a lane: one use of a slot on a host. */
   private record LaneKey(String host, String slot, long incarnation) {}
 
   /** Rows of one task, in frames up to this FSN. */
@@ -31,7 +31,7 @@ final class Backlog {
   /** How long a report of suspended tables stays valid. */
   private static final long SEEN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Lanes whose acknowledgements are remembered: a report may be quicker than the commit. */
+  /** The number of lanes whose last ack is kept. An ack may be reported before its commit. */
   private static final int MAX_LANES = 4096;
 
   private final boolean onDisk;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 public final class BatchRun {
   private static final Logger LOG = LoggerFactory.getLogger(BatchRun.class);
 
-  /** What Spark says to the thread of a {@code foreachBatch}. */
+  /** Local properties that Spark sets on the thread of a {@code foreachBatch}. */
   private static final String STREAM_ID = "sql.streaming.queryId";
 
   private static final String MICRO_BATCH = "streaming.sql.batchId";
@@ -40,7 +40,7 @@ public final class BatchRun {
     this.failure = new JobFailure(queryId);
   }
 
-  /** To be called on the thread that will start the job. */
+  /** Begins tracking a write. Call it on the thread that will start the job. */
   public static BatchRun begin(SparkContext context, String queryId, QueryRun run) {
     BatchRun begun = new BatchRun(context, queryId, run);
     run.isOf(begun.streamId);
@@ -50,7 +50,7 @@ public final class BatchRun {
     return begun;
   }
 
-  /** All tasks have committed. */
+  /** Reports success after all tasks have committed. */
   public void committed(List<TaskReport> reports) {
     run.ledger().commit(reports);
     ended();
@@ -72,11 +72,11 @@ public final class BatchRun {
         this,
         summary.rows(),
         run.isOnDisk() ? "in slots or in the table" : "in the table");
-    // Not on the listener bus, which cannot be asked there to drop a listener while Spark stops.
+    // Run off the listener bus: its thread cannot remove a listener while Spark stops.
     failure.cause().thenAcceptAsync(cause -> failed(cause, summary));
   }
 
-  /** It failed before its job began, on this thread. */
+  /** Reports, on this thread, a failure that occurred before the job began. */
   public void failed(RuntimeException error) {
     ended();
     failed(FailureCause.of(error.toString()), summary());

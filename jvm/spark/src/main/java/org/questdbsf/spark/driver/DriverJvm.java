@@ -25,9 +25,9 @@ final class DriverJvm {
   private static final int MAX_STREAMS = 256;
   private static final PerContext<DriverJvm> HERE = PerContext.of(DriverJvm::new);
 
-  // QueryRegistry, all guarded by runs: by query id; those that ended, oldest first; counters of
-  // runs that are in neither any more, by ordinal of SfMetric; the same by the streaming query
-  // whose foreachBatch made them.
+  // QueryRegistry, all guarded by runs. In order: runs by query id; ids of ended runs, oldest
+  // first; counters of evicted runs by SfMetric ordinal; the same for each streaming query that
+  // writes in foreachBatch.
   final Map<String, QueryRun> runs = new LinkedHashMap<>();
   final Set<String> ended = new LinkedHashSet<>();
   final long[] countedByForgottenRuns = new long[SfMetric.values().length];
@@ -45,23 +45,23 @@ final class DriverJvm {
 
   private DriverJvm() {}
 
-  /** Counters of forgotten runs of a streaming query, to be added to; those of the last streams. */
+  /** Returns the mutable counters of a stream's evicted runs. Only recent streams are kept. */
   long[] forgottenRunsOf(String streamId) {
     long[] counted =
         countedByStream.computeIfAbsent(streamId, id -> new long[SfMetric.values().length]);
     if (countedByStream.size() > MAX_STREAMS) {
-      countedByStream.remove(countedByStream.keySet().iterator().next()); // longest not used
+      countedByStream.remove(countedByStream.keySet().iterator().next()); // least recently used
     }
     return counted;
   }
 
-  /** One of these counters; changes nothing. */
+  /** Reads one counter of a stream's evicted runs without creating an entry. */
   long forgottenOf(String streamId, int metric) {
     long[] counted = countedByStream.get(streamId);
     return counted == null ? 0 : counted[metric];
   }
 
-  /** That of this JVM. */
+  /** Returns this JVM's instance. */
   static DriverJvm here() {
     return HERE.in(ENGINE);
   }

@@ -45,7 +45,7 @@ public final class DriverLedger {
   private final Map<ExecutorId, ExecutorState> executors =
       new TreeMap<>(Comparator.comparing(ExecutorId::host).thenComparing(ExecutorId::id));
 
-  /** Ids of executors that are gone; Spark gives none of them twice. */
+  /** Ids of removed executors. Spark never reuses an id. */
   private final Set<String> gone = new HashSet<>();
 
   private final LongAdder notificationsDelivered = new LongAdder();
@@ -60,16 +60,16 @@ public final class DriverLedger {
   }
 
   /**
-   * A ledger of nothing yet.
+   * Creates an empty ledger.
    *
-   * @param clock by which reports grow old
+   * @param clock timestamps events and expires reports
    */
   public DriverLedger(boolean onDisk, Clock clock) {
     this.backlog = new Backlog(onDisk, clock);
     this.clock = clock;
   }
 
-  /** Says which query it is of; before anything is committed. */
+  /** Sets the query id. Call it before the first commit. */
   public synchronized void isOf(String query) {
     this.queryId = query;
   }
@@ -112,7 +112,7 @@ public final class DriverLedger {
     counters[SfMetric.ROWS_DROPPED.ordinal()] += report.rowsDropped();
   }
 
-  /** An executor that has sent nothing yet knows less than the driver, which reached no server. */
+  /** Whether to ignore an "ok" from an executor that has not sent a frame yet. */
   private boolean isUntried(ExecutorState state, String health) {
     return health.equals(OK)
         && state.health.equals(healthAtStart)
@@ -128,7 +128,7 @@ public final class DriverLedger {
     }
   }
 
-  /** At WARN, the recovery too: many logs keep nothing below it. */
+  /** Logs recoveries at WARN too, because many logs drop lower levels. */
   private void logHealth(ExecutorId executor, String health) {
     try (var scope = LogContext.ofQuery(queryId, null).open()) {
       LOG.warn(
@@ -165,7 +165,7 @@ public final class DriverLedger {
     }
   }
 
-  /** Called with the lock of any ledger held, so it takes none. */
+  /** Takes no lock, because the caller may hold the lock of any ledger. */
   private void notified(int delivered, int dropped) {
     notificationsDelivered.add(delivered);
     notificationsDropped.add(dropped);
@@ -190,7 +190,7 @@ public final class DriverLedger {
     return backlog().undeliveredBySlot();
   }
 
-  /** One value of the table of metrics. */
+  /** Returns the current value of a metric. */
   public synchronized long value(SfMetric metric) {
     if (metric.kind() == SfMetric.Kind.COUNTER) {
       long onDriver =
@@ -205,8 +205,8 @@ public final class DriverLedger {
   }
 
   /**
-   * {@code ok}, or the state of the executor that is worst off; before any has reported, whether
-   * the driver reached a server.
+   * Returns {@code ok}, or the worst executor state. Before the first report, reflects whether the
+   * driver reached a server.
    */
   public synchronized String health() {
     if (executors.isEmpty()) {
@@ -219,7 +219,7 @@ public final class DriverLedger {
         .orElse(OK);
   }
 
-  /** The state that a health begins with. */
+  /** Parses the state from the first word of a health text. */
   private static SenderState.Kind kind(String health) {
     return SenderState.Kind.valueOf(health.split(" ", 2)[0].toUpperCase(Locale.ROOT));
   }
@@ -254,7 +254,7 @@ public final class DriverLedger {
   }
 
   /**
-   * Everything, in total and by executor.
+   * Returns all metrics, in total and by executor.
    *
    * @param earlier counters to be added to the total, by ordinal of {@link SfMetric}
    */
@@ -283,7 +283,7 @@ public final class DriverLedger {
     return json.put("health", health()).put("undelivered_rows_by_slot", bySlot);
   }
 
-  /** Everything, as the query's progress shows it. */
+  /** Returns all metrics for the query's progress report. */
   synchronized Map<String, String> metrics() {
     Map<String, String> shown = new LinkedHashMap<>();
     for (SfMetric metric : SfMetric.values()) {

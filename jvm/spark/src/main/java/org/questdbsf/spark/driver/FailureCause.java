@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the one sentence in a stack trace that says why Spark gave up. */
+/** Extracts the cause of a failure from a stack trace, as one line. */
 final class FailureCause {
   /** Matches a sink error in a stack trace, even inside one of Spark's messages. */
   private static final Pattern OURS = Pattern.compile("\\borg\\.questdbsf\\.[\\w.]+: (.*)");
@@ -14,7 +14,7 @@ final class FailureCause {
 
   private FailureCause() {}
 
-  /** The sink's error where there is one, else the innermost cause. */
+  /** Returns the sink's error if there is one, otherwise the innermost cause. */
   static String of(String trace) {
     Matcher ours = OURS.matcher(trace);
     if (ours.find()) {

@@ -32,7 +32,7 @@ final class FirstConnect {
     this.settings = settings;
   }
 
-  /** The first server that takes connections; empty if none does. */
+  /** Returns the first server that accepts a connection, if any. */
   Optional<Endpoint> reach() throws InterruptedException {
     List<Endpoint> endpoints = settings.endpoints();
     for (int i = 0; i < endpoints.size(); i++) {
@@ -56,7 +56,7 @@ final class FirstConnect {
     }
   }
 
-  /** The settings with a share of the time that is left as time-outs. */
+  /** Returns the settings with timeouts limited to a share of the remaining time. */
   ConnectSettings bounded(int shares) {
     long left = TimeUnit.NANOSECONDS.toMillis(deadline - DriverJvm.ENGINE.clock().nanoTime());
     return settings.within(Math.max(1, left / shares));

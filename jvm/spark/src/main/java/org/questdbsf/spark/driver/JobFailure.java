@@ -9,7 +9,7 @@ import org.apache.spark.scheduler.SparkListenerJobStart;
 
 /** Finds out why the job of a batch write failed. Spark does not pass the reason to the sink. */
 final class JobFailure extends SparkListener {
-  /** A property of the job, with the id of the write. */
+  /** The job property that holds the id of the write. */
   static final String PROPERTY = "questdb-sf.write";
 
   private static final int NONE = -1;
@@ -24,8 +24,8 @@ final class JobFailure extends SparkListener {
   }
 
   /**
-   * Gives the reason in one sentence once Spark reports the failure, possibly after the write's
-   * abort. Also answers if Spark never does, because the job never began or the event was lost.
+   * Completes with a one-sentence reason when Spark reports the failure, possibly after the write's
+   * abort. Times out with a fallback text if the job never began or the event was lost.
    */
   CompletableFuture<String> cause() {
     return cause.completeOnTimeout(

@@ -16,7 +16,7 @@ public final class Overwrite {
   /**
    * Empties the table of a batch write. Blocking.
    *
-   * @throws SfException what the server says against it; the table is as it was
+   * @throws SfException if the server refuses; the table is then unchanged
    */
   public static void empty(LaneSettings settings) {
     SenderConfig config = settings.senderConfig(TaskSlots.lanes(settings.options()));
@@ -28,7 +28,7 @@ public final class Overwrite {
     }
   }
 
-  /** What Spark takes for a stop. */
+  /** Restores the interrupt flag and returns an exception that Spark treats as a stop. */
   public static UncheckedIOException interrupted(InterruptedException e, String when) {
     Thread.currentThread().interrupt();
     InterruptedIOException wrapped = new InterruptedIOException(when);

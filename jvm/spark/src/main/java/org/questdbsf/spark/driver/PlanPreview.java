@@ -12,7 +12,7 @@ import org.questdbsf.spark.report.JsonObject;
  * Shows the type that each column will get, without writing anything.
  *
  * @param table {@link #THERE}, {@link #MISSING} or {@link #UNKNOWN}
- * @param note the server that was asked, or why the table was not looked at
+ * @param note the server that was asked, or why the table was not checked
  * @param ddl the statement that would create the table, or null
  */
 public record PlanPreview(SfOptions options, RowPlan plan, String table, String note, String ddl) {
@@ -24,7 +24,7 @@ public record PlanPreview(SfOptions options, RowPlan plan, String table, String 
    * For Python: one JSON object with {@code target}, {@code table}, {@code note}, {@code create},
    * and {@code columns} and {@code skipped} in the rows' order.
    *
-   * @throws SfException what is wrong with options, schema or the live table
+   * @throws SfException if the options, the schema or the live table are invalid
    */
   public static String of(StructType schema, Map<String, String> options, boolean streaming)
       throws InterruptedException {

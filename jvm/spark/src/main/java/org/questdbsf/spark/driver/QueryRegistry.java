@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class QueryRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(QueryRegistry.class);
 
-  /** Queries that ended and can still be asked. */
+  /** The number of ended runs whose metrics are kept. */
   private static final int MAX_ENDED = 256;
 
   private QueryRegistry() {}
@@ -32,7 +32,7 @@ public final class QueryRegistry {
     return DriverJvm.here().runs;
   }
 
-  /** A run begins; one before it with the same id is over. */
+  /** Registers a run, replacing any earlier run with the same id. */
   public static void begin(String queryId, QueryRun run) {
     synchronized (runs()) {
       forget(queryId);
@@ -68,17 +68,17 @@ public final class QueryRegistry {
     }
   }
 
-  /** A run ended that did not fail. */
+  /** Records that a run ended without failure. */
   public static void end(String queryId, DriverLedger ledger, String cause) {
     end(queryId, ledger, SfEvent.Kind.ENDED, cause, null);
   }
 
   /**
-   * A run ended; it stays to be asked until others need its place.
+   * Records the end of a run. Its metrics stay available until newer runs evict it.
    *
    * @param kind ENDED or FAILED
    * @param cause why, in a few words
-   * @param write what a batch write did; null for a stream
+   * @param write the summary of a batch write; null for a stream
    */
   static void end(
       String queryId, DriverLedger ledger, SfEvent.Kind kind, String cause, WriteSummary write) {
@@ -103,7 +103,7 @@ public final class QueryRegistry {
         SfRegistration.OutcomeCounter.NONE);
   }
 
-  /** An executor is gone. */
+  /** Marks an executor as removed in every ledger. */
   static void gone(String executorId) {
     List<QueryRun> runs;
     synchronized (runs()) {
@@ -132,10 +132,10 @@ public final class QueryRegistry {
   }
 
   /**
-   * Counters and gauges of a query as of now, one JSON object: {@code total}, {@code executors} by
-   * id, {@code health}, {@code undelivered_rows_by_slot}, {@code commit_on}; null for a query that
-   * is not known here. Of a query that writes in {@code foreachBatch}: the total over its writes,
-   * and the rest of the last one.
+   * Returns a query's current metrics as a JSON object with {@code total}, {@code executors} by id,
+   * {@code health}, {@code undelivered_rows_by_slot} and {@code commit_on}; null for an unknown
+   * query. For a query that writes in {@code foreachBatch}, the total counters cover all its
+   * writes, and everything else comes from the last write.
    */
   public static String counters(String queryId) {
     QueryRun run;
@@ -149,7 +149,7 @@ public final class QueryRegistry {
     return run == null ? null : run.json(earlier);
   }
 
-  /** The last write of a stream, or null; adds what the others have counted. */
+  /** Returns a stream's last write, or null. Adds the other writes' counters to {@code earlier}. */
   private static QueryRun lastOf(String streamId, long[] earlier) {
     QueryRun last = null;
     for (QueryRun run : runs().values()) {
@@ -166,7 +166,7 @@ public final class QueryRegistry {
     return last;
   }
 
-  /** One value over all queries of this driver. */
+  /** Returns a metric aggregated over all queries of this driver. */
   public static long value(SfMetric metric) {
     running().forEach(QueryRun::refresh);
     MetricSum sum = new MetricSum(metric);

@@ -14,9 +14,9 @@ public final class QueryRun {
   private volatile String lanes;
 
   /**
-   * A run that has not begun.
+   * Creates a run that has not begun.
    *
-   * @param refresh brings the ledger up to date, where that needs no task
+   * @param refresh updates the ledger from the lanes in this JVM, if any
    */
   public QueryRun(SfOptions options, Runnable refresh) {
     this.options = options;
@@ -45,7 +45,7 @@ public final class QueryRun {
     refresh.run();
   }
 
-  /** As the query's progress shows it. */
+  /** Returns the metrics for the query's progress report. */
   public Map<String, String> metrics() {
     refresh();
     Map<String, String> metrics = new LinkedHashMap<>(ledger.metrics());
@@ -53,12 +53,12 @@ public final class QueryRun {
     return metrics;
   }
 
-  /** Says that it is a write of that streaming query's {@code foreachBatch}. */
+  /** Marks this run as a write in the given streaming query's {@code foreachBatch}. */
   void isOf(String stream) {
     streamId = stream;
   }
 
-  /** The streaming query that it is a write of, or null. */
+  /** The id of the enclosing streaming query, or null. */
   String streamId() {
     return streamId;
   }
@@ -73,18 +73,18 @@ public final class QueryRun {
     return options.target();
   }
 
-  /** As {@link QueryRegistry#counters} shows it. */
+  /** Returns the JSON for {@link QueryRegistry#counters}. */
   String json(long[] earlier) {
     refresh();
     return ledger.json(earlier).put("commit_on", options.commitOn().word()).toString();
   }
 
-  /** Where its slots are; empty if it has none. */
+  /** The value of {@code sf_dir}; empty if unset. */
   String sfDir() {
     return options.text(SfOption.SF_DIR).orElse("");
   }
 
-  /** One line on where rows go, and what a commit survives. */
+  /** Describes the target and the commit guarantee in one line. */
   String describe() {
     return this + ": " + options.commitOn().describe();
   }

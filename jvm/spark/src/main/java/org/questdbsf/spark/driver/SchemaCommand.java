@@ -47,7 +47,7 @@ public final class SchemaCommand {
     this.options = options;
   }
 
-  /** Runs the command line and ends the JVM: 0 no error was found, 1 some were, 2 bad arguments. */
+  /** Runs the command. Exits with 0 if it found no errors, 1 if it did, 2 for bad arguments. */
   public static void main(String[] args) throws InterruptedException {
     System.exit(run(args, System.getenv(SenderConfig.ENVIRONMENT_VARIABLE), System.out));
   }
@@ -78,7 +78,7 @@ public final class SchemaCommand {
   private static StructType read(Path file) {
     try {
       return (StructType) DataType.fromJson(Files.readString(file));
-    } catch (IOException | RuntimeException e) { // whatever Spark's reader throws at bad JSON
+    } catch (IOException | RuntimeException e) { // Spark throws various types for bad JSON
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
           "--schema "
@@ -106,7 +106,7 @@ public final class SchemaCommand {
     }
   }
 
-  /** Rows carry the table's time under its name, more often than not. */
+  /** If {@code timestamp} is unset, uses the column named like the designated timestamp. */
   private void takeTimestamp(TableFacts live, Map<String, String> given) {
     String time = live.designated().orElse(null);
     if (time == null

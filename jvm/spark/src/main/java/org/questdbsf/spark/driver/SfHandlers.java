@@ -6,9 +6,9 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.report.SfEvent;
 
 /**
- * Handlers of events on the driver. Each has a bounded queue and a daemon thread of its own, so
- * that a slow one holds up neither the queries nor another handler. A registration ends with its
- * Spark application, at the latest. Thread-safe.
+ * The event handlers on the driver. Each has its own bounded queue and daemon thread, so a slow
+ * handler blocks neither queries nor other handlers. A registration never outlives its Spark
+ * application. Thread-safe.
  */
 public final class SfHandlers {
   private SfHandlers() {}
@@ -17,8 +17,8 @@ public final class SfHandlers {
    * Adds a handler.
    *
    * @param errorsOnly whether it receives {@link SfEvent.Kind#ERROR} only
-   * @param capacity events that wait for it at most, at least 1
-   * @throws SfException SPARK_UNSUPPORTED where no Spark application runs in this JVM
+   * @param capacity the queue size in events, at least 1
+   * @throws SfException SPARK_UNSUPPORTED if no Spark application runs in this JVM
    */
   public static SfRegistration add(SfEventHandler handler, boolean errorsOnly, int capacity) {
     String application = application();
@@ -39,9 +39,9 @@ public final class SfHandlers {
   }
 
   /**
-   * As {@link #add}, for Python.
+   * Like {@link #add}, for Python.
    *
-   * @param token given with each event, so that Python can tell our calls from those of others
+   * @param token passed with each event, so that Python can authenticate the caller
    */
   public static SfRegistration addText(
       SfTextHandler handler, String token, boolean errorsOnly, int capacity) {
@@ -51,7 +51,7 @@ public final class SfHandlers {
   /**
    * Queues the event for all interested handlers; never waits.
    *
-   * @return how many there are
+   * @return the number of interested handlers
    */
   static int fire(SfEvent event, SfRegistration.OutcomeCounter outcome) {
     String application = application();

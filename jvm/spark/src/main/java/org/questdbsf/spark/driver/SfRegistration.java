@@ -46,7 +46,7 @@ public final class SfRegistration implements AutoCloseable {
     thread.start();
   }
 
-  /** Whether it is of that Spark application; a JVM may run one after the other. */
+  /** Whether this belongs to the given Spark application. A JVM may run several in sequence. */
   boolean isOf(String other) {
     return application.equals(other);
   }
@@ -110,32 +110,32 @@ public final class SfRegistration implements AutoCloseable {
     lastFailure = thrown.toString();
   }
 
-  /** Events that the handler was called with and returned from. */
+  /** The number of events handled successfully. */
   public synchronized long delivered() {
     return delivered;
   }
 
-  /** Events that the handler threw at, or could not be reached with. */
+  /** The number of events for which the handler threw or was unreachable. */
   public synchronized long failed() {
     return failed;
   }
 
-  /** Events that the full queue lost. */
+  /** The number of events dropped because the queue was full. */
   public synchronized long dropped() {
     return dropped;
   }
 
-  /** Events that wait in the queue. */
+  /** The number of queued events. */
   public synchronized int waiting() {
     return queue.size();
   }
 
-  /** What the handler threw last, or null. */
+  /** The handler's last exception as text, or null. */
   public synchronized String lastFailure() {
     return lastFailure;
   }
 
-  /** Ends it: no event is delivered any more. Does not wait for a call that is under way. */
+  /** Unregisters the handler and drops queued events. Does not wait for a call in progress. */
   public void remove() {
     SfHandlers.forget(this);
     synchronized (this) {

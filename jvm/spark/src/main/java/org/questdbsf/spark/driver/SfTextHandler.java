@@ -6,8 +6,8 @@ public interface SfTextHandler {
   /**
    * Called once for each event that was not dropped from the handler's queue.
    *
-   * @param token the one of the registration; a caller without it is not this JVM
-   * @param json as {@code SfEvent.toJson}
+   * @param token the registration's token, which proves that this JVM is the caller
+   * @param json the result of {@code SfEvent.toJson}
    */
   void onEvent(String token, String json);
 }

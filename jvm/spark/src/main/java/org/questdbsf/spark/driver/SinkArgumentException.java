@@ -14,7 +14,7 @@ public final class SinkArgumentException extends IllegalArgumentException implem
     super.setStackTrace(trace);
   }
 
-  /** Spark 4 sets its own; a trace that was left out stays out. */
+  /** Keeps an omitted stack trace empty when Spark 4 sets its own. */
   @Override
   public void setStackTrace(StackTraceElement[] trace) {
     if (getStackTrace().length > 0) {

@@ -7,17 +7,16 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.report.SqlState;
 
 /**
- * An error of this sink in the form in which Spark reports its own: with an error condition, {@code
- * QUESTDB_SF.} and the {@link ErrorCode}, and an SQLSTATE. Both classes of it extend an exception
- * that PySpark shows as one sentence. Spark's interface is that of 3.5; what later versions have
- * added is here by name.
+ * A sink error in Spark's format, with an error condition ({@code QUESTDB_SF.} plus the {@link
+ * ErrorCode}) and an SQLSTATE. Both implementations extend an exception that PySpark shows as one
+ * sentence. Compiled against Spark 3.5; methods added later are matched by name.
  */
 public interface SinkException extends SparkThrowable {
 
   /** The error as the sink raised it, with its own stack trace. */
   SfException error();
 
-  /** As {@link #getErrorClass}: the name since Spark 4. */
+  /** Spark 4's name for {@link #getErrorClass}. */
   default String getCondition() {
     return "QUESTDB_SF." + error().code();
   }
@@ -37,7 +36,7 @@ public interface SinkException extends SparkThrowable {
     return error().code() == ErrorCode.INTERNAL_FAULT;
   }
 
-  /** Runs a step on the thread of a caller of Spark, whose stack trace is kept. */
+  /** Runs a step on a user's thread and converts its error, keeping the stack trace. */
   static <T> T raised(Supplier<T> step) {
     try {
       return step.get();
@@ -47,8 +46,8 @@ public interface SinkException extends SparkThrowable {
   }
 
   /**
-   * Runs a step on the thread of a query. No line of a user's program is in its stack trace, and
-   * Spark would log all of it below the sentence; only a fault of ours is shown with it.
+   * Runs a step on a query thread and converts its error. Drops the stack trace except for internal
+   * faults: it contains no user code, and Spark would log all of it.
    */
   static <T> T raisedInQuery(Supplier<T> step) {
     try {
@@ -58,7 +57,7 @@ public interface SinkException extends SparkThrowable {
     }
   }
 
-  /** The form for Spark's callers, to be thrown at once. */
+  /** Converts an error for Spark's callers. Throw the result immediately. */
   static RuntimeException of(SfException error) {
     return of(error, error.getCause(), error.getStackTrace());
   }

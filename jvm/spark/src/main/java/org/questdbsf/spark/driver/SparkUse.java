@@ -7,13 +7,13 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.options.OptionRules;
 
 /**
- * What Spark wants of the sink where its interfaces do not say: only the call stack tells. A Spark
- * whose classes have other names goes on to an error of its own.
+ * Detects unsupported uses from the call stack, because Spark's interfaces do not reveal them. If
+ * Spark renames the classes, the checks pass and Spark raises its own error.
  */
 public final class SparkUse {
   private SparkUse() {}
 
-  /** Why reads are refused. */
+  /** Returns the error for an attempt to read. */
   public static SfException read() {
     return new SfException(
         ErrorCode.SPARK_UNSUPPORTED,
@@ -21,21 +21,21 @@ public final class SparkUse {
             + " format(\"jdbc\") over its PostgreSQL port.");
   }
 
-  /** Refuses a read that gave a schema; Spark asks for a table then, as for a write. */
+  /** Refuses a read with an explicit schema, for which Spark requests a table as for a write. */
   public static void refuseRead() {
     if (onStack(name -> name.endsWith(".DataFrameReader"))) {
       throw read();
     }
   }
 
-  /** Refuses CREATE TABLE and its like in Spark 3.5, which asks for the name of the provider. */
+  /** Refuses CREATE TABLE and similar statements when Spark 3.5 asks for the provider's name. */
   public static void refuseCatalog() {
     if (onStack(name -> name.endsWith(".ResolveSessionCatalog")) && isOwnName()) {
       throw SinkException.of(OptionRules.catalog());
     }
   }
 
-  /** Spark asks all providers for their names to find one; what it found it asks once more. */
+  /** Whether Spark chose this provider. It asks all for their names, then the chosen one again. */
   private static boolean isOwnName() {
     return StackWalker.getInstance()
         .walk(

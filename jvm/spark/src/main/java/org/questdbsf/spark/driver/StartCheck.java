@@ -55,9 +55,9 @@ public final class StartCheck {
   }
 
   /**
-   * Checks, connects, plans.
+   * Runs the checks, tries to connect and plans the write.
    *
-   * @throws SfException what is wrong, and what to do
+   * @throws SfException if a check fails; the message includes the remedy
    */
   public LaneSettings run() throws InterruptedException {
     checkOptions();
@@ -72,7 +72,7 @@ public final class StartCheck {
     RowPlan plan = SchemaCheck.plan(options, schema, null);
     OnMissingTable onMissing = options.createsTable() ? OnMissingTable.CREATE : OnMissingTable.FAIL;
     if (plan.table() != null) {
-      SenderSettings.table(options, plan, plan.table(), onMissing); // its rules, before any request
+      SenderSettings.table(options, plan, plan.table(), onMissing); // validate before any request
     }
     ClearCredentials.warn(config, DriverJvm.ENGINE.warnOnce());
     FirstConnect connect = new FirstConnect(config.connectSettings());
@@ -88,7 +88,7 @@ public final class StartCheck {
     } else if (plan.table() != null) {
       plan = checkTable(connect.bounded(1), reached.get(), plan, onMissing);
       if (options.is(SfOption.ON_MISSING_TABLE, "fail")) {
-        onMissing = OnMissingTable.FAIL; // it is there now; if it vanishes, that is an error
+        onMissing = OnMissingTable.FAIL; // the table exists now; losing it is an error
       }
     }
     LOG.info(
@@ -114,9 +114,9 @@ public final class StartCheck {
   }
 
   /**
-   * What {@link #run} would find, without changing anything on a server.
+   * Previews the result of {@link #run} without changing anything on a server.
    *
-   * @throws SfException what is wrong with options, schema or the live table
+   * @throws SfException if the options, the schema or the live table are invalid
    */
   public PlanPreview preview() throws InterruptedException {
     checkOptions();
@@ -165,7 +165,7 @@ public final class StartCheck {
     }
   }
 
-  /** Which of two jars is loaded depends on their places, and these differ on other hosts. */
+  /** Warns about mixed versions: the class path order picks the jar, and may differ by host. */
   private static void warnOfOtherJars() {
     List<BuildInfo> jars = BuildInfo.seenBy(Thread.currentThread().getContextClassLoader());
     if (jars.stream().map(BuildInfo::version).distinct().count() > 1) {
@@ -176,7 +176,7 @@ public final class StartCheck {
     }
   }
 
-  /** The first host that takes connections; empty if none answered. */
+  /** Returns the first host that accepts a connection; empty if none answered. */
   private Optional<Endpoint> reach(FirstConnect connect) throws InterruptedException {
     Optional<Endpoint> reached = connect.reach();
     if (reached.isEmpty()) {

@@ -24,7 +24,7 @@ public final class StreamRules {
   /** Spark's description of a running query; unknown values are null. */
   record Running(String outputMode, String trigger) {}
 
-  /** Why a continuous trigger is refused. */
+  /** Returns the error for a continuous trigger. */
   public static SfException continuous() {
     return new SfException(
         ErrorCode.SPARK_UNSUPPORTED,
@@ -32,7 +32,7 @@ public final class StreamRules {
             + " acknowledged. Use trigger(processingTime=...) or trigger(availableNow=True).");
   }
 
-  /** Why complete mode is refused, which would overwrite. */
+  /** Returns the error for complete mode, which would overwrite the table. */
   public static SfException complete(SfOptions options) {
     return new SfException(
         ErrorCode.SPARK_UNSUPPORTED,
@@ -66,7 +66,7 @@ public final class StreamRules {
     return String.valueOf(query.getClass().getMethod(what).invoke(query));
   }
 
-  /** Refuses modes and triggers. */
+  /** Refuses unsupported output modes and triggers. */
   static void check(SfOptions options, Running running) {
     if (running.trigger() != null && running.trigger().startsWith("ContinuousTrigger")) {
       throw continuous();
@@ -97,8 +97,8 @@ public final class StreamRules {
   /**
    * Refuses a jar that came with a session ({@code addArtifacts} of Spark Connect). Spark's own
    * threads do not see its classes, so the rows would arrive, and then the write would fail when
-   * the driver reads what the tasks report. The lanes would also outlive their class loader, which
-   * Spark closes with the session.
+   * the driver reads the task reports. The lanes would also outlive their class loader, which Spark
+   * closes with the session.
    *
    * @throws SfException SPARK_UNSUPPORTED
    */

@@ -3,7 +3,7 @@
  *
  * <p>Reading order: {@link org.questdbsf.spark.driver.StartCheck} with {@code FirstConnect} (the
  * first attempt to reach a server), {@link org.questdbsf.spark.driver.StreamRules} and {@link
- * org.questdbsf.spark.driver.SparkUse} (what is refused), and {@link
+ * org.questdbsf.spark.driver.SparkUse} (unsupported uses), and {@link
  * org.questdbsf.spark.driver.PlanPreview} (the same for Python, without a write); {@link
  * org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
  * org.questdbsf.spark.driver.QueryRun} (one run: its ledger, refreshed before it is shown; {@code
@@ -25,6 +25,6 @@
  *
  * <p>Threads: each handler has one of its own.
  *
- * <p>Must not depend on: lanes. What they do reaches this room as reports, also in local mode.
+ * <p>Must not depend on: lanes. This room sees only their reports, even in local mode.
  */
 package org.questdbsf.spark.driver;

@@ -14,7 +14,7 @@ final class ArrayWriter implements FieldWriter {
   private final SparkType leaf;
   private final int dimensions;
 
-  // Of the row at hand.
+  // State of the current row.
   private int[] shape;
   private double[] elements = new double[0];
   private int count;
@@ -31,7 +31,7 @@ final class ArrayWriter implements FieldWriter {
     count = 0;
     gather(row.getArray(ordinal), 0);
     for (int i = 0; i < dimensions; i++) {
-      shape[i] = Math.max(0, shape[i]); // below an empty array nothing was seen
+      shape[i] = Math.max(0, shape[i]); // dimensions below an empty array are still -1
     }
     out.putDoubleArray(Arrays.copyOf(elements, count), shape);
   }

@@ -8,9 +8,9 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.table.RetentionFloor;
 
 /**
- * Which designated timestamps a table takes. QuestDB refuses the whole frame of a time before 1970
- * or after 9999, and acknowledges and then discards rows older than the table's TTL, so all of them
- * are refused here, by row.
+ * The range of designated timestamps that a table accepts. QuestDB refuses a whole frame for one
+ * time before 1970 or after 9999. It acknowledges and then discards rows older than the table's
+ * TTL. This class refuses both kinds row by row.
  */
 public final class DesignatedRange {
   private static final long NANOS_IN_MICRO = 1000;
@@ -19,7 +19,7 @@ public final class DesignatedRange {
   /** The number of rows between checks of the clock and other lanes' rows. */
   private static final int REFRESH_ROWS = 1024;
 
-  /** By how much less than the newest row the floor may rise, since months differ. */
+  /** A margin for estimating the floor, because months differ in length. */
   private static final long UNEVEN_MICROS = TimeUnit.DAYS.toMicros(4);
 
   private final long unitsInMicro;
@@ -33,11 +33,11 @@ public final class DesignatedRange {
   private int untilRefresh;
 
   /**
-   * For one table.
+   * Creates the range for one table.
    *
    * @param type TIMESTAMP or TIMESTAMP_NANOS
-   * @param ttl the table's, as the lane's checks find it
-   * @param floorAtStart what holds until the first of them, {@code RetentionFloor.NONE} for nothing
+   * @param ttl the table's retention floor, updated by the lane's table checks
+   * @param floorAtStart the floor until the first check, or {@code RetentionFloor.NONE}
    */
   public DesignatedRange(QwpType type, RetentionFloor ttl, long floorAtStart) {
     this.floor = floorAtStart;
@@ -67,7 +67,7 @@ public final class DesignatedRange {
               .formatted(shown(time), shown(latest)));
     }
     newest = Math.max(newest, micros);
-    // A TTL is known only once the table was looked at, perhaps long after the lane began.
+    // The TTL is unknown until the table is checked, possibly long after the lane opened.
     if (--untilRefresh <= 0 || known != ttl.isSet() || floorMayReach(micros)) {
       refresh();
     }

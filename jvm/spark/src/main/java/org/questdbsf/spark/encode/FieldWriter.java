@@ -4,8 +4,8 @@ import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 
 /**
- * Writes one field of a row, which is not null, into its column. Made once per column and task, so
- * an instance may keep scratch space. One thread.
+ * Writes one non-null field to its column. Created once per column and task, so an instance may
+ * keep scratch space. Not thread-safe.
  */
 @FunctionalInterface
 interface FieldWriter {

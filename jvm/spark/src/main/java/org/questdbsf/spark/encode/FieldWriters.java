@@ -18,9 +18,7 @@ import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.QuestDbType;
 import org.questdbsf.spark.plan.SparkType;
 
-/**
- * Makes the {@link FieldWriter} of a column from its types; numbers and binary are written here.
- */
+/** Creates the {@link FieldWriter} for a column. Implements the numeric and binary writers. */
 public final class FieldWriters {
   private static final int UUID_BYTES = 16;
   private static final int LONG256_BYTES = 32;
@@ -28,13 +26,13 @@ public final class FieldWriters {
 
   private FieldWriters() {}
 
-  /** Reads a whole number of any width. */
+  /** Reads an integer of any width. */
   @FunctionalInterface
   private interface LongReader {
     long read(SpecializedGetters row, int ordinal);
   }
 
-  /** Reads a number with a point, of either width. */
+  /** Reads a float or a double. */
   @FunctionalInterface
   private interface DoubleReader {
     double read(SpecializedGetters row, int ordinal);
@@ -90,7 +88,7 @@ public final class FieldWriters {
       case FLOAT -> (row, i, out) -> putExactFloat(reader.read(row, i), out);
       case DOUBLE -> (row, i, out) -> putExactDouble(reader.read(row, i), out);
       case DECIMAL64, DECIMAL128, DECIMAL256 -> wholeDecimal(reader, target);
-      default -> (row, i, out) -> out.putLong(reader.read(row, i)); // BYTE, SHORT: checked there
+      default -> (row, i, out) -> out.putLong(reader.read(row, i)); // putLong checks BYTE, SHORT
     };
   }
 
@@ -189,7 +187,7 @@ public final class FieldWriters {
         Decimal value = row.getDecimal(i, precision, scale);
         if (value.scale() == scale) {
           out.putDecimal(value.toUnscaledLong(), scale);
-        } else { // rows of objects keep 1.5 as it is in a column of DECIMAL(10,2)
+        } else { // generic rows do not rescale 1.5 for a DECIMAL(10,2) column
           out.putDecimal(rescaled(value.toJavaBigDecimal(), scale));
         }
       }

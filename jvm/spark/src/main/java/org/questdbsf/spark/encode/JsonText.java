@@ -30,9 +30,9 @@ import org.questdbsf.spark.plan.SparkType;
 public final class JsonText implements FieldWriter {
   /** How to handle invalid UTF-8, which Spark allows. */
   public enum Invalid {
-    /** The value is refused, as in a column of text. */
+    /** Refuse the value, as a text column does. */
     REFUSED,
-    /** An object with its bytes stands for it: {@code {"not_utf8_base64":"…"}}. */
+    /** Write the bytes as an object: {@code {"not_utf8_base64":"…"}}. */
     SHOWN
   }
 

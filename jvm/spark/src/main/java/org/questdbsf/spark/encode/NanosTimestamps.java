@@ -11,10 +11,9 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
- * Reads Spark's timestamps with nanoseconds: microseconds since 1970 and the nanoseconds after
- * them. Spark has them from 4.3 on, and this jar also runs on earlier Sparks, so their class and
- * its getters are looked up by name, once. Like a text, each value is a small object that Spark
- * makes of the row.
+ * Reads Spark's nanosecond timestamps: microseconds since 1970 plus a nanosecond remainder. They
+ * exist since Spark 4.3 and this jar also runs on earlier versions, so the class and its getters
+ * are resolved once by reflection. As with strings, Spark allocates a small object per value.
  */
 final class NanosTimestamps {
   private static final String VALUE = "org.apache.spark.unsafe.types.TimestampNanosVal";
@@ -59,7 +58,7 @@ final class NanosTimestamps {
   /**
    * The getter of a kind for which {@link SparkType#isNanos} is true.
    *
-   * @throws SfException SPARK_UNSUPPORTED, if this Spark keeps such timestamps in another way
+   * @throws SfException SPARK_UNSUPPORTED, if this Spark represents them differently
    */
   static Getter getter(SparkType kind) {
     if (SPARKS == null) {
@@ -92,7 +91,7 @@ final class NanosTimestamps {
   /**
    * Microseconds since 1970.
    *
-   * @throws SfException VALUE_INVALID, if the time has more digits
+   * @throws SfException VALUE_INVALID, if the time has a sub-microsecond part
    */
   static long wholeMicros(Object time) {
     if (nanosInMicro(time) != 0) {
@@ -101,7 +100,7 @@ final class NanosTimestamps {
     return micros(time);
   }
 
-  /** The time, of a wall clock as if it were in UTC. */
+  /** Converts to an instant, treating a wall-clock time as UTC. */
   static Instant instant(Object time) {
     return Instant.EPOCH.plus(micros(time), ChronoUnit.MICROS).plusNanos(nanosInMicro(time));
   }

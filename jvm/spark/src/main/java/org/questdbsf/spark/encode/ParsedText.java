@@ -24,7 +24,7 @@ final class ParsedText {
 
   private ParsedText() {}
 
-  /** The one UTF-16 unit of a text. */
+  /** Parses text that consists of exactly one UTF-16 code unit. */
   static int charOf(byte[] b, int off, int len) {
     int first = len == 0 ? -1 : b[off];
     int size = len == 0 ? 0 : first >= 0 ? 1 : (first & 0xE0) == 0xC0 ? 2 : 3;
@@ -94,7 +94,7 @@ final class ParsedText {
     return address;
   }
 
-  /** A number of {@code 0x} and up to 64 hex digits, as limbs, least significant first. */
+  /** Parses {@code 0x} and up to 64 hex digits into limbs, least significant first. */
   static long[] long256(byte[] b, int off, int len) {
     int digits = len - 2;
     boolean ok = digits >= 1 && digits <= LONG256_DIGITS && b[off] == '0';
@@ -111,7 +111,7 @@ final class ParsedText {
     return limbs;
   }
 
-  /** A geohash of that many bits: base-32 characters, or where that cannot be, 0 and 1. */
+  /** Parses a geohash: base 32 if {@code bits} is a multiple of 5, otherwise binary digits. */
   static long geohash(byte[] b, int off, int len, int bits) {
     int width = len == bits && bits % 5 != 0 ? 1 : 5;
     boolean ok = len * width == bits;

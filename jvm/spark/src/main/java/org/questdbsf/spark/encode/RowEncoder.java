@@ -12,9 +12,9 @@ import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.RowPlan;
 
 /**
- * Writes rows into a {@link TableBlock}: one small function per column, made once per task from the
- * {@link RowPlan}; no boxing and no allocation per row. A row that cannot be written leaves no
- * trace. One thread.
+ * Writes rows into a {@link TableBlock}: one small function per column, created once per task from
+ * the {@link RowPlan}; no boxing and no allocation per row. A row that cannot be written leaves no
+ * trace. Not thread-safe.
  */
 public final class RowEncoder {
   private final RowPlan plan;
@@ -82,10 +82,10 @@ public final class RowEncoder {
   }
 
   /**
-   * Fills the row at hand of a block, which is to be ended then.
+   * Fills the block's current row. The caller must then end the row.
    *
-   * @throws RowFault what cannot be written, with table, column and value; the block is then as
-   *     before
+   * @throws RowFault if a value cannot be written; names table, column and value, and leaves the
+   *     block unchanged
    */
   public void fill(InternalRow row, Binding to) {
     int at = -1;
@@ -125,7 +125,7 @@ public final class RowEncoder {
             .formatted(type, type.name().toLowerCase(java.util.Locale.ROOT)));
   }
 
-  /** A column's own error names a row of its block; the task names the row that users know. */
+  /** Drops the block-relative row number from an error. The task adds its own row number. */
   private RowFault located(SfException e, int at, Binding to) {
     ColumnPlan column = at < ordinals.length ? plan.columns().get(at) : plan.designated();
     String table = to.block.table();

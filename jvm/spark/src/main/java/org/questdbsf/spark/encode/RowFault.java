@@ -3,7 +3,7 @@ package org.questdbsf.spark.encode;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** A row that cannot be written, with the table and the column at fault as values of their own. */
+/** An error for a row that cannot be written. Exposes the table and the column. */
 public final class RowFault extends SfException {
   private static final long serialVersionUID = 1L;
 
@@ -11,10 +11,10 @@ public final class RowFault extends SfException {
   private final String column;
 
   /**
-   * A fault of a row.
+   * Creates the error.
    *
-   * @param column its name, or null if it is the whole row
-   * @param message with table and column in it
+   * @param column the column name, or null if the whole row is at fault
+   * @param message the text, including table and column
    */
   public RowFault(ErrorCode code, String table, String column, String message, SfException cause) {
     super(code, message, cause);
@@ -22,7 +22,7 @@ public final class RowFault extends SfException {
     this.column = column;
   }
 
-  /** The table that the row is for. */
+  /** The row's target table. */
   public String table() {
     return table;
   }

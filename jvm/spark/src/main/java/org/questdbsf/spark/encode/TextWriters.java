@@ -8,13 +8,13 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.plan.QuestDbType;
 
 /**
- * Writes Spark's strings from the bytes they are kept in, without making a {@code String}: as text,
- * or parsed strictly as CHAR, UUID, IPV4, LONG256 or GEOHASH.
+ * Writes Spark's strings from their backing bytes, without creating a {@code String}: as text, or
+ * parsed strictly as CHAR, UUID, IPV4, LONG256 or GEOHASH.
  */
 final class TextWriters {
   private TextWriters() {}
 
-  /** Takes the bytes of a text. */
+  /** Consumes the UTF-8 bytes of a string. */
   @FunctionalInterface
   private interface BytesTaker {
     void take(byte[] bytes, int off, int len, ColumnBuffer out);

@@ -14,8 +14,8 @@ import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
- * Writes times. Spark's Timestamp is microseconds since 1970 UTC and goes through untouched; no
- * session zone is looked at anywhere. TimestampNTZ is a wall clock in {@code ntz_zone}.
+ * Writes times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged; the
+ * session time zone is never used. TimestampNTZ is a wall clock in {@code ntz_zone}.
  */
 final class TimeWriters {
   private static final long NANOS_IN_MICRO = 1000;
@@ -25,7 +25,7 @@ final class TimeWriters {
 
   private TimeWriters() {}
 
-  /** Reads a time in the unit that {@link #of} fixed. */
+  /** Reads a time in the unit of the target column. */
   @FunctionalInterface
   interface TimeReader {
     long read(SpecializedGetters row, int ordinal);
@@ -109,12 +109,13 @@ final class TimeWriters {
   }
 
   /**
-   * The nanoseconds of a time.
+   * Converts a time to nanoseconds since 1970.
    *
    * @param rest nanoseconds after its microsecond, 0 to 999
    */
   static long nanos(long micros, int rest) {
-    // Before 1970 from the next microsecond backwards: its own may be out of range where it is not.
+    // Before 1970, count back from the next microsecond: scaling this one may overflow even if the
+    // result fits.
     boolean before = micros < 0;
     long whole = scaled(before ? micros + 1 : micros, NANOS_IN_MICRO, "nanoseconds");
     long sum = whole + (before ? rest - NANOS_IN_MICRO : rest);
@@ -124,7 +125,7 @@ final class TimeWriters {
     return sum;
   }
 
-  /** From microseconds of a kind of timestamp to those of the instant. */
+  /** Returns the conversion from this type's microseconds to UTC microseconds. */
   private static LongUnaryOperator instant(SparkType kind, SfOptions options) {
     return kind == SparkType.TIMESTAMP_NTZ_NANOS ? wallClock(options) : TimeWriters::notSentinel;
   }

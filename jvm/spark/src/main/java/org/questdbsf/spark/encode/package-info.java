@@ -1,13 +1,13 @@
 /**
- * Spark's rows become columns of a {@code TableBlock}. The hot path: code here runs once for each
- * value.
+ * Encodes Spark's rows as columns of a {@code TableBlock}. The hot path: code here runs once for
+ * each value.
  *
  * <p>Reading order: {@link org.questdbsf.spark.encode.RowEncoder} with {@link
  * org.questdbsf.spark.encode.RowFault}; {@code FieldWriter} and {@code FieldWriters}, which choose
  * one function for each column; {@code TimeWriters} with {@code NanosTimestamps}, {@code
  * TextWriters} with {@code ParsedText}, {@code ArrayWriter}, {@link
  * org.questdbsf.spark.encode.JsonText}; {@link org.questdbsf.spark.encode.DesignatedRange}, which
- * knows the times that a table takes.
+ * checks designated timestamps.
  *
  * <p>Must not depend on: anything that knows where a block goes (a lane, a sender, a slot).
  */

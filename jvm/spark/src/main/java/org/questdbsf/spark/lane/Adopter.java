@@ -49,7 +49,7 @@ final class Adopter implements DrainListener {
   private final SuspendedTables suspended = new SuspendedTables(this::suspended);
   private long eventsDropped;
 
-  /** Starts at once. */
+  /** Starts draining immediately. */
   Adopter(SenderConfig config, DeadLetterSink deadLetters) {
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     DrainerPoolBuilder builder =
@@ -124,14 +124,14 @@ final class Adopter implements DrainListener {
     Housekeeper.soon(LanePools::pushAll);
   }
 
-  /** Whether events wait to be taken. */
+  /** Whether any events are queued. */
   boolean hasEvents() {
     synchronized (events) {
       return !events.isEmpty();
     }
   }
 
-  /** Events since the last call, oldest first, as ones of this query. */
+  /** Removes the queued events, oldest first, and attributes them to the given query. */
   List<SfEvent> takeEvents(String queryId) {
     synchronized (events) {
       List<SfEvent> taken = events.stream().map(event -> event.apply(queryId)).toList();
@@ -140,7 +140,7 @@ final class Adopter implements DrainListener {
     }
   }
 
-  /** Slots sent to the end, with an incarnation above that of the lanes that filled them. */
+  /** Fully drained slots, each with a higher incarnation than the lanes that filled it. */
   List<LaneReport> drained() {
     synchronized (drained) {
       return new ArrayList<>(drained);
@@ -158,12 +158,12 @@ final class Adopter implements DrainListener {
     }
   }
 
-  /** What the adopted slots and the lanes beside them know of suspended tables. */
+  /** The suspended-table state shared by adopted slots and lanes. */
   SuspendedTables suspended() {
     return suspended;
   }
 
-  /** Sets gauges by ordinal of {@link SfMetric}, and adds the tables that are suspended. */
+  /** Adds to the gauges, by {@link SfMetric} ordinal, and to the set of suspended tables. */
   void gauge(long[] gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(drainers.suspendedTables());
     gauges[SfMetric.DRAINERS_ACTIVE.ordinal()] += drainers.active();

@@ -27,11 +27,11 @@ final class AsyncLaneOpener {
   private AsyncLaneOpener() {}
 
   /**
-   * Waits for the lane.
+   * Opens a lane and waits for it.
    *
-   * @param late takes the lane, or the failure, that comes after the task has gone
+   * @param late receives the lane or the failure if the task was interrupted
    * @throws AbandonedException when the task is interrupted
-   * @throws SfException why no lane can be opened
+   * @throws SfException if no lane can be opened
    */
   static Lane open(LaneOpener opener, BiConsumer<Lane, Throwable> late) {
     CompletableFuture<Lane> opening = Housekeeper.call(opener::open);

@@ -10,7 +10,7 @@ import org.questdbsf.spark.report.SfMetric;
 final class CounterDeltas {
   private final long[] claimed = new long[SfMetric.values().length];
 
-  /** What the totals grew by since the last claim, by ordinal of {@link SfMetric}. */
+  /** Returns the increments since the last claim, by ordinal of {@link SfMetric}. */
   synchronized long[] claim(long[] totals) {
     long[] growth = new long[claimed.length];
     for (int i = 0; i < claimed.length; i++) {

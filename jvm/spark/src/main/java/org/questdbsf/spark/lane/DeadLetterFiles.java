@@ -26,12 +26,12 @@ final class DeadLetterFiles {
     return dir.getFileSystem(conf);
   }
 
-  /** The directory for its owner only, since rows are in its files; one that is there stays. */
+  /** Creates the directory if missing, owner-only because its files contain row data. */
   static void makeDirectory(FileSystem files, Path dir) throws IOException {
     files.mkdirs(dir, OWNERS_DIRECTORY);
   }
 
-  /** A new file for its owner only. */
+  /** Creates a file with owner-only permissions. */
   static FSDataOutputStream create(FileSystem files, Path path) throws IOException {
     return files.create(
         path,

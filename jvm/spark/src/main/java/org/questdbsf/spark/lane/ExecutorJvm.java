@@ -27,7 +27,7 @@ final class ExecutorJvm {
 
   private static final PerContext<ExecutorJvm> HERE = PerContext.of(ExecutorJvm::new);
 
-  // LanePools; by settings, by place and cap, by ordinal of SfMetric, by settings of the adopter.
+  // LanePools. Keys, in order: settings; destination and size; SfMetric ordinal; adopter settings.
   final Map<String, LanePool> pools = new ConcurrentHashMap<>();
   final Map<String, SegmentBudget> budgets = new ConcurrentHashMap<>();
   final long[] countedByClosedPools = new long[SfMetric.values().length];
@@ -57,13 +57,13 @@ final class ExecutorJvm {
           new SynchronousQueue<>(),
           task -> daemon(task, "questdb-sf-lanes"));
 
-  // TelemetryPublisher; null where there is none
+  // TelemetryPublisher; null if not connected
   volatile PluginContext plugin;
   volatile Consumer<TelemetryMessage> ownDriver;
 
   private ExecutorJvm() {}
 
-  /** That of this JVM. */
+  /** Returns this JVM's instance. */
   static ExecutorJvm here() {
     return HERE.in(ENGINE);
   }

@@ -9,10 +9,10 @@ import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 
 /**
- * Keeps dropped frames in {@code dead_letter_dir}: the message as {@code <name>.qwp} and the
- * server's words as {@code <name>.txt}; the name is made of query, lane and FSN. Both are written
- * under another name, forced and renamed, the text first, so that a message that is there is whole
- * and explained.
+ * Saves dropped frames in {@code dead_letter_dir}: the message as {@code <name>.qwp} and the
+ * server's error as {@code <name>.txt}. The name contains query, lane and FSN. Each file is written
+ * under a temporary name, forced and renamed. The text goes first, so every visible message is
+ * complete and has its explanation.
  */
 final class FrameDeadLetters implements DeadLetterSink {
   private final String dir;

@@ -10,10 +10,10 @@ import org.questdbsf.spark.report.RowRange;
  * the lane's borrower, read by the thread that reports an error. Thread-safe.
  */
 final class FrameRows {
-  /** Entries of acknowledged frames that stay: an error about them may still be on its way. */
+  /** Entries kept even if acknowledged, because an error about them may still be pending. */
   private static final int KEPT = 1024;
 
-  /** Oldest entries go first; errors about them name no rows. */
+  /** Above this limit the oldest entries are evicted; errors about them name no rows. */
   private static final int MAX_ENTRIES = 16 * KEPT;
 
   private record Entry(long firstFsn, long lastFsn, RowRange rows) {}
@@ -21,7 +21,7 @@ final class FrameRows {
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
   /**
-   * Notes rows that are about to be published: an error may come before {@link #end}.
+   * Records rows that are about to be published: an error may come before {@link #end}.
    *
    * @param firstFsn their first frame; FSNs grow
    * @param ackedFsn newest frame that is acknowledged
@@ -34,7 +34,7 @@ final class FrameRows {
     entries.addLast(new Entry(firstFsn, Long.MAX_VALUE, rows));
   }
 
-  /** Notes the last frame of the rows begun last; without a frame they are forgotten. */
+  /** Records the last frame of the open entry, or drops the entry if it produced no frame. */
   synchronized void end(long lastFsn) {
     Entry open = entries.removeLast();
     if (lastFsn >= open.firstFsn()) {

@@ -20,19 +20,19 @@ final class Housekeeper {
 
   private Housekeeper() {}
 
-  /** Runs quick work now and then for the life of the JVM; failures are logged. */
+  /** Runs non-blocking work periodically for the life of the JVM. Logs failures. */
   static void every(long millis, Runnable work) {
     ExecutorJvm.here()
         .timer
         .scheduleWithFixedDelay(() -> guarded(work), millis, millis, TimeUnit.MILLISECONDS);
   }
 
-  /** Runs quick work once, soon; a failure is logged. */
+  /** Runs non-blocking work once on the timer thread. Logs a failure. */
   static void soon(Runnable work) {
     ExecutorJvm.here().timer.execute(() -> guarded(work));
   }
 
-  /** Runs work that may wait, now or as soon as a thread is to be had; a failure is logged. */
+  /** Runs blocking work as soon as a thread is available. Logs a failure. */
   static void runAsync(Runnable work) {
     runAsync(ExecutorJvm.here().workers, work);
   }
@@ -48,7 +48,7 @@ final class Housekeeper {
     }
   }
 
-  /** Runs work that may wait, and hands back what it gives or throws. */
+  /** Runs blocking work on a worker thread and returns its future result. */
   static <T> CompletableFuture<T> call(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     ExecutorJvm.here()
@@ -67,7 +67,7 @@ final class Housekeeper {
   private static void guarded(Runnable work) {
     try {
       work.run();
-    } catch (RuntimeException | Error e) { // thrown on, it would end all housekeeping
+    } catch (RuntimeException | Error e) { // rethrowing would stop the periodic work
       LOG.error("Housekeeping of lanes failed; it is tried again.", e);
     }
   }

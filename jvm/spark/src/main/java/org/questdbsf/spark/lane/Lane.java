@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One sender with its ring, lent to one task at a time. Outlives tasks: the next one goes on with
- * its connection, its blocks and its dictionary. Used by its borrower; {@link #report}, {@link
- * #addTo} and the state may be read by any thread.
+ * One sender with its ring, lent to one task at a time. Outlives tasks: the next one reuses its
+ * connection, its blocks and its dictionary. Used by its borrower; {@link #report}, {@link #addTo}
+ * and the state may be read by any thread.
  */
 public final class Lane {
   private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
@@ -32,7 +32,7 @@ public final class Lane {
   private static final Set<ErrorCode> REFUSED =
       Set.of(ErrorCode.SERVER_REJECTED, ErrorCode.POISON_FRAME);
 
-  /** Tables after which a lane is replaced; with those of one more task a connection is full. */
+  /** Above this many tables a lane retires: one more task could exceed the connection's limit. */
   private static final int MANY_TABLES = TaskRows.CONNECTION_TABLES - TaskRows.MAX_TABLES;
 
   private final LaneSettings settings;
@@ -44,18 +44,18 @@ public final class Lane {
   private final long incarnation = nextIncarnation();
   private final Map<String, RowEncoder.Binding> bindings = new HashMap<>();
 
-  /** A number above that of every lane that began before this call, in any process of the host. */
+  /** Returns an incarnation above that of every earlier lane, in any process on this host. */
   public static long nextIncarnation() {
     return ExecutorJvm.here()
         .incarnations
         .updateAndGet(last -> Math.max(last + 1, ExecutorJvm.ENGINE.clock().epochMillis() << 16));
   }
 
-  /** When it was given back, in nanoseconds of the clock; guarded by the pool. */
+  /** When the lane was returned, in clock nanoseconds. Guarded by the pool. */
   private long idleSince;
 
   /**
-   * A new lane.
+   * Creates a lane.
    *
    * @param diskSlot the slot that the sender appends to, or null in memory
    * @param frameRows to be filled by the borrowers
@@ -73,7 +73,7 @@ public final class Lane {
     return sender;
   }
 
-  /** Which rows are in which frames. */
+  /** The mapping from frames to task rows. */
   FrameRows frameRows() {
     return frameRows;
   }
@@ -84,7 +84,7 @@ public final class Lane {
   }
 
   /**
-   * The columns of a table in this lane, made at first use.
+   * Returns this lane's binding for a table, created on first use.
    *
    * @throws SfException NAME_INVALID
    */
@@ -93,7 +93,7 @@ public final class Lane {
     if (binding == null) {
       check.require(settings.table(table));
       if (settings.plan().table() == null) {
-        // Which tables there are is known from the rows only.
+        // Table names come from the rows, so they are not known in advance.
         sender.requireTables(check.required());
       }
       ColumnPlan designated = settings.plan().designated();
@@ -110,20 +110,20 @@ public final class Lane {
     return binding;
   }
 
-  /** What {@code .target} of a slot says. */
+  /** Returns the content of a slot's {@code .target} file. */
   static SlotTarget target(SenderConfig config, TableCheck check) {
     return SlotTarget.of(config, check.required(), "questdb-sf-spark");
   }
 
-  /** Forgets rows that were not published. */
+  /** Discards unpublished rows. */
   public void clearBlocks() {
     bindings.values().forEach(binding -> binding.block().clear());
   }
 
   /**
-   * Ends a lane whose sender has failed, and says so in its slot before the lock goes: a refused
-   * frame sets the slot aside for an operator, anything else leaves a note and is tried again by
-   * the adopter. Not for a task's thread.
+   * Closes a failed lane, recording the error in its slot before releasing the lock. A refused
+   * frame sets the slot aside for an operator. After any other error the adopter retries the slot.
+   * Do not call it on a task thread.
    */
   void bury() {
     SfException error = terminal();
@@ -136,7 +136,7 @@ public final class Lane {
         }
       }
     } finally {
-      end(); // also where the disk does not take the note: the lock and the budget are for others
+      end(); // release the lock and the budget even if the error cannot be written
     }
   }
 
@@ -163,7 +163,7 @@ public final class Lane {
     return sender.terminalError().isPresent();
   }
 
-  /** Whether it should take no more tasks: it has too many symbols, or blocks of many tables. */
+  /** Whether the lane has too many symbols or tables to serve more tasks. */
   boolean mustRetire() {
     return sender.mustRetire() || bindings.size() > MANY_TABLES;
   }
@@ -182,7 +182,7 @@ public final class Lane {
   }
 
   LaneReport report() {
-    long acked = sender.ackedFsn(); // before published, so that it is never above
+    long acked = sender.ackedFsn(); // read first, so that acked <= published
     long published = sender.publishedFsn();
     return new LaneReport(
         slot,
@@ -197,7 +197,7 @@ public final class Lane {
     return incarnation;
   }
 
-  /** Adds what this lane counted to totals by ordinal of {@link SfMetric}; cheap. */
+  /** Adds this lane's counters to the totals, by ordinal of {@link SfMetric}. Cheap. */
   void addTo(long[] totals) {
     SenderCounters counts = sender.counters();
     add(totals, SfMetric.FRAMES_WRITTEN, counts.framesWritten());
@@ -218,10 +218,7 @@ public final class Lane {
     totals[metric.ordinal()] += count;
   }
 
-  /**
-   * Brings gauges by ordinal of {@link SfMetric} up to date with this lane, and adds its tables
-   * that are suspended.
-   */
+  /** Merges in this lane's gauges, by {@link SfMetric} ordinal, and its suspended tables. */
   void gauge(long[] gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(check.suspendedTables());
     LaneReport report = report();

@@ -22,16 +22,16 @@ final class LaneBudgetWait {
 
   private LaneBudgetWait() {}
 
-  /** Opens a lane, or finds that the budget has no room for it. */
+  /** Opens a lane, or throws BACKPRESSURE_TIMEOUT if the budget is full. */
   @FunctionalInterface
   interface Opening {
     Lane open() throws InterruptedException;
   }
 
   /**
-   * Opens a lane as soon as there is room. For the thread of the task, which an interrupt wakes.
+   * Opens a lane as soon as the budget has space. Blocks the task thread interruptibly.
    *
-   * @throws SfException why none can be opened, other than for want of room
+   * @throws SfException if opening fails for any reason other than a full budget
    */
   static Lane await(LaneOpener opener, Opening opening) throws InterruptedException {
     while (true) {

@@ -22,13 +22,13 @@ import org.questdbsf.table.TableCheck;
 
 /** Opens lanes of one pool: a ring in memory, or the first slot that is free and empty. */
 final class LaneOpener {
-  /** Makes the opener of a pool, which wants to hear of errors and of suspended tables. */
+  /** Creates an opener that reports errors and suspended tables to its pool. */
   @FunctionalInterface
   interface Factory {
     LaneOpener create(ErrorListener errors, SuspendedTables suspended);
   }
 
-  /** Wants to hear of the errors of lanes. */
+  /** Receives lane errors. */
   @FunctionalInterface
   interface ErrorListener {
     /** Called on a thread of the engine; {@code slot} is the directory, or the lane's name. */
@@ -64,12 +64,12 @@ final class LaneOpener {
     return config.sfDir().isPresent();
   }
 
-  /** Whether the lanes of both take from the same bytes. */
+  /** Whether both openers use the same budget. */
   boolean sharesBudget(LaneOpener other) {
     return budget == other.budget;
   }
 
-  /** Waits for room for one more lane, at most so long. */
+  /** Waits up to {@code millis} until the budget has space for another lane. */
   void awaitRoom(long millis) throws InterruptedException {
     budget.awaitRoom(config.segmentBytes(), millis, ExecutorJvm.ENGINE.clock());
   }
@@ -117,7 +117,7 @@ final class LaneOpener {
     return frameRows.find(error.fromFsn()).orElse(RowRange.UNKNOWN);
   }
 
-  /** A lane appends only to a slot that it started empty: what holds frames is the adopter's. */
+  /** Opens the first free, empty slot. Slots that hold frames are left to the adopter. */
   private Slot openSlot() throws InterruptedException {
     Path dir = config.sfDir().orElseThrow();
     SlotDirectory.prepare(dir, ExecutorJvm.ENGINE.disk(), ExecutorJvm.ENGINE.warnOnce());
@@ -128,7 +128,7 @@ final class LaneOpener {
       from = Integer.parseInt(name.substring(name.lastIndexOf('-') + 1)) + 1;
       Slot slot = tryOpen(dir, name);
       if (slot == null) {
-        continue; // another process was quicker
+        continue; // lost the race for the lock
       }
       if (slot.startedEmpty()) {
         return slot;

@@ -18,8 +18,8 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.status.SenderState;
 
 /**
- * The lanes of one executor JVM for one set of settings. A running task borrows one for itself;
- * when all of {@code max_lanes} are out, it waits, and an interrupt ends the wait. Thread-safe.
+ * The lanes of one executor JVM for one set of settings. A task borrows a lane exclusively. If
+ * {@code max_lanes} are in use, it waits interruptibly. Thread-safe.
  */
 public final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -35,7 +35,7 @@ public final class LanePool {
   private final ArrayDeque<Lane> idle = new ArrayDeque<>();
   private final Set<Lane> lent = new LinkedHashSet<>();
 
-  /** Lanes that take no more rows and close when what they hold is acknowledged. */
+  /** Lanes that accept no more rows and close once their frames are acknowledged. */
   private final Set<Lane> retired = new LinkedHashSet<>();
 
   /** Lanes that are being closed. */
@@ -49,9 +49,9 @@ public final class LanePool {
   private long lastUsed = clock.nanoTime();
 
   /**
-   * A pool without lanes yet.
+   * Creates an empty pool.
    *
-   * @param adopter what sends the slots of ended processes, or null
+   * @param adopter drains orphaned slots; may be null
    */
   LanePool(LaneSettings settings, int maxLanes, Adopter adopter, LaneOpener.Factory openerFactory) {
     this.telemetry = new LaneTelemetry(adopter, settings.queryId());
@@ -64,10 +64,10 @@ public final class LanePool {
   }
 
   /**
-   * Borrows a lane; null when this pool was closed, and the caller should ask for the pool again.
+   * Borrows a lane. Returns null if this pool is closed; the caller must then look it up again.
    *
-   * @throws SfException an error of an earlier task's rows that was not reported yet, or why no
-   *     lane can be opened
+   * @throws SfException if an earlier task's rows have an unreported error, or no lane can be
+   *     opened
    */
   public Lane borrow() throws InterruptedException {
     lock.lockInterruptibly();
@@ -78,7 +78,7 @@ public final class LanePool {
         }
         lastUsed = clock.nanoTime();
         if (!untold.isEmpty()) {
-          laneFree.signal(); // what this task was woken for is for another one
+          laneFree.signal(); // pass the wake-up on to the next waiter
           throw untold.removeFirst();
         }
         Lane lane = idle.pollLast();
@@ -157,7 +157,7 @@ public final class LanePool {
     }
   }
 
-  /** Takes a lane back whose task committed, or which keeps its frames on disk. */
+  /** Takes back a lane whose task committed or whose frames are on disk. */
   public void giveBack(Lane lane) {
     lock.lock();
     try {
@@ -179,7 +179,7 @@ public final class LanePool {
     }
   }
 
-  /** Ends a lane in memory at once: its rows never go out later, Spark sends them again. */
+  /** Closes an in-memory lane immediately and drops its rows. Spark's retry sends them again. */
   public void discard(Lane lane) {
     lock.lock();
     try {
@@ -194,7 +194,7 @@ public final class LanePool {
     try {
       lane.sender().discard();
     } finally {
-      // Not sooner: what its server says until the end is counted.
+      // After the discard, so that the last server replies are counted.
       left(lane);
     }
   }
@@ -268,8 +268,8 @@ public final class LanePool {
   }
 
   /**
-   * Closes the pool if nothing used it for long. Not sooner: its next task is to claim what its
-   * last one could not report.
+   * Closes the pool after a long idle time. The delay lets the next task claim the counters that
+   * the last one could not report.
    */
   boolean closeIfUnused() {
     lock.lock();
@@ -299,7 +299,7 @@ public final class LanePool {
         && opening == 0;
   }
 
-  /** Takes away an idle lane that holds nothing and has a share of the same budget; or null. */
+  /** Removes and returns an idle, drained lane that uses the same budget; null if there is none. */
   Lane giveUpIdle(LaneOpener asking) {
     lock.lock();
     try {
@@ -330,7 +330,7 @@ public final class LanePool {
     }
   }
 
-  /** How far every lane is, those that ended lately included. */
+  /** Returns the progress of every lane, including recently closed ones. */
   List<LaneReport> reports() {
     lock.lock();
     try {
@@ -340,7 +340,7 @@ public final class LanePool {
     }
   }
 
-  /** Everything that the lanes counted so far, by ordinal of {@code SfMetric}. */
+  /** The counters summed over all lanes, by ordinal of {@code SfMetric}. */
   public long[] totals() {
     lock.lock();
     try {
@@ -360,7 +360,7 @@ public final class LanePool {
     }
   }
 
-  /** Where its slots are; empty in memory. */
+  /** The value of {@code sf_dir}; empty if unset. */
   String sfDir() {
     return settings.options().text(SfOption.SF_DIR).orElse("");
   }
@@ -376,7 +376,7 @@ public final class LanePool {
     TelemetryPublisher.publish(this);
   }
 
-  /** The state of the lane that does worst; null without lanes. */
+  /** The worst lane state; null if no lane has tried to connect. */
   SenderState worst() {
     lock.lock();
     try {

@@ -24,7 +24,7 @@ import org.questdbsf.spark.report.SfMetric;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The lane pools of this executor JVM, by settings, and what they have in common. */
+/** The lane pools of this executor JVM, keyed by settings, and their shared resources. */
 public final class LanePools {
   private static final Logger LOG = LoggerFactory.getLogger(LanePools.class);
   private static final long TIDY_MILLIS = 1000;
@@ -33,7 +33,7 @@ public final class LanePools {
 
   private LanePools() {}
 
-  /** With the first pool, not with this class: an executor without one may be ending already. */
+  /** Starts with the first pool, not on class load, when the JVM may already be shutting down. */
   private static void startHousekeeping() {
     if (ExecutorJvm.here().housekeepingStarted.compareAndSet(false, true)) {
       Housekeeper.every(TIDY_MILLIS, LanePools::tidy);
@@ -75,12 +75,12 @@ public final class LanePools {
     }
   }
 
-  /** The pool for these settings, made at first use. */
+  /** Returns the pool for these settings, creating it on first use. */
   public static LanePool of(LaneSettings settings) {
     return pools().computeIfAbsent(settings.identity(), key -> create(settings));
   }
 
-  /** The pool for these settings where this JVM has one, or null. */
+  /** Returns the pool for these settings, or null if this JVM has none. */
   public static LanePool present(LaneSettings settings) {
     return pools().get(settings.identity());
   }
@@ -101,7 +101,7 @@ public final class LanePools {
   /** A borrowed lane and its pool. */
   public record Loan(LanePool pool, Lane lane) {}
 
-  /** A new pool. Only {@link #of} registers it for periodic reports and clean-up. */
+  /** Creates a pool. Only {@link #of} registers it for periodic reports and clean-up. */
   static LanePool create(LaneSettings settings) {
     startHousekeeping();
     SfOptions options = settings.options();
@@ -109,7 +109,7 @@ public final class LanePools {
     SenderConfig config = settings.senderConfig(lanes);
     ExecutorJvm here = ExecutorJvm.here();
     here.drainMillis = options.number(SfOption.DRAIN_ON_STOP_MILLIS).orElseThrow();
-    // Shared by all pools that go to the same place with the same cap.
+    // Shared by all pools with the same sf_dir, servers and size limit.
     SegmentBudget budget =
         here.budgets.computeIfAbsent(
             config.sfDir() + "|" + config.endpoints() + "|" + config.totalBytes(),
@@ -140,7 +140,7 @@ public final class LanePools {
         .computeIfAbsent(config.asMap().toString(), key -> new Adopter(config, deadLetters));
   }
 
-  /** Ends one idle lane of any pool, to make room in the budget; whether there was one. */
+  /** Closes one idle lane of any pool to free budget. Returns false if there is none. */
   static boolean endIdleLane(LaneOpener asking) throws InterruptedException {
     for (LanePool pool : pools().values()) {
       Lane lane = pool.giveUpIdle(asking);
@@ -184,7 +184,7 @@ public final class LanePools {
     }
   }
 
-  /** One value over all pools of this JVM. */
+  /** Returns a metric aggregated over all pools of this JVM. */
   public static long value(SfMetric metric) {
     long[] totals;
     long[] past = ExecutorJvm.here().countedByClosedPools;
@@ -209,7 +209,7 @@ public final class LanePools {
     totals[SfMetric.BYTES_WRITTEN.ordinal()] += pool.telemetry().bytes();
   }
 
-  /** One deadline for all lanes; what is not sent by then stays in its slot. */
+  /** Waits for unborrowed lanes under one deadline. Unsent frames stay in their slots. */
   private static void drainAtExit() {
     List<Lane> lanes = new ArrayList<>();
     pools().values().forEach(pool -> lanes.addAll(pool.unlent()));

@@ -45,10 +45,10 @@ public final class LaneTelemetry {
   private volatile String queryId;
 
   /**
-   * Nothing to report yet.
+   * Creates empty telemetry.
    *
-   * @param adopter what sends the slots of ended processes, or null
-   * @param queryId the query that the pool is made for
+   * @param adopter drains orphaned slots; may be null
+   * @param queryId the query that created the pool
    */
   LaneTelemetry(Adopter adopter, String queryId) {
     this.adopter = adopter;
@@ -56,7 +56,7 @@ public final class LaneTelemetry {
     this.suspended = adopter == null ? new SuspendedTables(this::suspended) : adopter.suspended();
   }
 
-  /** On a send loop's thread, which waits for nobody. */
+  /** Runs on a send loop's thread, so it must not block. */
   private void suspended(String text) {
     SfEvent event = SfEvent.ofTable(clock.now(), queryId, text);
     Housekeeper.soon(
@@ -66,7 +66,7 @@ public final class LaneTelemetry {
         });
   }
 
-  /** What the pool's lanes and its adopter know of suspended tables. */
+  /** The suspended-table state shared by the pool's lanes and its adopter. */
   SuspendedTables suspended() {
     return suspended;
   }
@@ -100,7 +100,7 @@ public final class LaneTelemetry {
     return reports;
   }
 
-  /** Slots of ended processes that were sent to the end. */
+  /** Adopted slots that are fully drained. */
   List<LaneReport> adopted() {
     return adopter == null ? List.of() : adopter.drained();
   }
@@ -119,7 +119,7 @@ public final class LaneTelemetry {
   /** The current gauges; {@code buried} slots were set aside by this pool. */
   long[] gauges(Collection<Lane> lanes, int buried) {
     long[] gauges = new long[SfMetric.values().length];
-    Set<String> tables = new HashSet<>(); // by name: four lanes of one table see one
+    Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
     lanes.forEach(lane -> lane.gauge(gauges, tables));
     if (adopter != null) {
       adopter.gauge(gauges, tables);
@@ -130,7 +130,7 @@ public final class LaneTelemetry {
     return gauges;
   }
 
-  /** The state of the lane that does worst; null without one that has tried to connect. */
+  /** The worst lane state; null if no lane has tried to connect. */
   SenderState worst(Collection<Lane> lanes) {
     return lanes.stream()
         .map(lane -> lane.sender().state())
@@ -149,7 +149,7 @@ public final class LaneTelemetry {
     return driverDeltas;
   }
 
-  /** Counts what a task committed. */
+  /** Counts the rows and bytes that a task committed. */
   public void committed(long moreRows, long moreBytes) {
     rows.add(moreRows);
     bytes.add(moreBytes);
@@ -183,7 +183,7 @@ public final class LaneTelemetry {
     }
   }
 
-  /** Takes back a report that did not reach the driver: the next one says it all. */
+  /** Takes back an undelivered report, so that the next one includes its counts and events. */
   synchronized void undelivered(TaskReport report) {
     driverDeltas.giveBack(report.counted());
     for (int i = report.events().size() - 1; i >= 0; i--) {
@@ -192,7 +192,7 @@ public final class LaneTelemetry {
     dropOldest();
   }
 
-  /** Such events since the last call, those of adopted slots included; each kind oldest first. */
+  /** Removes the queued events: the pool's, then the adopter's, each oldest first. */
   synchronized List<SfEvent> takeEvents() {
     List<SfEvent> taken = new ArrayList<>(events);
     events.clear();
@@ -202,7 +202,7 @@ public final class LaneTelemetry {
     return taken;
   }
 
-  /** Whether no event waits, and the last lane left so long ago that the driver knows how. */
+  /** Whether no event is queued and there has been enough time to report the last closed lane. */
   synchronized boolean isQuiet() {
     return events.isEmpty()
         && (adopter == null || !adopter.hasEvents())

@@ -22,7 +22,7 @@ import org.questdbsf.spark.report.TaskRef;
  * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
  * query, batch, partition, row number, the columns holding the designated timestamp and the table
  * name, and the row. The file gets its final name when the task commits. An abort deletes it, even
- * after the commit. One thread.
+ * after the commit. Not thread-safe.
  */
 public final class RowDeadLetters {
   private final String dir;
@@ -33,15 +33,15 @@ public final class RowDeadLetters {
   private final long maxRows;
   private FileSystem files;
   private FSDataOutputStream out;
-  private Path shown; // the file under its name
+  private Path shown; // the final path, set at commit
   private long rows;
   private SfException first;
 
   /**
-   * For one task attempt.
+   * Creates the writer for one task attempt.
    *
-   * @param options of the query, with {@code dead_letter_dir}
-   * @param attempt what is unique to the attempt, for the name of the file
+   * @param options the query's options, which must include {@code dead_letter_dir}
+   * @param attempt a unique id of the attempt, used in the file name
    */
   public RowDeadLetters(SfOptions options, TaskRef task, String attempt, StructType schema) {
     this.dir = options.text(SfOption.DEAD_LETTER_DIR).orElseThrow();
@@ -55,9 +55,9 @@ public final class RowDeadLetters {
   }
 
   /**
-   * Keeps a row.
+   * Writes a row to the file.
    *
-   * @throws SfException the row's error, if there were more than {@code max_dead_letter_rows}
+   * @throws SfException with the row's error, if it would exceed {@code max_dead_letter_rows}
    */
   public void add(InternalRow row, long number, SfException reason) throws IOException {
     if (rows >= maxRows) {
@@ -112,7 +112,7 @@ public final class RowDeadLetters {
                     + first.getMessage()));
   }
 
-  /** Forces the file and gives it its name. */
+  /** Forces the file and renames it to its final name. */
   public void commit() throws IOException {
     if (out != null) {
       out.hsync();
@@ -138,9 +138,9 @@ public final class RowDeadLetters {
   }
 
   /**
-   * Takes the file away; the rows come again with the next attempt.
+   * Deletes the file. The next attempt writes the rows again.
    *
-   * @throws SfException if it cannot be taken away
+   * @throws SfException if the file cannot be deleted
    */
   public void abort() {
     if (files == null) {

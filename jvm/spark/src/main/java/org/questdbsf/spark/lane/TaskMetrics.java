@@ -19,7 +19,7 @@ public final class TaskMetrics {
     this.pool = pool;
   }
 
-  /** The SQL tab's values; what the pool counted meanwhile goes to the task that asks first. */
+  /** Returns the SQL tab's values. The first task to ask claims the pool's new increments. */
   public CustomTaskMetric[] values(long rows, long bytes, long dropped) {
     long[] growth = pool.telemetry().sqlTabDeltas().claim(pool.totals());
     for (int i = 0; i < claimed.length; i++) {
@@ -42,7 +42,7 @@ public final class TaskMetrics {
     return values.toArray(new CustomTaskMetric[0]);
   }
 
-  /** Spark forgets what this task reported: another task may claim it. */
+  /** Releases the claimed increments to other tasks, because Spark discards this task's metrics. */
   public void abort() {
     pool.telemetry().sqlTabDeltas().giveBack(claimed);
     java.util.Arrays.fill(claimed, 0);

@@ -18,23 +18,23 @@ import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * The rows of one task on their way into its lane: encodes them, cuts frames, and remembers which
- * rows are in which frame. One thread.
+ * Writes one task's rows to its lane: encodes them, splits them into frames and records which rows
+ * each frame holds. Not thread-safe.
  */
 public final class TaskRows {
   /** A connection's limit for tables (wire format, section on limits). */
   static final int CONNECTION_TABLES = 10_000;
 
-  /** Of one task; the lane has tables of earlier ones. */
+  /** The table limit of one task. Leaves room for the tables of earlier tasks on the lane. */
   static final int MAX_TABLES = 9_000;
 
-  /** A block's size is looked at least every so many rows. */
+  /** The maximum number of rows between checks of a block's size. */
   private static final int MAX_UNLOOKED_ROWS = 4096;
 
-  /** Bytes by which the dictionary may grow between two looks, about. */
+  /** The approximate limit on dictionary growth between checks, in bytes. */
   private static final long MAX_UNLOOKED_SYMBOL_BYTES = 16 << 10;
 
-  /** Bytes that the blocks of many tables hold together, about, or those of one frame. */
+  /** The approximate limit on bytes buffered over all tables, unless a frame is larger. */
   private static final long MAX_GATHERED_BYTES = 16 << 20;
 
   private final LaneSettings settings;
@@ -49,17 +49,17 @@ public final class TaskRows {
   private final long firstFsn;
   private final Map<UTF8String, TableBuffer> byTable = new HashMap<>();
   private final TableBuffer only;
-  private TableBuffer lastBuffer; // that got a row
+  private TableBuffer lastBuffer; // received the last row
 
   private long symbolBytes;
   private boolean lanesSymbolsFull;
   private long unpublished;
-  private long gathered; // bytes of unpublished rows, a little more than right
+  private long gathered; // bytes of unpublished rows, slightly overestimated
   private long publishedBytes;
   private long lastFsn = -1;
   private long ackWaitNanos;
 
-  /** A table's block with what is known of its growth. */
+  /** A table's block and its size tracking. */
   private static final class TableBuffer {
     final RowEncoder.Binding binding;
     final TableBlock block;
@@ -95,11 +95,11 @@ public final class TaskRows {
   }
 
   /**
-   * Adds a row; {@link #publishDue} is to follow.
+   * Adds a row. Call {@link #publishDue} afterwards.
    *
    * @param number the row's number in its task, from 1
-   * @throws SfException VALUE_INVALID and the like, if this row cannot be written; it leaves no
-   *     trace
+   * @throws SfException VALUE_INVALID or similar if the row cannot be written; the row is then
+   *     discarded
    */
   public void append(InternalRow row, long number) throws InterruptedException {
     TableBuffer buffer = only != null ? only : byTable(row);
@@ -123,10 +123,10 @@ public final class TaskRows {
   }
 
   /**
-   * Periodically publishes the buffered rows, waiting for space.
+   * Publishes the buffered rows if a row or size limit is reached, waiting for space.
    *
-   * @throws SfException the sender's terminal error, or FRAME_TOO_LARGE for an earlier row, where
-   *     the servers have come to take less
+   * @throws SfException the sender's terminal error, or FRAME_TOO_LARGE for an earlier row if the
+   *     servers have lowered their cap
    */
   public void publishDue() throws InterruptedException {
     boolean large = only == null && gathered >= Math.max(frameBytes, MAX_GATHERED_BYTES);
@@ -186,7 +186,7 @@ public final class TaskRows {
     return fresh;
   }
 
-  /** Publishes everything gathered. */
+  /** Publishes all buffered rows. */
   void publishAll() throws InterruptedException {
     if (only != null) {
       publish(only);
@@ -244,12 +244,12 @@ public final class TaskRows {
     return bytes;
   }
 
-  /** The last frame of this task's rows, −1 where nothing was published. */
+  /** The last frame of this task's rows, −1 if nothing was published. */
   public long lastFsn() {
     return lastFsn;
   }
 
-  /** Makes everything published safe in the sense of {@code commit_on}; waits as long as needed. */
+  /** Publishes the remaining rows and blocks until they meet the {@code commit_on} guarantee. */
   public void commit() throws InterruptedException {
     publishAll();
     if (lastFsn < 0) {
@@ -286,7 +286,7 @@ public final class TaskRows {
         .orElse("");
   }
 
-  /** Rows of this task in frames that the server acknowledged, as far as that is known. */
+  /** Whether the server is known to have acknowledged any of this task's frames. */
   public boolean partlyAcknowledged() {
     return lastFsn >= 0 && sender.ackedFsn() >= firstFsn;
   }

@@ -24,7 +24,7 @@ public final class TelemetryPublisher {
     ExecutorJvm.here().ownDriver = driver;
   }
 
-  /** The plugin is on in this executor. */
+  /** Registers the plugin's channel to the driver. */
   public static void connect(PluginContext context) {
     ExecutorJvm.here().plugin = context;
   }
@@ -51,7 +51,7 @@ public final class TelemetryPublisher {
     }
   }
 
-  /** What cannot be sent now is part of the next report. */
+  /** Sends a report. If that fails, its content goes into the next one. */
   static void send(PluginContext context, LanePool pool) {
     TelemetryMessage message =
         new TelemetryMessage(pool.telemetry().queryId(), TaskMetrics.report(pool));

@@ -34,7 +34,7 @@ final class UpdateModeGuard {
     Optional<String> dir = options.text(SfOption.SF_DIR);
     boolean updates = options.isSet(SfOption.UPDATE_KEYS) && !options.commitOn().onDisk();
     if (dir.isEmpty() || !updates) {
-      return; // with slots of its own a stream does not update: StreamRules
+      return; // StreamRules refuses update mode with commit_on=store
     }
     List<SlotInfo> slots;
     try {
@@ -73,7 +73,7 @@ final class UpdateModeGuard {
     try {
       return SlotTarget.fromMap(slot.name(), slot.target()).difference(own).isEmpty();
     } catch (SfException e) {
-      return true; // it may be: nobody can tell
+      return true; // unreadable target: assume it matches
     }
   }
 }

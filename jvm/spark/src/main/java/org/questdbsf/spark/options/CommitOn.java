@@ -30,7 +30,7 @@ public enum CommitOn {
     this.notSurvived = notSurvived;
   }
 
-  /** As users write it. */
+  /** The option value as users write it. */
   public String word() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

@@ -189,12 +189,12 @@ public final class OptionRules {
         }
       }
       default -> {
-        // Everywhere, or only known once Spark says whether it is a stream.
+        // Valid everywhere, or checked once Spark reveals whether this is a stream.
       }
     }
   }
 
-  /** Why a table of Spark's catalog is refused. */
+  /** Returns the error for use as a table in Spark's catalog. */
   public static SfException catalog() {
     return new SfException(
         ErrorCode.SPARK_UNSUPPORTED,

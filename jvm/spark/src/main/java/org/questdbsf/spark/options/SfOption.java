@@ -18,13 +18,13 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
 
 /**
- * Every option of the sink, in one table: name, type and range, default, where it has an effect and
- * what it does. The options page, the Python dataclass and the checks at start are made from it. An
- * option that the engine knows as well is bound to its {@link ConnectKey} and has its type. The
- * name is the constant's in lower case.
+ * Defines every option of the sink: name, type and range, default, scope and description. The
+ * options page, the Python dataclass and the start checks derive from it. An option that the engine
+ * also has is bound to its {@link ConnectKey} and has its type. The option's name is the constant's
+ * name in lower case.
  */
 public enum SfOption {
-  // Where
+  // Server
   CONNECT_STRING(
       of(SECRET),
       null,
@@ -44,7 +44,7 @@ public enum SfOption {
   PASSWORD(ConnectKey.PASSWORD, "Password for basic authentication, with username."),
   TOKEN(ConnectKey.TOKEN, "Bearer token, instead of username and password."),
 
-  // What
+  // Rows and columns
   TABLE(of(STRING), null, "Table that all rows go to. Either this or table_column is required."),
   TABLE_COLUMN(
       of(STRING), null, "String column that names each row's table; it is not itself written."),
@@ -315,7 +315,7 @@ public enum SfOption {
   private final Where where;
   private final String doc;
 
-  /** A policy for refused frames; some categories may pass, and are retried by default. */
+  /** Defines a policy for refused frames. Transient categories are retried by default. */
   SfOption(ConnectKey connectKey, boolean retried, String why) {
     this(
         connectKey,
@@ -372,7 +372,7 @@ public enum SfOption {
     return key;
   }
 
-  /** The engine's key of this option, where it has one. */
+  /** The matching engine key, if any. */
   public Optional<ConnectKey> connectKey() {
     return Optional.ofNullable(connectKey);
   }
@@ -381,7 +381,7 @@ public enum SfOption {
     return type;
   }
 
-  /** The default as users would write it; null if there is none or it depends (see the doc). */
+  /** The default as users would write it; null if there is no fixed one (see {@link #doc()}). */
   public String defaultValue() {
     return defaultValue;
   }
@@ -395,7 +395,7 @@ public enum SfOption {
     return type.isSecret();
   }
 
-  /** One sentence or two. */
+  /** A short description for users. */
   public String doc() {
     return doc;
   }
@@ -405,7 +405,7 @@ public enum SfOption {
     return BY_KEY;
   }
 
-  /** The option of a name or alias in any case. */
+  /** Finds an option by name or alias, ignoring case. */
   public static Optional<SfOption> named(String key) {
     return Optional.ofNullable(BY_KEY.get(key.toLowerCase(Locale.ROOT)));
   }

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The options of one query, read and checked one by one; what they must satisfy together is in
- * {@link OptionRules}. Immutable; travels to the executors. {@link #toString} shows no secret.
- * Secrets by reference stay references until a connection is made.
+ * The parsed options of one query. Validates each value; {@link OptionRules} validates
+ * combinations. Immutable and sent to the executors. {@link #toString} hides secrets. Secret
+ * references are resolved only when a connection is made.
  */
 public final class SfOptions implements Serializable {
   private static final long serialVersionUID = 1L;
@@ -32,14 +32,14 @@ public final class SfOptions implements Serializable {
   private static final Set<String> SPARK_KEYS =
       Set.of("path", "checkpointlocation", "queryname", "outputmode", "checkpointpath");
 
-  /** Spark's own options of asynchronous progress tracking; no option of the sink begins so. */
+  /** The prefix of Spark's async progress tracking options. No sink option starts with it. */
   private static final String ASYNC_PROGRESS = "asyncprogresstracking";
 
   /** Keys that Spark adds when it creates a table in its own catalog. */
   private static final Set<String> CATALOG_KEYS =
       Set.of("owner", "provider", "location", "is_managed_location", "external", "comment");
 
-  /** Keys of the plain sender that do nothing in the sink, which has other ways for them. */
+  /** Keys of the plain sender that the sink ignores, because it has its own mechanisms. */
   private static final Set<ConnectKey> PLAIN_SENDER_ONLY =
       Set.of(
           ConnectKey.INITIAL_CONNECT_RETRY,
@@ -57,9 +57,9 @@ public final class SfOptions implements Serializable {
   private SfOptions() {}
 
   /**
-   * Reads the options as Spark hands them over.
+   * Parses and validates the options that Spark passes.
    *
-   * @param given names in any case; names that are Spark's own are passed over
+   * @param given options by case-insensitive name; Spark's own are ignored
    * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING
    */
   public static SfOptions of(Map<String, String> given) {
@@ -159,7 +159,7 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  /** Words are taken in any case, as Spark users write them. */
+  /** Normalizes the case of boolean and enum values. */
   private static String canonical(SfOption option, String value) {
     ValueType.Kind kind = option.type().kind();
     if (kind == ValueType.Kind.BOOL) {
@@ -198,12 +198,12 @@ public final class SfOptions implements Serializable {
     return values.containsKey(option);
   }
 
-  /** The text, or the default's text; empty if there is neither. */
+  /** The value, else the default; empty if there is neither. */
   public Optional<String> text(SfOption option) {
     return Optional.ofNullable(values.getOrDefault(option, option.defaultValue()));
   }
 
-  /** The text, or the default's, of an option that has a default. */
+  /** The value, else the default; throws if there is neither. */
   public String word(SfOption option) {
     return text(option).orElseThrow(() -> new IllegalStateException(option + " has no default"));
   }
@@ -212,7 +212,7 @@ public final class SfOptions implements Serializable {
     return text(option).map(word::equals).orElse(false);
   }
 
-  /** The value of a switch. */
+  /** The value of a boolean option. */
   public boolean on(SfOption option) {
     return (Boolean) option.type().parse(option.key(), word(option));
   }
@@ -250,14 +250,14 @@ public final class SfOptions implements Serializable {
     return keys;
   }
 
-  /** The table, or the column that names it, for people. */
+  /** The table, or the column that names it, for display. */
   public String target() {
     return text(SfOption.TABLE)
         .map(table -> "table '" + table + "'")
         .orElseGet(() -> "tables named by column '" + word(SfOption.TABLE_COLUMN) + "'");
   }
 
-  /** What was set, without secrets. */
+  /** The options that were set, with secrets masked. */
   @Override
   public String toString() {
     Map<String, String> shown = new LinkedHashMap<>();
@@ -270,7 +270,7 @@ public final class SfOptions implements Serializable {
     return option.secret() && !SecretRef.parse(option.key(), text).isReference() ? "***" : text;
   }
 
-  /** Everything that was set, secrets included: equal identities may share connections. */
+  /** All set options, secrets included. Queries with equal identities may share connections. */
   public String identity() {
     return engineOnly.toString() + values;
   }

@@ -5,7 +5,7 @@
  * org.questdbsf.spark.options.SfOptions} (the values of one query), {@link
  * org.questdbsf.spark.options.OptionRules}, {@link org.questdbsf.spark.options.CommitOn}.
  *
- * <p>Must not depend on: a schema, a server, a running Spark. The same options must be right or
- * wrong everywhere.
+ * <p>Must not depend on: a schema, a server, a running Spark. Validation must give the same result
+ * everywhere.
  */
 package org.questdbsf.spark.options;

@@ -7,7 +7,7 @@ import org.questdbsf.qwp.QwpType;
 /**
  * How one column of the rows is written.
  *
- * @param ordinal its place in the rows
+ * @param ordinal its index in the row
  * @param name its name in QuestDB
  * @param source its type in Spark
  * @param target its type in QuestDB
@@ -15,7 +15,7 @@ import org.questdbsf.qwp.QwpType;
 public record ColumnPlan(int ordinal, String name, DataType source, QuestDbType target)
     implements Serializable {
 
-  /** Whether a whole number is written as a time, in the unit of {@code timestamp_unit}. */
+  /** Whether a Long is written as a time, in the unit of {@code timestamp_unit}. */
   boolean isNumberAsTime() {
     return SparkType.of(source) == SparkType.LONG
         && (target.type() == QwpType.TIMESTAMP

@@ -99,7 +99,7 @@ final class ColumnTypes {
     return new ColumnPlan(ordinal, field.name(), field.dataType(), asked);
   }
 
-  /** The rows' time goes to the table's, whatever its name: then no other may have that name. */
+  /** Refuses a timestamp column named like an ordinary table column, which would stay null. */
   private void checkName(StructField field) {
     String designated = facts == null ? null : facts.designated().orElse(null);
     if (designated != null
@@ -192,7 +192,7 @@ final class ColumnTypes {
       }
       return target;
     }
-    if (target.precision() == 0) { // DECIMAL64 and the like, without digits of their own
+    if (target.precision() == 0) { // no explicit precision, as in DECIMAL64
       return new QuestDbType(target.type(), source.precision(), source.scale());
     }
     int wholeDigits = target.precision() - target.scale();
@@ -266,7 +266,7 @@ final class ColumnTypes {
     return kind.fitsJson() && options.is(SfOption.UNSUPPORTED, "json");
   }
 
-  /** The error for a column whose type does not go with what is asked of it. */
+  /** Returns the error for a column whose type does not fit its use. */
   SfException wrongType(StructField field, String why) {
     return new SfException(
         ErrorCode.TYPE_UNSUPPORTED,

@@ -15,9 +15,9 @@ import org.questdbsf.table.TableSpec;
  * @param streaming false for a batch write
  * @param queryId Spark's id of the query, for names and messages
  * @param senderId family of the slots
- * @param onMissing what lanes do where a table is not there
+ * @param onMissing what lanes do if a table is missing
  * @param ttlFloorMicros oldest time that the table's TTL kept when the query started; {@code
- *     RetentionFloor.NONE} where there is none or it is not known
+ *     RetentionFloor.NONE} if there is none or it is not known
  * @param emptied whether the table was emptied for this write
  */
 public record LaneSettings(
@@ -32,9 +32,9 @@ public record LaneSettings(
     implements Serializable {
 
   /**
-   * Lanes may be shared by tasks with equal identities: those of one streaming query, or of batch
-   * writes with the same options, unless the table was emptied: lanes of earlier writes know its
-   * old newest row, and with it what its TTL kept. Holds secrets: never shown.
+   * The key under which tasks share lanes: those of one streaming query, or of batch writes with
+   * the same options. An overwrite gets its own lanes, because earlier lanes hold a TTL floor based
+   * on the table's old rows. Contains secrets; never display it.
    */
   public String identity() {
     return streaming
@@ -54,7 +54,7 @@ public record LaneSettings(
         options, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE, true);
   }
 
-  /** The engine's settings of one of so many lanes. */
+  /** The engine's settings for one lane, given the number of lanes. */
   public SenderConfig senderConfig(int lanes) {
     return SenderSettings.of(options, streaming, senderId, lanes);
   }

@@ -17,7 +17,7 @@ import org.questdbsf.qwp.QwpType;
  *
  * @param type the type on the wire
  * @param precision bits of a geohash, digits of a decimal, dimensions of an array, else 0
- * @param scale digits behind the point of a decimal, else 0
+ * @param scale digits after the point of a decimal, else 0
  */
 public record QuestDbType(QwpType type, int precision, int scale) implements Serializable {
   private static final Pattern FORM =
@@ -28,9 +28,9 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
   }
 
   /**
-   * Reads a type.
+   * Parses a type.
    *
-   * @param where what to say about where it stands, for the message
+   * @param where the source of the text, for error messages
    * @throws SfException CONFIG_INVALID_VALUE
    */
   static QuestDbType parse(String text, String where) {
@@ -105,14 +105,14 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     return (int) brackets.chars().filter(c -> c == '[').count();
   }
 
-  /** The narrowest decimal of the wire for so many digits. */
+  /** The narrowest wire decimal type for a precision. */
   static QwpType decimalFor(int precision) {
     return precision <= 18
         ? QwpType.DECIMAL64
         : precision <= 38 ? QwpType.DECIMAL128 : QwpType.DECIMAL256;
   }
 
-  /** The digits that a decimal of the wire has room for; 0 for other types. */
+  /** The maximum precision of a wire decimal type; 0 for other types. */
   static int digits(QwpType type) {
     return switch (type) {
       case DECIMAL64 -> 18;
@@ -178,7 +178,7 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     return quoted ? name.substring(1, name.length() - 1) : name;
   }
 
-  /** As DDL writes it. */
+  /** The type in DDL syntax. */
   public String ddl() {
     return switch (type) {
       case GEOHASH -> "GEOHASH(" + precision + "b)";

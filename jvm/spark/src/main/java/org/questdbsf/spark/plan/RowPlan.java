@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * How the rows of one query are written: made once by {@link SchemaCheck} on the driver, used by
+ * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by
  * every task.
  *
  * @param table the table, or null if a column names it
- * @param tableOrdinal place of the column that names the table, or −1
+ * @param tableOrdinal index of the column that names the table, or −1
  * @param designated the designated timestamp, or null if the server sets it
  * @param columns all others that are written
- * @param skipped columns that are not written, with their types, for people
+ * @param skipped columns that are not written, with their types, for display
  */
 public record RowPlan(
     String table,
@@ -39,7 +39,7 @@ public record RowPlan(
     return all;
   }
 
-  /** One line for people: the columns and their types. */
+  /** Lists the columns and their types in one line. */
   public String describe() {
     return inOrder().stream()
         .map(
@@ -51,7 +51,7 @@ public record RowPlan(
         .collect(Collectors.joining(", "));
   }
 
-  /** Names of the columns of whole numbers that are written as times. */
+  /** The names of Long columns that are written as times. */
   public List<String> numbersAsTimes() {
     return inOrder().stream().filter(ColumnPlan::isNumberAsTime).map(ColumnPlan::name).toList();
   }

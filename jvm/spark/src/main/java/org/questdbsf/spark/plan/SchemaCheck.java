@@ -54,7 +54,7 @@ public final class SchemaCheck {
   }
 
   /**
-   * Checks and plans.
+   * Validates the schema and builds the plan.
    *
    * @param live the table as the server has it, or null if that is not known
    * @throws SfException CONFIG_*, NAME_INVALID, TYPE_UNSUPPORTED, TABLE_MISMATCH, LIMIT_EXCEEDED
@@ -64,7 +64,7 @@ public final class SchemaCheck {
   }
 
   /**
-   * What becomes of one column.
+   * The result for one column.
    *
    * @param target its type in QuestDB, or null if it is not written
    * @param fault why it cannot be written, or null
@@ -72,9 +72,9 @@ public final class SchemaCheck {
   public record Fit(StructField column, QuestDbType target, SfException fault) {}
 
   /**
-   * Checks each column by itself, to be shown: a plan ends at the first that does not fit.
+   * Checks each column separately, for display. Unlike planning, continues after a mismatch.
    *
-   * @throws SfException what is wrong with the options
+   * @throws SfException if the options are invalid
    */
   public static List<Fit> columns(SfOptions options, StructType schema, TableFacts live) {
     return new SchemaCheck(options, schema, live).columns();
@@ -223,7 +223,7 @@ public final class SchemaCheck {
     return names;
   }
 
-  /** Names are checked by what will encode them; a table that a column names, row by row. */
+  /** Checks the column count and, with a trial block, the names. Tasks check per-row tables. */
   private void checkLimits(RowPlan plan) {
     int count = plan.columns().size() + (plan.designated() == null ? 0 : 1);
     if (count > QwpLimits.MAX_COLUMNS) {

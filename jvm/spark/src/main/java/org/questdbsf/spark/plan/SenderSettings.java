@@ -14,7 +14,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableSpec;
 
-/** Makes the engine's settings out of the sink's options. */
+/** Converts the sink's options to the engine's settings. */
 public final class SenderSettings {
   private static final long MEBI = 1L << 20;
   private static final long MAX_DERIVED_SEGMENT = 4 * MEBI;
@@ -55,9 +55,9 @@ public final class SenderSettings {
   }
 
   /**
-   * Settings of the adopter, which works on slots whatever the stream itself does.
+   * Settings of the adopter, which drains slots regardless of {@code commit_on}.
    *
-   * @param senderId the family that counts as own
+   * @param senderId the family for {@code drain_orphans=own}
    */
   public static SenderConfig ofAdopter(SfOptions options, String senderId, int lanes) {
     SenderConfig lane = of(options, true, senderId, lanes);

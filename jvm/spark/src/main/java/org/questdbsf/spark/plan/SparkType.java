@@ -58,13 +58,13 @@ public enum SparkType {
   /** TIMESTAMP_NTZ(7) to (9) of Spark 4.3 and later. */
   TIMESTAMP_NTZ_NANOS(Sets.TIMES),
   DATE(Sets.TIMES),
-  /** Spark 4.1 and later; LONG as microseconds since midnight, only by name. */
+  /** Spark 4.1 and later; LONG as microseconds since midnight, only on request. */
   TIME(QwpType.LONG),
-  /** LONG as microseconds, only by name. */
+  /** LONG as microseconds, only on request. */
   DAY_TIME_INTERVAL(QwpType.LONG),
   YEAR_MONTH_INTERVAL(),
   DOUBLE_ARRAY(QwpType.DOUBLE_ARRAY),
-  /** Arrays of whole numbers; only by name. */
+  /** Arrays of integers; DOUBLE[] only on request or if the live column has that type. */
   LONG_ARRAY(QwpType.DOUBLE_ARRAY),
   OTHER_ARRAY(),
   STRUCT(),
@@ -166,7 +166,7 @@ public enum SparkType {
     return ofNewer(type.typeName());
   }
 
-  /** Types that Spark 3.5 does not have are known by name; digits of a precision may follow. */
+  /** Recognizes types newer than Spark 3.5 by name, ignoring any precision. */
   private static SparkType ofNewer(String name) {
     return switch (name.split("\\(", 2)[0]) {
       case "variant" -> VARIANT;
@@ -181,7 +181,7 @@ public enum SparkType {
     return type.typeName().startsWith("varchar") || type.typeName().startsWith("char");
   }
 
-  /** A type for messages. SQL has a user-defined type as what it is stored as, which would fit. */
+  /** Names a type for messages. For a UDT, the SQL name alone is the misleading storage type. */
   static String named(DataType type) {
     if (type instanceof UserDefinedType<?> own) {
       String name = own.pyUDT() == null ? own.getClass().getName() : own.pyUDT();
@@ -219,7 +219,7 @@ public enum SparkType {
     };
   }
 
-  /** The type, or the first in a struct, map or array, that cannot be written, not even as JSON. */
+  /** Finds the first type, at any depth, that cannot be written even as JSON. */
   static Optional<DataType> unknownIn(DataType type) {
     if (type instanceof StructType struct) {
       return Stream.of(struct.fields())
@@ -239,7 +239,7 @@ public enum SparkType {
     return this == TIMESTAMP_LTZ_NANOS || this == TIMESTAMP_NTZ_NANOS;
   }
 
-  /** Whether it can be written as JSON text where the user asks for that. */
+  /** Whether {@code unsupported=json} can write this kind as JSON text. */
   public boolean fitsJson() {
     return switch (this) {
       case STRUCT, MAP, VARIANT, OTHER_ARRAY, LONG_ARRAY, DAY_TIME_INTERVAL, YEAR_MONTH_INTERVAL ->

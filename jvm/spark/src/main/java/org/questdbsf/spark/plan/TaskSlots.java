@@ -7,7 +7,7 @@ import org.apache.spark.SparkEnv;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
-/** How many tasks run at once on an executor, by its configuration. */
+/** Derives the number of concurrent tasks per executor from Spark's configuration. */
 public final class TaskSlots {
   private static final Pattern LOCAL = Pattern.compile("local\\[\\s*(\\d+|\\*)\\s*(?:,.*)?]");
   private static final Pattern LOCAL_CLUSTER =
@@ -15,7 +15,7 @@ public final class TaskSlots {
 
   private TaskSlots() {}
 
-  /** How many lanes an executor has at most: {@code max_lanes}, or its task slots. */
+  /** The maximum number of lanes per executor: {@code max_lanes}, or its task slots. */
   public static int lanes(SfOptions options) {
     return options.number(SfOption.MAX_LANES).map(Long::intValue).orElseGet(TaskSlots::here);
   }
@@ -28,7 +28,7 @@ public final class TaskSlots {
   /**
    * Task slots of one executor; at least 1.
    *
-   * @param processors what to take where an executor uses all cores of its machine
+   * @param processors the core count to use if an executor takes all cores of its machine
    */
   private static int of(SparkConf conf, int processors) {
     String master = conf.get("spark.master", "");

@@ -11,12 +11,12 @@ public final class Amounts {
 
   private Amounts() {}
 
-  /** As in {@code 1,234,567}. */
+  /** Formats a count, as in {@code 1,234,567}. */
   public static String count(long value) {
     return String.format(Locale.ROOT, "%,d", value);
   }
 
-  /** As in {@code 512 B} and {@code 16.2 MiB}. */
+  /** Formats a size, as in {@code 512 B} and {@code 16.2 MiB}. */
   public static String bytes(long value) {
     double scaled = value;
     int unit = -1;
@@ -29,7 +29,7 @@ public final class Amounts {
         : String.format(Locale.ROOT, "%,.1f %s", scaled, UNITS.get(unit));
   }
 
-  /** As in {@code 0.042 s} and {@code 41.8 s}; takes milliseconds. */
+  /** Formats milliseconds as seconds, as in {@code 0.042 s} and {@code 41.8 s}. */
   public static String seconds(long millis) {
     return String.format(Locale.ROOT, millis < MILLIS ? "%.3f s" : "%,.1f s", millis / MILLIS);
   }

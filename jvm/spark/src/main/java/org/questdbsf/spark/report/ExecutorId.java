@@ -5,13 +5,13 @@ import java.net.UnknownHostException;
 import org.apache.spark.SparkEnv;
 
 /**
- * An executor.
+ * Identifies an executor.
  *
  * @param host as Spark knows it
- * @param id Spark's id of it, "driver" in local mode, empty outside of Spark
+ * @param id Spark's executor id; "driver" in local mode, empty outside Spark
  */
 public record ExecutorId(String host, String id) {
-  /** This one. */
+  /** Returns the id of the current executor. */
   public static ExecutorId here() {
     SparkEnv env = SparkEnv.get();
     if (env != null) {

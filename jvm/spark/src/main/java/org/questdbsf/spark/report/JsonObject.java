@@ -2,7 +2,7 @@ package org.questdbsf.spark.report;
 
 import org.questdbsf.net.JsonString;
 
-/** Writes one flat or nested JSON object, for what Python reads. */
+/** Builds a flat or nested JSON object for Python to read. */
 public final class JsonObject {
   private final StringBuilder text = new StringBuilder("{");
 
@@ -11,7 +11,7 @@ public final class JsonObject {
     return this;
   }
 
-  /** A text, or null. */
+  /** Adds a string, which may be null. */
   public JsonObject put(String name, String value) {
     name(name);
     if (value == null) {

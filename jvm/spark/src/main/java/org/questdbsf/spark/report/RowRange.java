@@ -1,14 +1,14 @@
 package org.questdbsf.spark.report;
 
 /**
- * Rows of a task.
+ * A range of a task's rows.
  *
- * @param task which
- * @param table the table that they go to, or null if they are not known
- * @param fromRow number of the first one in its task, from 1; 0 where they are not known
- * @param toRow number of the last one
+ * @param task the task that wrote them
+ * @param table the target table; null if the rows are unknown
+ * @param fromRow the first row's number in the task, from 1; 0 if unknown
+ * @param toRow the last row's number
  */
 public record RowRange(TaskRef task, String table, long fromRow, long toRow) {
-  /** Nobody knows which: the frame is too old, or was written by another process. */
+  /** Unknown rows: the frame is too old, or was written by another process. */
   public static final RowRange UNKNOWN = new RowRange(new TaskRef(null, -1, -1), null, 0, 0);
 }

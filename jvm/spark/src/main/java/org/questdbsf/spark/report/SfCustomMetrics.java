@@ -30,7 +30,7 @@ public final class SfCustomMetrics {
           new BackpressureStalls(),
           new RowsDropped());
 
-  /** Names by metric; nobody sees them. */
+  /** Internal metric names; users see only the labels. */
   private static final Map<SfMetric, String> NAMES = names();
 
   private SfCustomMetrics() {}
@@ -45,7 +45,7 @@ public final class SfCustomMetrics {
     return Map.copyOf(names);
   }
 
-  /** One of each, in the order in which the SQL tab should show them. */
+  /** All metrics, in the order in which the SQL tab should show them. */
   public static CustomMetric[] all() {
     return ALL.toArray(new CustomMetric[0]);
   }
@@ -56,8 +56,8 @@ public final class SfCustomMetrics {
   }
 
   /**
-   * Spark shows the metrics of a node in the order of a hash map of Scala's, by name. So the name
-   * gets a number with which it has the wanted place in the root of that map.
+   * Appends a number that hashes the name to the given position in the root of a Scala hash map.
+   * Spark shows a node's metrics in the iteration order of such a map, keyed by name.
    */
   private static String nameAt(int place, String key) {
     int number = 0;
@@ -67,7 +67,7 @@ public final class SfCustomMetrics {
     return key + number;
   }
 
-  /** As {@code scala.collection.immutable.HashMap} has it, in 2.12 and 2.13. */
+  /** The root index in {@code scala.collection.immutable.HashMap} of Scala 2.12 and 2.13. */
   private static int place(String name) {
     int hash = name.hashCode();
     hash += ~(hash << 9);
@@ -95,7 +95,7 @@ public final class SfCustomMetrics {
       return metric.label().orElseThrow();
     }
 
-    /** The tasks' values together. */
+    /** Sums and formats the tasks' values. */
     @Override
     public String aggregateTaskMetrics(long[] values) {
       long sum = Arrays.stream(values).sum();

@@ -8,22 +8,22 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 
 /**
- * A refusal by the server, the end of a lane, or a row that cannot be written; as handlers on the
- * driver see it.
+ * An error as handlers on the driver see it: a server refusal, a failed lane, or a row that cannot
+ * be written.
  *
  * @param category name of the engine's {@link org.questdbsf.reject.Category}; for a row that cannot
  *     be written the name of its {@link org.questdbsf.error.ErrorCode}
- * @param policy what was done about it, a name of {@link Policy}
- * @param status status byte of the server's error frame, −1 where the error was made here
- * @param message the server's words, or ours
+ * @param policy name of the {@link Policy} that was applied
+ * @param status status byte of the server's error frame, −1 for a client-side error
+ * @param message the server's or the sink's error text
  * @param table the table, or null if it is not known
  * @param fromFsn first frame, −1 for none
  * @param toFsn last frame, −1 for none
- * @param fromRow first row by its number in the task, from 1; 0 where it is not known
+ * @param fromRow first row by its number in the task, from 1; 0 if unknown
  * @param toRow last row
- * @param queryId Spark's id of the query that the rows are of
- * @param batch their micro-batch, −1 in a batch write or where it is not known
- * @param partition their partition, −1 where it is not known
+ * @param queryId Spark's id of the query that wrote the rows
+ * @param batch their micro-batch, −1 in a batch write or if unknown
+ * @param partition their partition, −1 if unknown
  * @param executorId Spark's id of the executor, "driver" in local mode
  * @param host the executor's host
  * @param slot directory of the slot, or the lane's name in memory
@@ -79,7 +79,7 @@ public record SfErrorEvent(
         error.deadLetter());
   }
 
-  /** A slot that cannot be opened to be sent; {@code givenUp}: nobody tries again. */
+  /** Converts a failure to open a slot for draining; {@code givenUp} means no retry. */
   public static SfErrorEvent of(SfException error, boolean givenUp, String slot, String queryId) {
     ExecutorId here = ExecutorId.here();
     return new SfErrorEvent(
@@ -103,7 +103,7 @@ public record SfErrorEvent(
         null);
   }
 
-  /** A row that fails its task. */
+  /** Converts a row error that fails its task. */
   public static SfErrorEvent of(SfException error, TaskRef task, String table, long row) {
     ExecutorId here = ExecutorId.here();
     return new SfErrorEvent(

@@ -7,14 +7,14 @@ import org.questdbsf.runtime.EngineContext;
 /**
  * An event for handlers on the driver.
  *
- * @param kind what it is
- * @param at when
+ * @param kind the type of event
+ * @param at the time of the event
  * @param queryId Spark's id of the query
  * @param executorId Spark's id of the executor, or null if it is about the query
  * @param host the executor's host, or null
- * @param message one line for people
- * @param error the error, or null if {@code kind} is another
- * @param write what a batch write did that ended, or null for anything else
+ * @param message one line for display
+ * @param error the error; null unless {@code kind} is ERROR
+ * @param write the summary of a finished batch write; otherwise null
  */
 public record SfEvent(
     Kind kind,
@@ -27,24 +27,21 @@ public record SfEvent(
     WriteSummary write)
     implements Serializable {
 
-  /** Sorts of events. */
+  /** The types of event. */
   public enum Kind {
     /** A query began to write; the message says what its {@code commit_on} survives. */
     STARTED,
-    /** A refusal, the end of a lane, a row that fails its task. */
+    /** A server refusal, a failed lane, or a row that fails its task. */
     ERROR,
-    /** An executor's state is another; the message is as the metric {@code health}. */
+    /** An executor's state changed. The message has the format of the {@code health} metric. */
     HEALTH,
     /** A table was suspended or resumed, as an executor saw it; the message says which. */
     TABLE,
     /** Rows of a task went to {@code dead_letter_dir}; the message says how many, where and why. */
     DEAD_LETTER,
-    /**
-     * A query was stopped, or a batch write committed; the message says so, and what is still to be
-     * delivered.
-     */
+    /** A query was stopped or a batch write committed. The message lists any undelivered rows. */
     ENDED,
-    /** A query or a batch write failed; the message says why, and what is still to be delivered. */
+    /** A query or batch write failed. The message gives the cause and any undelivered rows. */
     FAILED
   }
 
@@ -61,13 +58,13 @@ public record SfEvent(
         null);
   }
 
-  /** Returns a copy attributed to this executor. */
+  /** Creates a TABLE event from this executor. */
   public static SfEvent ofTable(Instant at, String queryId, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(Kind.TABLE, at, queryId, here.id(), here.host(), message, null, null);
   }
 
-  /** Returns a copy attributed to this executor and a committed task. */
+  /** Creates a DEAD_LETTER event from this executor. */
   public static SfEvent ofDeadLetters(String queryId, String message) {
     ExecutorId here = ExecutorId.here();
     return new SfEvent(
@@ -85,13 +82,13 @@ public record SfEvent(
     return ofQuery(kind, queryId, message, null);
   }
 
-  /** About a whole query, or a batch write; {@code write} may be null. */
+  /** Creates an event about a whole query or batch write; {@code write} may be null. */
   public static SfEvent ofQuery(Kind kind, String queryId, String message, WriteSummary write) {
     return new SfEvent(
         kind, EngineContext.shared().clock().now(), queryId, null, null, message, null, write);
   }
 
-  /** The same as one JSON object, names in snake_case. */
+  /** Returns the event as a JSON object with snake_case names. */
   public String toJson() {
     JsonObject json = new JsonObject();
     json.put("kind", kind.name().toLowerCase(java.util.Locale.ROOT)).put("at", at.toString());

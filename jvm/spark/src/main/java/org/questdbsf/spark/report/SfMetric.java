@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * Every counter and gauge of the sink, in one table. Names are snake_case and the same in the
- * query's progress, the logs and Python; the SQL tab has words.
+ * query's progress, the logs and Python; the SQL tab uses labels.
  */
 public enum SfMetric {
   ROWS_WRITTEN(
@@ -88,7 +88,7 @@ public enum SfMetric {
   ACK_LATENCY_MAX_MILLIS(
       "milliseconds", Kind.GAUGE, "Time within which every frame was acknowledged.");
 
-  /** Counters only grow within a query run; gauges say how it is now. */
+  /** Counters only grow within a query run; gauges show the current state. */
   public enum Kind {
     COUNTER,
     GAUGE
@@ -100,7 +100,7 @@ public enum SfMetric {
   private final String label;
   private final String doc;
 
-  /** One that the query's progress shows, and the SQL tab does not. */
+  /** Defines a metric that appears in the query's progress but not in the SQL tab. */
   SfMetric(String unit, Kind kind, String doc) {
     this(unit, kind, null, doc);
   }
@@ -130,7 +130,7 @@ public enum SfMetric {
     return kind == Kind.GAUGE && unit.equals("milliseconds") || this == SUSPENDED_TABLES;
   }
 
-  /** Whether all executors of a host count the same things, those in {@code sf_dir}. */
+  /** Whether all executors of a host count the same slots in {@code sf_dir}. */
   boolean isOfHost() {
     return this == FAILED_SLOTS || this == STRANDED_SLOTS;
   }
@@ -140,7 +140,7 @@ public enum SfMetric {
     return Optional.ofNullable(label);
   }
 
-  /** One sentence. */
+  /** A one-sentence description. */
   public String doc() {
     return doc;
   }

@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the SQL tab's values of a running task up to date. Spark asks a task for them for the last
- * time before its commit, in which rows are published and acknowledged.
+ * Updates a running task's values in the SQL tab. Spark last polls them before the commit, and
+ * would miss the rows published and acknowledged during it.
  */
 public final class SqlTab {
   private static final Logger LOG = LoggerFactory.getLogger(SqlTab.class);
 
-  /** How Spark begins the type of a metric that it did not make itself; the class follows. */
+  /** The prefix of a custom metric's type; the class name follows. */
   private static final String CUSTOM = "v2Custom_";
 
   private SqlTab() {}
@@ -43,7 +43,7 @@ public final class SqlTab {
     }
   }
 
-  /** By reflection: the signatures name classes of Scala's library, of which there are two. */
+  /** Uses reflection, because the signatures differ between Scala 2.12 and 2.13. */
   private static Object[] accumulators(TaskContext context) throws ReflectiveOperationException {
     Object sequence = TaskMetrics.class.getMethod("accumulators").invoke(context.taskMetrics());
     int length = (int) sequence.getClass().getMethod("length").invoke(sequence);

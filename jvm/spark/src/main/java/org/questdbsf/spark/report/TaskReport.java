@@ -9,15 +9,15 @@ import java.util.List;
  * @param host the executor's host
  * @param executorId Spark's id of the executor
  * @param parts the rows by lane, in the order of writing; empty for a task without rows
- * @param rows rows written, in all
+ * @param rows total rows written
  * @param bytes their bytes as encoded
  * @param rowsDropped rows written to the dead letters instead
- * @param lanes how far each lane of the executor's pool is
- * @param adopted slots of ended processes that the executor sent to the end
- * @param counted what the pool counted since it was last asked, by ordinal of {@link SfMetric}
- * @param gauges what holds now, by ordinal of {@link SfMetric}
- * @param health one word and a sentence
- * @param events what was refused since the last message, and other things that people should know
+ * @param lanes the progress of each lane in the executor's pool
+ * @param adopted orphaned slots that the executor has fully drained
+ * @param counted counter increments since the last report, by ordinal of {@link SfMetric}
+ * @param gauges current values, by ordinal of {@link SfMetric}
+ * @param health {@code ok}, or a state followed by details
+ * @param events errors and other events since the last report
  */
 public record TaskReport(
     String host,
@@ -35,7 +35,7 @@ public record TaskReport(
     implements Serializable {
 
   /**
-   * The rows of a task that one lane took. A task has more than one lane where symbols filled one.
+   * The rows that a task wrote to one lane. A task switches lanes if one has too many symbols.
    *
    * @param slot directory of the slot, or the lane's name in memory
    * @param incarnation see {@link LaneReport}

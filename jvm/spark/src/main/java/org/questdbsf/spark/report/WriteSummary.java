@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * The outcome of a finished batch write.
  *
- * @param target the table, or the column that names it, for people
+ * @param target the table, or the column that names it, for display
  * @param streamId Spark's id of the streaming query whose {@code foreachBatch} made it, or null
  * @param batch the micro-batch of that query, −1 without one
  * @param rows rows of tasks that committed
@@ -31,7 +31,7 @@ public record WriteSummary(
     metrics = Map.copyOf(metrics);
   }
 
-  /** As in {@code 1,000 rows, 16.2 KiB in 0.842 s, 1,187 rows/s}. */
+  /** Describes the write, as in {@code 1,000 rows, 16.2 KiB in 0.842 s, 1,187 rows/s}. */
   public String describe() {
     return Amounts.count(rows)
         + " rows, "
