@@ -1,10 +1,10 @@
 package org.questdbsf.net;
 
-/** Takes the header's value from {@link Credentials} and makes sure that it can be sent. */
+/** Resolves and validates the {@code Authorization} header from {@link Credentials}. */
 public final class Authorization {
   private Authorization() {}
 
-  /** The value for one connect; fails if it cannot be had or cannot be sent. */
+  /** Returns the value for one connect. Fails if it is unavailable or invalid in a header. */
   public static String resolve(Endpoint endpoint, Credentials credentials) throws ConnectFailure {
     String value;
     try {

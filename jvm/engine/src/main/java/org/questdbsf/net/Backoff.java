@@ -4,8 +4,8 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 
 /**
- * Sleeps between rounds of connecting: the base doubles from initial to maximum, and each sleep is
- * drawn from [base, 2·base) so that many clients do not come back at once. One thread only.
+ * Computes the sleeps between connection rounds. The base doubles from initial to maximum. Each
+ * sleep is drawn from [base, 2·base), so clients do not all reconnect at once. Not thread-safe.
  */
 public final class Backoff {
   private final long initialMillis;
@@ -14,7 +14,7 @@ public final class Backoff {
   private long baseMillis;
 
   /**
-   * A back-off at its start.
+   * Creates a back-off at its initial base.
    *
    * @param initialMillis first base, ≥ 0; 0 means no sleep at all
    * @param maxMillis largest base, ≥ initial
@@ -39,15 +39,15 @@ public final class Backoff {
   }
 
   /**
-   * The sleep after a round in which every endpoint answered with its role: the initial one, and
-   * the doubling starts afresh, so that a long failover is probed at a steady pace.
+   * The sleep after a round in which every endpoint sent a role reject. Resets the base, so a long
+   * failover is probed at a steady pace.
    */
   public long roleRejectSleepMillis() {
     reset();
     return jittered(initialMillis);
   }
 
-  /** After a success: the next sleep is the initial one again. */
+  /** Restores the initial base. Call it after a success. */
   public void reset() {
     baseMillis = initialMillis;
   }

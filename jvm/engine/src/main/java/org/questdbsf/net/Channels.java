@@ -10,7 +10,7 @@ import java.util.concurrent.ExecutionException;
 public final class Channels {
   private Channels() {}
 
-  /** Closes with RST and without a TLS good-bye, dropping what waits to be sent. Any thread. */
+  /** Closes with RST and no TLS close_notify, dropping unsent data. Callable from any thread. */
   public static void reset(Channel channel) {
     if (!channel.eventLoop().inEventLoop()) {
       channel.eventLoop().execute(() -> reset(channel));
@@ -22,7 +22,7 @@ public final class Channels {
     try {
       ((SocketChannel) channel).config().setSoLinger(0);
     } catch (ChannelException e) {
-      // The socket is shut already, so there is nothing left to reset: closing is all there is.
+      // The socket is already shut down, so just close the channel.
       channel.pipeline().firstContext().close();
       return;
     }
@@ -30,7 +30,7 @@ public final class Channels {
     channel.pipeline().firstContext().close();
   }
 
-  /** The failure beneath the wrappers that Netty and futures put around it. */
+  /** Unwraps a failure from Netty's and futures' wrapper exceptions. */
   public static Throwable root(Throwable t) {
     Throwable cause = t;
     while ((cause instanceof DecoderException || cause instanceof ExecutionException)

@@ -13,15 +13,15 @@ public final class ConnectFailure extends Exception {
   public enum Kind {
     /** HTTP 401 or 403. */
     AUTH,
-    /** HTTP 421 with a role that stays for long: REPLICA and all others but the next. */
+    /** HTTP 421 with a lasting role: REPLICA, or any other except PRIMARY_CATCHUP. */
     ROLE_TOPOLOGY,
     /** HTTP 421 with the role PRIMARY_CATCHUP: soon a primary. */
     ROLE_TRANSIENT,
-    /** TCP, time-outs, connections that end, statuses that can pass by themselves. */
+    /** TCP errors, timeouts, closed connections and transient HTTP statuses. */
     TRANSPORT,
     /**
-     * Lasts until somebody changes a setting or the server: an unknown host, TLS on one side only,
-     * a certificate that is not trusted, a file or secret that is not there, a port without QWP.
+     * Persists until the settings or the server change: an unknown host, TLS on one side only, an
+     * untrusted certificate, a missing file or secret, or a port without QWP.
      */
     MISCONFIGURED,
     /** 101, but with a protocol version that this client does not speak. */
@@ -60,7 +60,7 @@ public final class ConnectFailure extends Exception {
     return endpoint;
   }
 
-  /** The status of the server's answer; 0 when there was none that is HTTP. */
+  /** The HTTP status of the response; 0 if there was no HTTP response. */
   public int httpStatus() {
     return httpStatus;
   }

@@ -27,7 +27,7 @@ public record ConnectSettings(
     String clientId) {
 
   /**
-   * Checks and copies.
+   * Validates the settings and copies the endpoints.
    *
    * @throws IllegalArgumentException when there is no endpoint or a time-out is not above 0
    */
@@ -48,7 +48,7 @@ public record ConnectSettings(
     }
   }
 
-  /** The same settings with time-outs of at most so many milliseconds, 1 or more. */
+  /** Returns a copy with timeouts capped at {@code millis}, which must be at least 1. */
   public ConnectSettings within(long millis) {
     return new ConnectSettings(
         endpoints,
@@ -61,7 +61,7 @@ public record ConnectSettings(
         clientId);
   }
 
-  /** The same with TLS to whatever certificate, and so without the credentials: for a probe. */
+  /** Returns a copy for probing: TLS without verification, and therefore without credentials. */
   public ConnectSettings toAnyTls() {
     return new ConnectSettings(
         endpoints,
@@ -74,7 +74,7 @@ public record ConnectSettings(
         clientId);
   }
 
-  /** Without the credentials. */
+  /** Omits the credentials. */
   @Override
   public String toString() {
     return ("ConnectSettings[%s%s%s, connectTimeoutMillis=%s, authTimeoutMillis=%s,"

@@ -3,7 +3,7 @@ package org.questdbsf.net;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Where the value of the {@code Authorization} header comes from. */
+/** Supplies the value of the {@code Authorization} header. */
 public interface Credentials {
 
   /** No header. */

@@ -28,7 +28,7 @@ import org.questdbsf.runtime.PerContext;
 
 /**
  * Opens a TCP connection to an endpoint and starts an {@link HttpExchange} on it. One per context;
- * any thread.
+ * thread-safe.
  */
 public final class Dialer implements AutoCloseable {
   private static final PerContext<Dialer> SHARED = PerContext.with(Dialer::new);
@@ -61,9 +61,9 @@ public final class Dialer implements AutoCloseable {
   }
 
   /**
-   * Looks the host up and tries its addresses in turn, all within the connect time-out.
+   * Resolves the host and tries its addresses in turn, all within the connect timeout.
    *
-   * @param exchanges makes the exchange, one for each address tried
+   * @param exchanges creates an exchange for each address tried
    * @return the exchange that connected; it handles TLS and HTTP
    */
   public <X extends HttpExchange<?>> X dial(
@@ -96,7 +96,7 @@ public final class Dialer implements AutoCloseable {
     try {
       connected.await(); // bounded by CONNECT_TIMEOUT_MILLIS
     } catch (InterruptedException e) {
-      // it may have connected meanwhile, and gone on to a result that others know of
+      // The exchange may already have completed and published its result.
       if (exchange.abandon()) {
         connected.channel().close();
         throw e;
@@ -169,7 +169,7 @@ public final class Dialer implements AutoCloseable {
             });
   }
 
-  /** Ends the event loops, and with them every connection. */
+  /** Shuts down the event loops, which closes every connection. */
   @Override
   public void close() {
     eventLoops.shutdownGracefully();

@@ -6,14 +6,13 @@ import java.util.Objects;
 /**
  * One address of a QuestDB server.
  *
- * @param host a name or an IP literal; an IPv6 literal stands without brackets (brackets given are
- *     taken off)
+ * @param host a name or an IP literal; brackets around an IPv6 literal are removed
  * @param port 1 to 65535
  */
 public record Endpoint(String host, int port) implements Serializable {
 
   /**
-   * Checks the parts.
+   * Validates the host and the port.
    *
    * @throws IllegalArgumentException when the host is empty or the port out of range
    */

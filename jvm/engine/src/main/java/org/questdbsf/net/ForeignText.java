@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
  * since some responses echo the request, and replaces control characters with spaces.
  */
 public final class ForeignText {
-  /** Instead of a secret. */
+  /** The replacement for a secret. */
   private static final String CUT = "***";
 
-  /** Control and format characters, with those that turn the direction, and line separators. */
+  /** Control and format characters, including bidirectional controls, and line separators. */
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+");
 
   private static final String BASIC = "Basic ";
@@ -25,7 +25,7 @@ public final class ForeignText {
   /** A shorter secret is removed only if it stands alone, since it may be part of many words. */
   private static final int LONG = 8;
 
-  /** Longest first: some hold others. */
+  /** Longest first, because one secret may contain another. */
   private final List<Pattern> secrets;
 
   private ForeignText(Set<String> secrets) {
@@ -44,7 +44,7 @@ public final class ForeignText {
   }
 
   /**
-   * For answers to a request.
+   * Creates a sanitizer for the responses to one request.
    *
    * @param authorization the request's header, or null if it had none
    */
@@ -66,7 +66,7 @@ public final class ForeignText {
     try {
       return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      return ""; // not base64, so that it hides nothing
+      return ""; // not base64, so there is no decoded secret
     }
   }
 
@@ -86,7 +86,7 @@ public final class ForeignText {
     if (text == null) {
       return null;
     }
-    // Twice: a secret may hold what is unprintable, and may be broken into lines.
+    // Redact twice: a secret may contain unprintable characters, or be split across lines.
     return cut(UNPRINTABLE.matcher(cut(text)).replaceAll(" "));
   }
 

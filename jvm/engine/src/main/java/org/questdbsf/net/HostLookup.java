@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Name look-up with a bound. The system's resolver can neither be interrupted nor given a time, so
- * it runs on at most two daemon threads of its own (gone when idle for ten seconds), and callers
- * that ask for a name already being looked up share the answer.
+ * Resolves host names with a timeout. The system resolver supports neither interrupts nor timeouts,
+ * so it runs on at most two daemon threads, which exit after ten idle seconds. Concurrent lookups
+ * of one name share the result.
  */
 final class HostLookup {
   private final ThreadPoolExecutor threads =
@@ -36,7 +36,7 @@ final class HostLookup {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  /** All addresses of a host, at once when it is a literal. */
+  /** Returns all addresses of a host. Does not block for an IP literal. */
   InetAddress[] lookup(String host, long timeoutMillis)
       throws UnknownHostException, TimeoutException, InterruptedException {
     byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);

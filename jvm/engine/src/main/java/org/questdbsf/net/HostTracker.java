@@ -4,18 +4,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Which endpoint to try next, by what is known of each. A round tries every endpoint once, in the
- * order of {@link State}, then of the list; when {@link #pickNext} answers −1 the caller sleeps
- * once and begins a new round.
+ * Chooses the next endpoint to try. A round tries every endpoint once, ordered by {@link State},
+ * then by list position. When {@link #pickNext} returns −1, the caller sleeps once and begins a new
+ * round.
  *
- * <p>One tracker per reconnect loop, used by its thread only: a shared one would mix up whose
- * connection failed in mid-stream.
+ * <p>Each reconnect loop has its own tracker, confined to its thread. A shared tracker could not
+ * attribute a mid-stream failure to the right connection.
  */
 public final class HostTracker {
 
-  /** What is known of an endpoint; tried in this order. */
+  /** The last known state of an endpoint, in order of preference. */
   public enum State {
-    /** Gave the last connection that worked. */
+    /** The last connection to it succeeded. */
     HEALTHY,
     /** Not tried since the last round. */
     UNKNOWN,
@@ -43,7 +43,7 @@ public final class HostTracker {
     this.tried = new boolean[states.length];
   }
 
-  /** How many endpoints there are. */
+  /** The number of endpoints. */
   public int size() {
     return states.length;
   }
@@ -53,12 +53,12 @@ public final class HostTracker {
     return endpoints.get(index);
   }
 
-  /** What is known of it. */
+  /** The last known state of an endpoint. */
   public State state(int index) {
     return states[index];
   }
 
-  /** The endpoint to try now, which counts as tried in this round; −1 when all were. */
+  /** Returns the index of the next endpoint and marks it as tried; −1 if the round is over. */
   public int pickNext() {
     int best = -1;
     for (int i = 0; i < states.length; i++) {
@@ -72,20 +72,20 @@ public final class HostTracker {
     return best;
   }
 
-  /** The connection stands. */
+  /** Records a successful connect. */
   public void recordSuccess(int index) {
     states[index] = State.HEALTHY;
     lastSuccess = index;
   }
 
-  /** No connection: anything but a role reject. */
+  /** Records a connect failure other than a role reject. */
   public void recordTransportError(int index) {
     demote(index, State.TRANSPORT_ERROR);
   }
 
   /**
-   * The endpoint said what it is, in an upgrade or (not writable, or a cap too small for the head
-   * frame) later.
+   * Records a role reject, during the upgrade or later (not writable, or a cap too small for the
+   * head frame).
    *
    * @throws IllegalArgumentException when the kind is not a role reject
    */
@@ -97,7 +97,7 @@ public final class HostTracker {
     }
   }
 
-  /** A working connection broke. To be called before the next {@link #pickNext}. */
+  /** Records that an established connection broke. Call it before the next {@link #pickNext}. */
   public void recordMidStreamFailure(int index) {
     if (states[index] == State.HEALTHY) {
       demote(index, State.TRANSPORT_ERROR);
@@ -105,7 +105,7 @@ public final class HostTracker {
   }
 
   /**
-   * Every endpoint may be tried again.
+   * Begins a round, in which every endpoint may be tried again.
    *
    * @param forgetClassifications true after an exhausted round: all become unknown, except the
    *     endpoint of the last success while it is still healthy

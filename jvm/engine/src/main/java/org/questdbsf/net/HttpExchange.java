@@ -24,14 +24,14 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * One HTTP request and its response under one time-out: on a fresh connection, TLS included, or on
- * one that was kept. Lives on the event loop; {@link #await} is for the thread that dialled.
+ * One HTTP request and its response under a single timeout, on a reused connection or a new one
+ * (including its TLS handshake). Runs on the event loop; the dialing thread calls {@link #await}.
  *
- * @param <T> what the response is made into
+ * @param <T> the result type
  */
 public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpObject> {
 
-  /** A response, perhaps without the end of its body. */
+  /** A response, whose body may be truncated. */
   public record Answer(
       HttpResponseStatus status, HttpHeaders headers, byte[] body, boolean complete) {}
 
@@ -59,13 +59,13 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   /** Sends the request. */
   protected abstract void begin(ChannelHandlerContext ctx);
 
-  /** True when the response needs no body to be judged. */
+  /** Whether the status and headers alone decide the result. */
   protected abstract boolean decidedByHead(HttpResponse response);
 
-  /** Makes the result of the response: calls {@link #succeed} or {@link #fail}. */
+  /** Handles the response. Must call {@link #succeed} or {@link #fail}. */
   protected abstract void answered(ChannelHandlerContext ctx, Answer answer);
 
-  /** The exception for {@link #await}'s caller; {@code what} is a clause for people. */
+  /** Creates the exception for {@link #await}'s caller; {@code what} is part of its message. */
   protected abstract Exception failure(String what, Throwable cause);
 
   /** Like {@link #failure}, for errors that need a change of the settings or the server. */
@@ -74,11 +74,11 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   }
 
   /**
-   * Waits for the result, which the time-out bounds.
+   * Waits for the result, at most until the timeout.
    *
    * @throws ExecutionException with the exception that {@link #failure} made
-   * @throws InterruptedException when interrupted before there was a result; the connection is
-   *     reset then
+   * @throws InterruptedException if interrupted before there is a result; the connection is then
+   *     reset
    */
   public final T await() throws ExecutionException, InterruptedException {
     try {
@@ -88,7 +88,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
         Channels.reset(context.channel());
         throw e;
       }
-      // the result was faster, be it a failure, and is the one that counts
+      // The exchange completed first, so its result or failure wins.
       try {
         return result.get();
       } finally {
@@ -97,10 +97,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     }
   }
 
-  /**
-   * For a caller that was interrupted: true when nobody will have the result, false when it is
-   * there.
-   */
+  /** Cancels the exchange after an interrupt. Returns false if it has already completed. */
   final boolean abandon() {
     return result.completeExceptionally(new CancellationException("interrupted"));
   }
@@ -127,12 +124,12 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     return context.channel();
   }
 
-  /** Whether the server let the time pass; else it, or the network, ended the connection. */
+  /** Whether the exchange timed out, as opposed to losing its connection. */
   public final boolean timedOut() {
     return timedOut;
   }
 
-  /** Whether the connection is good for another request when this one is answered. */
+  /** Whether the connection can be reused after this response. */
   protected final boolean keepsAlive() {
     return head != null && HttpUtil.isKeepAlive(head);
   }
@@ -140,7 +137,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   @Override
   public final void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
-    if (ctx.channel().isActive()) { // a connection that was kept
+    if (ctx.channel().isActive()) { // a reused connection
       secured = tls;
       start(ctx);
     }
@@ -165,7 +162,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     if (message.decoderResult().isFailure()) {
       Throwable cause = message.decoderResult().cause();
       String what = "the answer is not HTTP" + orTls() + ": ";
-      // Without the cause: its text has the server's words as they came.
+      // Omit the cause: its message contains unsanitized server text.
       fail(misconfigured(what + clean(Channels.describe(cause)), null));
       return;
     }
@@ -191,12 +188,12 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     return foreign.clean(said);
   }
 
-  /** The beginning of the body on one line, for people; empty when there is none to show. */
+  /** The start of the body as one line for display; empty if there is none. */
   protected final String excerpt(Answer answer) {
     return excerpt(answer, foreign);
   }
 
-  /** The beginning of a body on one line, for people; of a page, only that it is one. */
+  /** The start of a body as one line for display. An HTML page is only identified as such. */
   public static String excerpt(Answer answer, ForeignText foreign) {
     String text = foreign.clean(new String(answer.body(), StandardCharsets.UTF_8));
     text = text.replaceAll("\\s+", " ").strip();
@@ -235,7 +232,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
       String what = tls && !secured ? "no TLS handshake" : "no answer";
       result.completeExceptionally(
           failure(what + " within " + timeoutMillis + " ms (auth_timeout_ms)", null));
-      Channels.reset(context.channel()); // a peer so silent may not take a good-bye either
+      Channels.reset(context.channel()); // an unresponsive peer may stall a graceful close
     }
   }
 
@@ -258,9 +255,9 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
 
   @Override
   public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    // once over, the caller has its answer, and the channel is only being closed
+    // After completion the channel is just closing, so ignore errors.
     if (!isOver() && head != null) {
-      finish(false); // the status is known: a reset behind it takes nothing away
+      finish(false); // the status is known; a later reset does not change it
     } else if (!isOver()) {
       failBy(cause);
     }
@@ -285,10 +282,10 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     return tls ? "" : "; if this port speaks TLS, use wss:: (tls=on)";
   }
 
-  /** Ends the exchange for a failure of the socket, TLS or a codec. */
+  /** Fails the exchange after a socket, TLS or codec error. */
   protected final void failBy(Throwable cause) {
     Throwable root = Channels.root(cause);
-    if (root instanceof NotSslRecordException) { // its message is a dump of what came
+    if (root instanceof NotSslRecordException) { // its message is a dump of the input
       String what =
           "the server does not speak TLS at this port; use ws:: (tls=off), or the TLS port";
       fail(misconfigured(what, root));

@@ -1,10 +1,10 @@
 package org.questdbsf.net;
 
-/** Writes strings as JSON does. */
+/** Writes JSON string literals. */
 public final class JsonString {
   private JsonString() {}
 
-  /** Appends a string in quotes; half a surrogate pair, which is no text, as an escape. */
+  /** Appends a quoted, escaped string. Lone surrogates are escaped too. */
   public static void quote(StringBuilder to, String text) {
     to.append('"');
     for (int i = 0; i < text.length(); i++) {

@@ -21,11 +21,11 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Makes the TLS part of a connection from {@link TlsSettings}, by the JDK's own provider. */
+/** Builds TLS contexts and handlers from {@link TlsSettings}, using the JDK provider. */
 final class TlsContexts {
   private TlsContexts() {}
 
-  /** Reads the roots; blocking. */
+  /** Builds a context. Blocks while it reads the trusted roots. */
   static SslContext build(TlsSettings settings) throws IOException, GeneralSecurityException {
     SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
     if (!settings.verify()) {
@@ -36,7 +36,7 @@ final class TlsContexts {
     return builder.build();
   }
 
-  /** A handler that tells the server the host's name and, when verifying, checks it. */
+  /** Creates a handler that sends the host name (SNI) and, if {@code verify}, checks it. */
   static SslHandler newHandler(
       SslContext context, ByteBufAllocator alloc, Endpoint endpoint, boolean verify) {
     SslHandler handler = context.newHandler(alloc, endpoint.host(), endpoint.port());
@@ -53,7 +53,7 @@ final class TlsContexts {
     return handler;
   }
 
-  /** Why a handshake failed, for people. */
+  /** Describes a handshake failure for display. */
   static String describe(Throwable failure) {
     Throwable certificate = null;
     Throwable last = failure;
@@ -94,7 +94,7 @@ final class TlsContexts {
     }
   }
 
-  // not by FileChannel, which an interrupt of the connecting thread would close half-way
+  // Avoid FileChannel: an interrupt of the connecting thread would close it mid-read.
   private static byte[] read(Path file) throws IOException {
     try (FileInputStream in = new FileInputStream(file.toFile())) {
       return in.readAllBytes();
@@ -115,8 +115,8 @@ final class TlsContexts {
   }
 
   /**
-   * For {@code tls_verify=unsafe_off}. The extended class is needed: around a plain
-   * X509TrustManager the JDK would put checks of its own.
+   * For {@code tls_verify=unsafe_off}. Must be the extended class, because the JDK wraps a plain
+   * X509TrustManager in its own checks.
    */
   private static final class TrustAll extends X509ExtendedTrustManager {
     @Override

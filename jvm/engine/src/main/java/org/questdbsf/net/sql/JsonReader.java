@@ -8,12 +8,12 @@ import java.util.Map;
 /**
  * Reads one JSON text (RFC 8259) into Map (in order), List, String, Long (a whole number that
  * fits), Double (any other number), Boolean and null. Strict: no trailing text, no duplicate names,
- * no comments, no lone surrogates, no deeper than 64. Our own, because no JSON library may come
- * onto a cluster's class path.
+ * no comments, no lone surrogates, no deeper than 64. Hand-written, to avoid adding a JSON library
+ * to a cluster's class path.
  */
 public final class JsonReader {
 
-  /** Text that is not JSON; the message names the place. */
+  /** Invalid JSON. The message gives the position. */
   public static final class MalformedJsonException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -108,7 +108,7 @@ public final class JsonReader {
     return false;
   }
 
-  /** After an element: true behind a comma, false behind the end. */
+  /** Consumes the delimiter after an element: true for a comma, false for {@code end}. */
   private boolean continues(char end) throws MalformedJsonException {
     skipSpace();
     if (closes(end)) {

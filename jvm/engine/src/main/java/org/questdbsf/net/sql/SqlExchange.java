@@ -16,7 +16,7 @@ import org.questdbsf.net.HttpExchange;
 
 /** The request of {@link SqlOverHttp}; its result is the raw answer. */
 final class SqlExchange extends HttpExchange<HttpExchange.Answer> {
-  /** The answers asked for are lists of tables and columns. */
+  /** Ample for the expected responses: lists of tables and columns. */
   static final int MAX_BODY_BYTES = 16 << 20;
 
   private final Endpoint endpoint;
@@ -26,8 +26,10 @@ final class SqlExchange extends HttpExchange<HttpExchange.Answer> {
   private final boolean keep;
 
   /**
-   * @param keep whether the connection is to be kept for another exchange, where the server does
-   *     too: with a {@link ParkedHandler} in the place of this one
+   * Creates the exchange for one statement.
+   *
+   * @param keep whether to keep the connection if the server allows it; a {@link ParkedHandler}
+   *     then replaces this handler
    */
   SqlExchange(
       Endpoint endpoint,

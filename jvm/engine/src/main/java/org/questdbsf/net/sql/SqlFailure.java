@@ -1,6 +1,6 @@
 package org.questdbsf.net.sql;
 
-/** Why an SQL request over HTTP gave no result. Messages never hold a credential. */
+/** A failed SQL request over HTTP. Messages never contain a credential. */
 public final class SqlFailure extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -10,8 +10,10 @@ public final class SqlFailure extends Exception {
   private final int position;
 
   /**
-   * @param words the server's, to be judged
-   * @param serverMessage the same, fit to be shown
+   * Creates the failure.
+   *
+   * @param words the server's raw text, for classification
+   * @param serverMessage the same text, sanitized for display
    */
   SqlFailure(
       int httpStatus,
@@ -27,7 +29,7 @@ public final class SqlFailure extends Exception {
     this.position = position;
   }
 
-  /** Status of the answer; 0 when there was none. */
+  /** The HTTP status; 0 if there was no response. */
   public int httpStatus() {
     return httpStatus;
   }

@@ -23,8 +23,8 @@ import org.questdbsf.runtime.EngineContext;
 
 /**
  * SQL over {@code GET /exec} on the same port as the WebSocket, with the same TLS, credentials and
- * time-outs; no proxy is asked, no redirect followed. Blocking, interruptible, one connection per
- * query. Any thread.
+ * time-outs; uses no proxy and follows no redirects. Blocking, interruptible, one connection per
+ * query. Thread-safe.
  */
 public final class SqlOverHttp {
   private final ConnectSettings settings;
@@ -35,13 +35,13 @@ public final class SqlOverHttp {
     this(settings, EngineContext.shared());
   }
 
-  /** The same with the network of a context. */
+  /** Uses these settings and the network of the given context. */
   public SqlOverHttp(ConnectSettings settings, EngineContext context) {
     this.settings = Objects.requireNonNull(settings, "settings");
     this.context = Objects.requireNonNull(context, "context");
   }
 
-  /** Whose network it is. */
+  /** The context that provides the network. */
   public EngineContext context() {
     return context;
   }
@@ -62,7 +62,7 @@ public final class SqlOverHttp {
   }
 
   /**
-   * Queries of one server on a connection that is kept.
+   * Returns a session that reuses its connection to one server.
    *
    * @see SqlSession
    */
@@ -71,8 +71,8 @@ public final class SqlOverHttp {
   }
 
   /**
-   * Equal for two that ask a server alike: with the same TLS, secret and time-outs. Holds the
-   * secret: not to be shown.
+   * Returns a key that is equal for clients with the same endpoint, TLS settings, secret and
+   * timeouts. Contains the secret; never display it.
    *
    * @throws SqlFailure when the secret cannot be resolved
    */
@@ -96,7 +96,7 @@ public final class SqlOverHttp {
       int connectTimeoutMillis,
       int authTimeoutMillis) {}
 
-  /** Waits for an answer and makes it a result. */
+  /** Waits for the response and parses it. */
   static SqlResult read(Endpoint endpoint, SqlExchange exchange, ForeignText foreign)
       throws SqlFailure, InterruptedException {
     HttpExchange.Answer answer = await(endpoint, exchange);
@@ -172,7 +172,7 @@ public final class SqlOverHttp {
         position = body.get("position") instanceof Long p ? Math.toIntExact(p) : -1;
       }
     } catch (MalformedJsonException | CharacterCodingException | ArithmeticException e) {
-      words = said = null; // a proxy's page, say: the excerpt below is what there is
+      words = said = null; // perhaps a proxy's page: fall back to the excerpt
     }
     String excerpt = HttpExchange.excerpt(answer, foreign);
     if (said == null && !excerpt.isEmpty()) {
@@ -206,7 +206,7 @@ public final class SqlOverHttp {
       throw new MalformedJsonException("no object");
     }
     if (!body.containsKey("columns") && !body.containsKey("dataset")) {
-      return new SqlResult(List.of(), List.of(), List.of()); // {"ddl":"OK"} and its like
+      return new SqlResult(List.of(), List.of(), List.of()); // such as {"ddl":"OK"}
     }
     List<String> names = new ArrayList<>();
     List<String> types = new ArrayList<>();

@@ -24,9 +24,9 @@ public final class SqlSession {
   }
 
   /**
-   * The same as {@link SqlOverHttp#query}.
+   * Runs one statement, like {@link SqlOverHttp#query}.
    *
-   * @param dialedSince a connection that was made before is not used, by the clock
+   * @param dialedSince a connection dialed before this time, in clock nanoseconds, is not reused
    * @throws SqlFailure when it cannot be sent, is refused, or the answer cannot be read
    */
   public SqlResult query(String statement, long dialedSince)
@@ -53,12 +53,12 @@ public final class SqlSession {
     return read(exchange, exchange.channel(), foreign);
   }
 
-  /** When the connection of the last query began to be made, by the clock. */
+  /** When dialing began for the last query's connection, in clock nanoseconds. */
   public long dialed() {
     return dialed;
   }
 
-  /** Whether the connection is still good. */
+  /** Starts the exchange on a parked connection. Returns false if it is no longer usable. */
   private static boolean take(Channel channel, SqlExchange exchange) {
     return channel
         .eventLoop()
@@ -80,7 +80,7 @@ public final class SqlSession {
     try {
       return SqlOverHttp.read(endpoint, exchange, foreign);
     } finally {
-      kept = channel; // closed where the exchange did not leave it good for another one
+      kept = channel; // the exchange closes it if it cannot be reused
     }
   }
 }

@@ -12,7 +12,7 @@ import java.nio.ByteOrder;
  * than all other work on a message here.
  */
 final class ClientFrame {
-  /** The longest header: two bytes, a length of eight, a mask of four. */
+  /** The longest header: 2 fixed bytes, an 8-byte length and a 4-byte mask. */
   static final int HEADROOM = 14;
 
   private static final VarHandle LONG =
@@ -25,10 +25,10 @@ final class ClientFrame {
   private ClientFrame() {}
 
   /**
-   * Seals a message.
+   * Adds the header and masks the payload.
    *
-   * @param message has an array; the payload is what can be read, with {@link #HEADROOM} bytes or
-   *     more before it; afterwards the frame is what can be read
+   * @param message an array-backed buffer with at least {@link #HEADROOM} bytes before its readable
+   *     bytes; these are the payload on entry and the frame on return
    * @param mask the masking key; a new one for each frame
    */
   static void seal(ByteBuf message, int mask) {

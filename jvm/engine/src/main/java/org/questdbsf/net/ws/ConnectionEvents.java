@@ -22,8 +22,8 @@ public interface ConnectionEvents {
       };
 
   /**
-   * A reply of the server, in the order of arrival. Nothing more is read while many bytes of
-   * replies wait for {@link QwpConnection#taken}.
+   * Delivers a reply, in arrival order. Reading pauses while too many reply bytes await {@link
+   * QwpConnection#taken}.
    *
    * @param bytes its size, for {@link QwpConnection#taken}
    */

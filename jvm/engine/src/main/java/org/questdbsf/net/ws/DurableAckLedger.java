@@ -7,16 +7,15 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Which frames of a connection are durable (docs/protocol.md, "Order"). An OK does not release its
- * frames: it waits here, in order, until the durable watermark of every table it names has reached
- * the transaction it names. One per connection, one thread.
+ * Tracks which frames of a connection are durable (docs/protocol.md, "Order"). An OK does not
+ * release its frames. It is queued until the durable watermark of each of its tables reaches its
+ * transaction. One per connection; not thread-safe.
  *
- * <p>The transactions of a table that OKs name go up. An OK that names a lower one than an OK
- * before it is about a table whose count restarted: the old one was dropped, and its watermark says
- * nothing about the new one. A watermark that overtakes an OK counts.
+ * <p>A table's transaction numbers increase. A lower number than in an earlier OK means that the
+ * table was dropped and recreated, so the old watermark is discarded. A watermark that arrives
+ * before its OK still counts.
  *
- * <p>Grows with the OKs that wait, of which there are no more than unacknowledged frames, and with
- * the tables that they name.
+ * <p>Memory grows with the queued OKs, at most one per unacknowledged frame, and with their tables.
  */
 public final class DurableAckLedger {
   /** Transactions by table; names in lower case. */
@@ -28,15 +27,15 @@ public final class DurableAckLedger {
   private long covered = -1;
 
   /**
-   * An OK arrived.
+   * Records an OK.
    *
-   * @param sequence its sequence, of a message that was sent
+   * @param sequence the sequence of a message that was sent
    * @return the highest sequence that is durable, −1 for none
    */
   public long onOk(long sequence, List<TableTxn> tables) {
     Waiting last = waiting.peekLast();
     if (last != null && sequence <= last.sequence()) {
-      // a repetition: whatever it names must be durable too before the frames are released
+      // A repeated OK: its transactions must also be durable before the frames are released.
       tables.forEach(table -> last.tables().merge(fold(table), table.seqTxn(), Math::max));
     } else if (sequence > covered) {
       Map<String, Long> named = new HashMap<>();
@@ -58,7 +57,7 @@ public final class DurableAckLedger {
   }
 
   /**
-   * A durable acknowledgement arrived. Watermarks never go back.
+   * Records a durable acknowledgement. Never lowers a watermark.
    *
    * @return the highest sequence that is durable, −1 for none
    */
@@ -69,7 +68,7 @@ public final class DurableAckLedger {
     return release();
   }
 
-  /** How many OKs wait: while above 0, the connection needs keepalive PINGs. */
+  /** The number of queued OKs. While it is above 0, the connection needs keepalive PINGs. */
   public int waiting() {
     return waiting.size();
   }
@@ -79,7 +78,7 @@ public final class DurableAckLedger {
     return covered;
   }
 
-  /** A new connection: sequences and watermarks start afresh. */
+  /** Clears sequences and watermarks for a new connection. */
   public void reset() {
     waiting.clear();
     watermarks.clear();

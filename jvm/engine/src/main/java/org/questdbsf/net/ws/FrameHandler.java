@@ -19,14 +19,14 @@ import org.questdbsf.net.Channels;
 import org.questdbsf.net.ForeignText;
 
 /**
- * The WebSocket after the upgrade: replies to events, PING to PONG, CLOSE to its echo, and the
- * order in which all of it ends. Everything here runs on the connection's event loop.
+ * Handles the WebSocket after the upgrade: turns replies into events, answers PING and CLOSE, and
+ * orders the shutdown. Runs entirely on the connection's event loop.
  */
 final class FrameHandler extends ChannelDuplexHandler {
-  /** How long an echo or a last word may take to leave before the connection is reset. */
+  /** How long the final close frame may take to send before the connection is reset. */
   private static final long FAREWELL_MILLIS = 2000;
 
-  /** More PONGs than this do not wait for the socket; a peer needs the newest only. */
+  /** The maximum number of queued PONGs. Further PINGs go unanswered. */
   private static final int MAX_PONGS = 16;
 
   private final QwpConnection connection;
@@ -37,7 +37,7 @@ final class FrameHandler extends ChannelDuplexHandler {
   private ChannelHandlerContext context;
   private ScheduledFuture<?> resetTimer;
   private int pongs;
-  private long messages; // that the transport took
+  private long messages; // written to the transport
   private boolean closeSent;
   private CloseInfo serverClose;
   private Throwable failure;
@@ -97,7 +97,7 @@ final class FrameHandler extends ChannelDuplexHandler {
         : reply;
   }
 
-  /** A server cannot answer what has not left yet. */
+  /** Rejects a reply to a message that has not been sent. */
   private void checkSent(ServerReply reply) throws MalformedReplyException {
     long sequence = -1;
     if (reply instanceof ServerReply.Ok ok) {
@@ -122,7 +122,7 @@ final class FrameHandler extends ChannelDuplexHandler {
   }
 
   private void onClose(CloseWebSocketFrame frame) {
-    if (failure == null) { // else it is the answer to our complaint, and that is the cause
+    if (failure == null) { // otherwise this echoes our error close; keep that cause
       serverClose = CloseInfo.ofFrame(frame.statusCode(), foreign.clean(frame.reasonText()));
     }
     connection.closing();
@@ -133,7 +133,7 @@ final class FrameHandler extends ChannelDuplexHandler {
     }
   }
 
-  /** Something is wrong with what the server sent: say so, and end. */
+  /** Closes the connection with an error code after a malformed reply. */
   private void giveUp(int closeCode, MalformedReplyException cause) {
     failure = cause;
     connection.closing();
@@ -150,7 +150,7 @@ final class FrameHandler extends ChannelDuplexHandler {
     resetIn(FAREWELL_MILLIS);
   }
 
-  /** Our own close: a close frame, then up to so long for late replies and the echo. */
+  /** Sends a close frame and allows {@code waitMillis} for late replies and the echo. */
   void beginClose(long waitMillis) {
     if (ended) {
       return;

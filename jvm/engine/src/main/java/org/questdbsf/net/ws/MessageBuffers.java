@@ -9,15 +9,15 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * Heap buffers for messages, used again and again by all connections of a context. Netty's own pool
- * gives a chunk back as soon as nothing is in it, and a chunk holds only a few messages of a
- * megabyte: at full speed it would make twice as much garbage as is sent. Any thread.
+ * Reusable heap buffers for messages, shared by all connections of a context. Netty's pool frees a
+ * chunk as soon as it is empty, and a chunk holds only a few one-megabyte messages. At full speed
+ * it would create twice as much garbage as data sent. Thread-safe.
  */
 final class MessageBuffers {
   /** Sizes are rounded up to this, so that frames of nearly equal size can use the same arrays. */
   private static final int STEP = 64 * 1024;
 
-  /** Larger messages are rare: they do not stay. */
+  /** Larger messages are rare, so their arrays are not pooled. */
   private static final int LARGEST_KEPT = 2 * 1024 * 1024;
 
   private static final int MOST_KEPT = 8;
@@ -28,12 +28,12 @@ final class MessageBuffers {
 
   MessageBuffers() {}
 
-  /** Those of a context. */
+  /** Returns the context's pool. */
   static MessageBuffers of(EngineContext context) {
     return SHARED.in(context);
   }
 
-  /** A buffer with an array and room for so many bytes. */
+  /** Returns an array-backed buffer with at least the given capacity. */
   ByteBuf allocate(int bytes) {
     return new Reused(this, Math.max(1, bytes)).clear();
   }
@@ -43,7 +43,7 @@ final class MessageBuffers {
     if (array != null && array.length >= bytes) {
       return array;
     }
-    // One that is too small goes: what is sent now is larger.
+    // Drop an array that is too small, since messages are larger now.
     return new byte[(int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP)];
   }
 

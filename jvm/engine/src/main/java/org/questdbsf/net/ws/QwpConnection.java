@@ -18,20 +18,19 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.EngineContext;
 
 /**
- * A WebSocket to {@code /write/v4} of one server. {@link #send} is for one thread; everything else
- * may be called from any, but {@link #close(long)} not from {@link ConnectionEvents}.
+ * A WebSocket to {@code /write/v4} on one server. Only one thread may call {@link #send}; the other
+ * methods are thread-safe. Do not call {@link #close(long)} from {@link ConnectionEvents}.
  *
- * <p>The server's PINGs and CLOSE are answered here. A reply that is not of the protocol ends the
- * connection. Nothing can be sent before the upgrade is complete, since there is no connection
- * until then.
+ * <p>Answers the server's PING and CLOSE frames. A malformed reply closes the connection. An
+ * instance exists only after the upgrade, so nothing can be sent earlier.
  */
 public final class QwpConnection implements AutoCloseable {
   private static final long DEFAULT_CLOSE_MILLIS = 1000;
 
-  /** For the event loop to report the end after it reset the socket. */
+  /** Extra time for the event loop to report the close after a reset. */
   private static final long SLACK_MILLIS = 2000;
 
-  /** More bytes of replies than this do not wait to be taken: the socket is not read then. */
+  /** Reading pauses while more than this many reply bytes are unprocessed. */
   private static final int MOST_WAITING = 1 << 20;
 
   private final Channel channel;
@@ -61,7 +60,7 @@ public final class QwpConnection implements AutoCloseable {
     this.role = role;
   }
 
-  /** The same with the network of this process. */
+  /** Connects using the process's shared context. */
   public static QwpConnection open(
       Endpoint endpoint, ConnectSettings settings, ConnectionEvents events)
       throws ConnectFailure, InterruptedException {
@@ -73,9 +72,9 @@ public final class QwpConnection implements AutoCloseable {
    * auth time-out.
    *
    * @param events receives all events; its type documents the thread and the order
-   * @param context whose network it is
-   * @throws ConnectFailure when the endpoint gives no connection; no event comes then
-   * @throws InterruptedException when interrupted; nothing is left behind and no event comes
+   * @param context provides the network
+   * @throws ConnectFailure if the attempt fails; no event is delivered
+   * @throws InterruptedException if interrupted; no resource is leaked and no event is delivered
    */
   public static QwpConnection open(
       Endpoint endpoint, ConnectSettings settings, ConnectionEvents events, EngineContext context)
@@ -125,8 +124,8 @@ public final class QwpConnection implements AutoCloseable {
   }
 
   /**
-   * A pooled heap buffer for one message: write to {@code array()} from {@code arrayOffset()} and
-   * the writer index on, and set that. To be given to {@link #send}, or released.
+   * Returns a pooled heap buffer for one message. Write to {@code array()} at {@code arrayOffset()}
+   * plus the writer index, then advance the index. Pass the buffer to {@link #send} or release it.
    */
   public ByteBuf allocate(int bytes) {
     ByteBuf buffer = buffers.allocate(ClientFrame.HEADROOM + bytes);
@@ -134,9 +133,9 @@ public final class QwpConnection implements AutoCloseable {
   }
 
   /**
-   * Queues one message of {@link #allocate} as one binary frame and takes the buffer over. Never
-   * blocks: look at {@link #isWritable} first. On a connection that is closed or closing the
-   * message is dropped.
+   * Queues a buffer from {@link #allocate} as one binary frame and takes ownership of it. Never
+   * blocks, so check {@link #isWritable} first. Drops the message if the connection is closing or
+   * closed.
    */
   public void send(ByteBuf message) {
     if (closing) {
@@ -155,7 +154,7 @@ public final class QwpConnection implements AutoCloseable {
     return channel.isWritable();
   }
 
-  /** Sends a PING, upon which a server flushes the acknowledgements it holds back. */
+  /** Sends a PING, which makes the server flush its pending acknowledgements. */
   public void ping() {
     if (!closing) {
       channel.writeAndFlush(new PingWebSocketFrame(Unpooled.wrappedBuffer(new byte[] {'s', 'f'})));
@@ -163,9 +162,9 @@ public final class QwpConnection implements AutoCloseable {
   }
 
   /**
-   * A reply was dealt with: its bytes wait no longer.
+   * Marks a reply as processed, which may resume reading.
    *
-   * @param bytes as {@link ConnectionEvents#onReply} was told
+   * @param bytes the size passed to {@link ConnectionEvents#onReply}
    */
   public void taken(int bytes) {
     int before = waiting.getAndAdd(-bytes);
@@ -174,7 +173,7 @@ public final class QwpConnection implements AutoCloseable {
     }
   }
 
-  /** On the event loop: a reply waits to be taken. */
+  /** Counts an unprocessed reply. Runs on the event loop. */
   void replyCame(int bytes) {
     if (waiting.addAndGet(bytes) > MOST_WAITING) {
       readOrNot();
@@ -187,11 +186,11 @@ public final class QwpConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a close frame with code 1000, goes on reporting replies until the server's echo, and
-   * resets the connection when that does not come in time. Blocking; when it returns {@code
-   * onClosed} was called. An interrupt ends the wait with a reset and is kept.
+   * Sends a close frame with code 1000 and keeps delivering replies until the server echoes it.
+   * Resets the connection on timeout. Blocks until {@code onClosed} has been called. An interrupt
+   * resets the connection, and the interrupt flag stays set.
    *
-   * @param waitMillis bound of the wait; 0: reset at once
+   * @param waitMillis how long to wait for the echo; 0 resets immediately
    */
   public void close(long waitMillis) {
     long wait = Math.max(0, waitMillis);
@@ -231,7 +230,7 @@ public final class QwpConnection implements AutoCloseable {
     Channels.reset(channel);
   }
 
-  /** Endpoint and what the server said of itself. */
+  /** The endpoint and the properties that the server announced. */
   @Override
   public String toString() {
     return "QwpConnection[%s%s, maxBatchBytes=%s%s]"

@@ -17,7 +17,7 @@ import java.util.List;
  * </pre>
  *
  * Strict: a short or long message, a negative sequence and an empty or ill-formed table name are
- * malformed. Only the text of an error may be ill-formed UTF-8, since servers cut it at a length.
+ * malformed. Only the text of an error may be ill-formed UTF-8, since servers truncate it.
  */
 final class ReplyDecoder {
   private static final int OK = 0x00;

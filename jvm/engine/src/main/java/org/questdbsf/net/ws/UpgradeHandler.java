@@ -20,18 +20,15 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ForeignText;
 import org.questdbsf.net.HttpExchange;
 
-/**
- * The upgrade from HTTP to the WebSocket protocol, and what its answer means (docs/protocol.md,
- * "Upgrade").
- */
+/** Performs the WebSocket upgrade and interprets the response (docs/protocol.md, "Upgrade"). */
 final class UpgradeHandler extends HttpExchange<QwpConnection> {
   private static final int MAX_VERSION = 1;
   private static final int MAX_BODY_BYTES = 4096;
 
-  /** 10,000 tables with long names in one acknowledgement, and room. */
+  /** Fits an acknowledgement of 10,000 tables with long names, with a margin. */
   private static final int MAX_REPLY_BYTES = 4 << 20;
 
-  /** The host is not taken from here: names that java.net.URI refuses must work too. */
+  /** The host is a placeholder, because names that java.net.URI rejects must work too. */
   private static final URI PATH = URI.create("ws://host/write/v4");
 
   private final Endpoint endpoint;
@@ -153,7 +150,8 @@ final class UpgradeHandler extends HttpExchange<QwpConnection> {
               role(headers));
       FrameHandler frames = new FrameHandler(connection, events, foreign);
       connection.handledBy(frames);
-      // In place before the caller can send: what it sends has to pass them.
+      // Install the handlers before the caller can send, because its messages must pass through
+      // them.
       ctx.pipeline()
           .addBefore(ctx.name(), "fragments", new WebSocketFrameAggregator(MAX_REPLY_BYTES))
           .addBefore(ctx.name(), "frames", frames);
@@ -228,7 +226,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection> {
         null);
   }
 
-  /** Time-outs, too many requests, and what a proxy says while the server behind it is away. */
+  /** Whether a status is transient: a timeout, rate limiting, or a server down behind a proxy. */
   private static boolean canPass(int status) {
     return switch (status) {
       case 408, 421, 425, 429 -> true;

@@ -3,8 +3,8 @@
  * reports ({@link org.questdbsf.net.ws.ConnectionEvents}, {@link
  * org.questdbsf.net.ws.ServerReply}).
  *
- * <p>Behind it, in the order of a connection: {@code UpgradeHandler}, {@code FrameHandler}, {@code
- * ClientFrame} (a message framed in place, in {@code MessageBuffers}), {@code ReplyDecoder}. {@link
+ * <p>Internals, in order of use: {@code UpgradeHandler}, {@code FrameHandler}, {@code ClientFrame}
+ * (a message framed in place, in {@code MessageBuffers}), {@code ReplyDecoder}. {@link
  * org.questdbsf.net.ws.DurableAckLedger} is a plain state machine without a socket.
  *
  * <p>May depend on: {@code net}, {@code runtime}. This room does not know what a message contains,
