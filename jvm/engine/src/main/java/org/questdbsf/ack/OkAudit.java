@@ -41,7 +41,7 @@ public final class OkAudit {
     long transaction;
 
     /** The last time at which the table is known not to have been replaced. */
-    int proven;
+    long proven;
 
     // State for the current OK.
     int commits;
@@ -55,7 +55,7 @@ public final class OkAudit {
   private final List<Table> touched = new ArrayList<>();
   private long audited;
   private long beganNanos;
-  private int looked;
+  private long looked;
   private String why;
   private String whichTable;
 
@@ -75,7 +75,7 @@ public final class OkAudit {
 
   /** Records that a dictionary message was sent. */
   public void sentDictionary(long now) {
-    onTheirWay.sentDictionary(millis(now));
+    onTheirWay.sentDictionary((int) millis(now));
   }
 
   /** Inspects the next frame to send. Call before its bytes are masked. */
@@ -121,7 +121,7 @@ public final class OkAudit {
 
   /** Records that the frame passed to {@link #next} was sent. */
   public void sent(long now) {
-    onTheirWay.sent(millis(now));
+    onTheirWay.sent((int) millis(now));
   }
 
   /**
@@ -184,7 +184,7 @@ public final class OkAudit {
     table.newestSent = sentMillis;
   }
 
-  private Verdict judge(Table table, int now) {
+  private Verdict judge(Table table, long now) {
     long least = table.transaction + table.commits;
     if (table.named < least) {
       whichTable = onTheirWay.tables().name(tables.indexOf(table));
@@ -202,7 +202,8 @@ public final class OkAudit {
     if (!countable || table.named <= MOST_TRANSACTIONS_A_MILLI * sinceProven) {
       return Verdict.UNDECIDED;
     }
-    table.proven = table.newestSent;
+    // A send time keeps only its low 32 bits, which is enough to compute the frame's age.
+    table.proven = now - Integer.toUnsignedLong((int) now - table.newestSent);
     return Verdict.PROVEN;
   }
 
@@ -216,7 +217,7 @@ public final class OkAudit {
     return whichTable;
   }
 
-  private int millis(long nanos) {
-    return (int) ((nanos - beganNanos) / NANOS_A_MILLI);
+  private long millis(long nanos) {
+    return (nanos - beganNanos) / NANOS_A_MILLI;
   }
 }

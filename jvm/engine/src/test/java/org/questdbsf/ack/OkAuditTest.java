@@ -168,8 +168,11 @@ class OkAuditTest {
     assertEquals(Verdict.PROVEN, ok(0));
   }
 
-  @Test
-  void numbersThatANewTableMayHaveReachedStayOpenUntilTheTableIsKnown() {
+  /** At any age of the connection: its milliseconds pass 2^31 on day 25, and 2^32 on day 50. */
+  @ParameterizedTest
+  @ValueSource(longs = {0, (1L << 31) - 110, 1L << 31, (1L << 32) - 110, 1L << 32, 1L << 36})
+  void numbersThatANewTableMayHaveReachedStayOpenUntilTheTableIsKnown(long ageMillis) {
+    now += ageMillis * MILLI;
     send("t");
     now += 100 * MILLI;
     assertEquals(Verdict.UNDECIDED, ok(0, "t", 900));
