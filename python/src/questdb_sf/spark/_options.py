@@ -180,7 +180,8 @@ def _typed(option: dict[str, Any], value: Any) -> Any:
         entries = tuple(entry.strip() for entry in text.split(","))
         if "" in entries:
             at = entries.index("") + 1
-            raise _invalid(name, text, f"has an empty entry at position {at}; remove it")
+            shown = "…" if "@" in text or "=" in text else text  # may hold credentials
+            raise _invalid(name, shown, f"has an empty entry at position {at}; remove it")
         return entries
     if kind == "SECRET":
         _check_secret(name, text)

@@ -210,7 +210,9 @@ public final class ValueType {
     for (int i = 0; i < parts.length; i++) {
       parts[i] = parts[i].strip();
       if (parts[i].isEmpty()) {
-        throw invalid(name, text, "has an empty entry at position " + (i + 1) + "; remove it");
+        // An address list may hold a URL's credentials, or a key that ';;' merged into it.
+        String shown = text.contains("@") || text.contains("=") ? "…" : text;
+        throw invalid(name, shown, "has an empty entry at position " + (i + 1) + "; remove it");
       }
     }
     return List.of(parts);

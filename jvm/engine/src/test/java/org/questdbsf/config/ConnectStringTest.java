@@ -128,6 +128,8 @@ class ConnectStringTest {
             "ws::addr=h;username=u;password=ab;Hunter2=x;",
             "ws::addr=h;username=u;password=ab;hunter2",
             "ws::addr=h;;token=hunter2",
+            "ws::addr=u:hunter2@h:1,",
+            "ws::addr=,h;;token=hunter2",
             "ws::addr=u:hunter2@h:1")) {
       SfException e = assertThrows(SfException.class, () -> SenderConfig.parse(text));
       assertFalse(e.getMessage().toLowerCase().contains("hunter2"), e.getMessage());
