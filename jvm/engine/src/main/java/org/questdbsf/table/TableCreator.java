@@ -114,7 +114,9 @@ final class TableCreator {
                   spec.columns().size(),
                   rest.size(),
                   SqlErrors.of(e),
-                  hopeless ? "; add them by hand." : "; tried again at the next connect."),
+                  hopeless
+                      ? "; add them by hand."
+                      : "; add them by hand, or the server infers their types from the rows."),
           e);
     }
   }
