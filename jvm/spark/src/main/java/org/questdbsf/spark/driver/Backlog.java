@@ -117,9 +117,7 @@ final class Backlog {
     if (rows == null) {
       return;
     }
-    while (!rows.isEmpty() && rows.peekFirst().fsn() <= fsn) {
-      rows.removeFirst();
-    }
+    rows.removeIf(task -> task.fsn() <= fsn);
     if (rows.isEmpty()) {
       waiting.remove(lane);
     }

@@ -35,11 +35,11 @@ public final class QueryRegistry {
   /** Registers a run, replacing any earlier run with the same id. */
   public static void begin(String queryId, QueryRun run) {
     synchronized (runs()) {
-      forget(queryId);
       runs().values().stream()
           .filter(run::sharesLanesWith)
           .findAny()
           .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
+      forget(queryId);
       runs().put(queryId, run);
     }
     SfHandlers.fire(

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,11 +9,45 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
 /** Which queries the driver can be asked about. */
 class QueryRegistryTest {
+  private static DriverLedger beginStoring(String queryId) {
+    Map<String, String> options =
+        Map.of(
+            "addr", "h:1", "table", "t", "timestamp", "ts", "commit_on", "store", "sf_dir", "/sf");
+    QueryRun run = new QueryRun(SfOptions.of(options), () -> {});
+    run.usesLanes(queryId);
+    QueryRegistry.begin(queryId, run);
+    return run.ledger();
+  }
+
+  private static TaskReport report(long ackedFsn, TaskReport.Part... parts) {
+    long[] none = new long[SfMetric.values().length];
+    List<LaneReport> lanes = List.of(new LaneReport("slot", 1, 9, ackedFsn, 0, 0));
+    return new TaskReport(
+        "h", "1", List.of(parts), 0, 0, 0, lanes, List.of(), none, none, "ok", List.of());
+  }
+
+  @Test
+  void aRestartedStreamKeepsItsBacklog() {
+    DriverLedger first = beginStoring("restarted");
+    // Tasks are committed in the order of their partitions, not of their frames.
+    first.take(
+        report(-1, new TaskReport.Part("slot", 1, 9, 30), new TaskReport.Part("slot", 1, 4, 7)));
+    QueryRegistry.end("restarted", first, "stopped");
+    DriverLedger second = beginStoring("restarted");
+    assertEquals(37, second.undeliveredRows());
+    second.take(report(4));
+    assertEquals(30, second.undeliveredRows());
+    second.take(report(9));
+    assertEquals(0, second.undeliveredRows());
+    QueryRegistry.end("restarted", second, "stopped");
+  }
+
   @Test
   void aRunningQueryStaysWhateverIsWrittenBesideIt() {
     Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
