@@ -182,5 +182,5 @@ def test_tls_where_there_is_none(spark: Any, server: ServerProcess) -> None:
     by_sender = told_by_sender(server.addr, scheme="wss")
     by_spark = told_by_spark(spark, server.addr, tls="on")
     assert by_sender.code == ErrorCode.CONNECT_FAILED
-    assert by_spark.code == ErrorCode.OUTAGE_BUDGET_EXHAUSTED
+    assert by_spark.code == ErrorCode.CONNECT_FAILED
     assert "TLS" in str(by_sender) and "TLS" in str(by_spark)
