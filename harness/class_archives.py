@@ -29,6 +29,11 @@ def options(name: str) -> list[str]:
     return [f"-XX:SharedArchiveFile={archive}", *_QUIET] if archive.is_file() else []
 
 
+def use_in_children() -> None:
+    """Gives Java programs that this process starts the options for short runs, unless the environment has others."""
+    os.environ.setdefault("JDK_JAVA_OPTIONS", " ".join([SHORT_LIVED_JVM, *options("spark")]))
+
+
 def _archive(name: str) -> Path:
     """Its file; each Python has a Spark of its own."""
     return ARCHIVES / (f"spark-{Path(sys.prefix).name}.jsa" if name == "spark" else f"{name}.jsa")

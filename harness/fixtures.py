@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-import os
+import fcntl
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
 from pathlib import Path
@@ -33,8 +33,7 @@ NewServer = Callable[..., ServerProcess]
 
 def pytest_configure() -> None:
     """Java programs that tests start take their options from the environment; a JVM within Python does not."""
-    options = [class_archives.SHORT_LIVED_JVM, *class_archives.options("spark")]
-    os.environ.setdefault("JDK_JAVA_OPTIONS", " ".join(options))
+    class_archives.use_in_children()
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -104,6 +103,15 @@ def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     running.work = work
     yield running
     running.stop()
+
+
+@pytest.fixture
+def connect_port() -> Iterator[None]:
+    """Makes tests of all processes take turns: a local Spark Connect server always listens on port 15002."""
+    pytest.importorskip("grpc")
+    with Path(__file__).open("rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 @pytest.fixture

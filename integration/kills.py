@@ -24,7 +24,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from harness import servers
+from harness import class_archives, servers
 from harness.server import ServerProcess
 from harness.source import build_directory
 from integration.kill_run import KILLS, MODES, SCENARIOS, Blow, Outcome, Plan, run
@@ -49,6 +49,7 @@ COVERED = (
 
 
 def main(arguments: list[str] | None = None) -> int:
+    class_archives.use_in_children()
     parser = argparse.ArgumentParser(prog="kills", description=(__doc__ or "").splitlines()[0])
     parser.add_argument(
         "--scenario", action="append", choices=SCENARIOS, help="only this; again for more"

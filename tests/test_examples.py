@@ -194,6 +194,7 @@ def test_java_from_source(reader: Reader, server: ServerProcess) -> None:
     assert server.count("java_rides") == 1000
 
 
+@pytest.mark.usefixtures("connect_port")
 def test_a_declarative_pipeline(reader: Reader, server: ServerProcess, new_home: str) -> None:
     pytest.importorskip("yaml")
     command = block(PAGE, "spark-pipelines")

@@ -179,10 +179,10 @@ spark.stop()
 """
 
 
+@pytest.mark.usefixtures("connect_port")
 def test_connect_has_options_metrics_history_and_errors(
     server: ServerProcess, tmp_path: Path
 ) -> None:
-    pytest.importorskip("grpc")
     started = time.monotonic()
     done = ran(CONNECT, str(tmp_path), server.addr, folder=REPOSITORY)
     told = json.loads(done.stdout.splitlines()[-1])
@@ -212,10 +212,10 @@ spark.stop()
 """
 
 
+@pytest.mark.usefixtures("connect_port")
 def test_a_jar_that_came_with_the_session_is_refused_before_a_row_is_sent(
     server: ServerProcess, tmp_path: Path
 ) -> None:
-    pytest.importorskip("grpc")
     done = ran(ARTIFACT, str(jar_path()), server.addr, folder=tmp_path)
     assert done.stdout.splitlines()[-1].startswith(
         "SPARK_UNSUPPORTED: The sink's jar came with this session, by addArtifacts"
