@@ -164,7 +164,7 @@ def test_slots_of_a_killed_driver_are_adopted(
     eventually("the old slots are empty", lambda: frames_waiting_of_others(tmp_path, query) == [])
     source.add(rows(200, 250))
     eventually("the second micro-batch", lambda: batches_done(query) == 2)
-    assert metric(query, "drainers_succeeded") >= 1, sink_metrics(query)
+    eventually("a drainer has ended", lambda: counters(query).drainers_succeeded >= 1)
     assert metric(query, "stranded_slots") == 0, sink_metrics(query)
     heir.await_count("t", 250)
     assert differences(heir, "t", 250) == []
@@ -249,7 +249,7 @@ def test_slots_of_another_target_are_left_alone(
     eventually("a word about the slot", lambda: "questdb-sf slots drain" in spark_log())
     source.add(rows(200, 250))
     eventually("the second micro-batch", lambda: batches_done(query) == 2)
-    assert metric(query, "stranded_slots") >= 1, sink_metrics(query)
+    eventually("a stranded slot", lambda: counters(query).stranded_slots >= 1)
     assert heir.await_count("t", 100) == 100
     assert [r[0] for r in heir.sql("SELECT min(id) FROM t")] == [150]
     query.stop()

@@ -23,10 +23,17 @@ import org.questdbsf.fixture.Logs;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.io.DiskIo;
 
 /** Against a server whose /exec answers with a status. */
 class TableCheckWithoutSqlTest {
   private final AtomicInteger requests = new AtomicInteger();
+
+  /** Not the shared one, which may have warned about an earlier server on the same port. */
+  private final EngineContext context = new EngineContext(Clock.SYSTEM, DiskIo.PRODUCTION);
+
   private HttpServer server;
   private Endpoint endpoint;
   private volatile int status;
@@ -55,14 +62,15 @@ class TableCheckWithoutSqlTest {
   }
 
   @AfterEach
-  void stop() {
+  void stop() throws Exception {
+    context.close();
     server.stop(0);
   }
 
   private TableCheck check(TableSpec spec) {
     TableCheck check =
         new TableCheck(
-            new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings()));
+            new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings(), context));
     check.require(spec);
     return check;
   }
