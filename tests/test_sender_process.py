@@ -301,6 +301,36 @@ def test_a_forked_child_ends_by_itself_and_the_parent_goes_on(
     assert server.await_count(name, 2) == 2
 
 
+def test_a_child_that_is_forked_at_a_safepoint_ends(server: ServerProcess) -> None:
+    """A thread collects Java's garbage in a loop, so most forks meet a JVM that has stopped its threads."""
+    out = ran(
+        """
+        import os, signal, sys, threading
+        import jpype
+        from questdb_sf.sender import Sender
+
+        def collect():
+            while not done.is_set():
+                jpype.JClass("java.lang.System").gc()
+
+        with Sender(sys.argv[1]):
+            done = threading.Event()
+            collector = threading.Thread(target=collect)
+            collector.start()
+            for _ in range(10):
+                child = os.fork()
+                if child == 0:
+                    signal.alarm(60)
+                    sys.exit(3)
+                print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), flush=True)
+            done.set()
+            collector.join()
+        """,
+        f"ws::addr={server.addr};",
+    )
+    assert out.split() == ["3"] * 10
+
+
 def test_garbage_of_a_forked_child_is_collected_without_the_machine(server: ServerProcess) -> None:
     """JPype has Java collect garbage after Python where memory from malloc has grown."""
     out = ran(

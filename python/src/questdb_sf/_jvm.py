@@ -7,10 +7,12 @@ its exceptions into those of :mod:`questdb_sf.errors`.
 from __future__ import annotations
 
 import atexit
+import ctypes
 import gc
 import logging
 import os
 import queue
+import sys
 import threading
 import weakref
 from collections.abc import Callable
@@ -104,10 +106,12 @@ class Jvm:
         self._worker = _Worker(self)
         # After JPype's own, so it runs before it: senders end while there still is a machine.
         atexit.register(self._close_all)
+        self._mark_stopped = _stopped_marker()
         os.register_at_fork(after_in_child=self._leave_parents_machine)
 
     def _leave_parents_machine(self) -> None:
-        """Disables JPype's GC and exit hooks in a forked child, where they would wait for threads that do not exist."""
+        """Keeps JPype out of the JVM in a forked child, where it would wait for threads that do not exist."""
+        self._mark_stopped()
         self.jpype.config.onexit = False
         gc.callbacks[:] = [
             call for call in gc.callbacks if getattr(call, "__module__", "") != "_jpype"
@@ -262,3 +266,19 @@ def jvm() -> Jvm:
             _Holder.machine = Jvm()
         _Holder.machine.check_process()
         return _Holder.machine
+
+
+def _stopped_marker() -> Callable[[], object]:
+    """Returns a function that makes JPype treat the JVM as stopped, without entering the JVM.
+
+    If a process forks while the JVM is at a safepoint, every JNI call of the child blocks, and JPype makes one for each
+    Java object that Python frees. Its public shutdown blocks too, so this is the native hook that Java calls at exit.
+    """
+    try:
+        library = ctypes.PyDLL(str(sys.modules["_jpype"].__file__))
+        hook = library.Java_org_jpype_JPypeContext_onShutdown
+        context = ctypes.c_void_p.in_dll(library, "JPContext_global")
+    except (AttributeError, OSError, ValueError) as error:
+        LOG.warning("with this JPype a forked child may hang; end it with os._exit(): %s", error)
+        return lambda: None
+    return lambda: hook(None, None, context)
