@@ -178,7 +178,9 @@ def test_nobody_is_there(spark: Any) -> None:
     assert told_by_spark(spark, addr).code == ErrorCode.OUTAGE_BUDGET_EXHAUSTED
 
 
-def test_tls_where_there_is_none(spark: Any, server: ServerProcess) -> None:
+@pytest.mark.parametrize("attempt", range(8))
+def test_tls_where_there_is_none(spark: Any, server: ServerProcess, attempt: int) -> None:
+    """Repeated, because a real server does not answer every ClientHello in the same way."""
     by_sender = told_by_sender(server.addr, scheme="wss")
     by_spark = told_by_spark(spark, server.addr, tls="on")
     assert by_sender.code == ErrorCode.CONNECT_FAILED

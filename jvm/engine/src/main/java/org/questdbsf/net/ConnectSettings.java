@@ -61,11 +61,11 @@ public record ConnectSettings(
         clientId);
   }
 
-  /** Returns a copy for probing: TLS without verification, and therefore without credentials. */
-  public ConnectSettings toAnyTls() {
+  /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */
+  public ConnectSettings withOtherScheme() {
     return new ConnectSettings(
         endpoints,
-        true,
+        !tls,
         new TlsSettings(false, null, () -> null),
         Credentials.NONE,
         connectTimeoutMillis,

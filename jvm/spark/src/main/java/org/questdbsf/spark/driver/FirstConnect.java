@@ -21,6 +21,7 @@ import org.questdbsf.net.ws.QwpConnection;
  */
 final class FirstConnect {
   private static final long ATTEMPT_MILLIS = 5000;
+  private static final long PLAIN_PROBE_MILLIS = 3000;
   private static final long CLOSE_MILLIS = 100;
 
   private final ConnectSettings settings;
@@ -42,7 +43,7 @@ final class FirstConnect {
         open(endpoint, bounded);
         return Optional.of(endpoint);
       } catch (ConnectFailure e) {
-        failures.add(speaksTls(e, endpoints.size() - i) ? tlsOnly(e) : e);
+        failures.add(speaksOtherScheme(e, endpoints.size() - i) ? wrongScheme(e) : e);
       }
     }
     return Optional.empty();
@@ -63,29 +64,40 @@ final class FirstConnect {
   }
 
   /**
-   * A TLS port may close a plain connection silently, as a stopping server does; only a handshake
-   * distinguishes them. No credential is sent to an unverified server.
+   * With TLS on one side only, a server may close the connection silently, as a stopping server
+   * does. Only a try with the other scheme distinguishes them. That try sends no credentials.
    */
-  private boolean speaksTls(ConnectFailure failure, int shares) throws InterruptedException {
+  private boolean speaksOtherScheme(ConnectFailure failure, int shares)
+      throws InterruptedException {
     boolean ended =
         failure.kind() == Kind.TRANSPORT
             && failure.httpStatus() == 0
             && !(failure.getCause() instanceof ConnectException);
-    if (settings.tls() || !ended) {
+    if (!ended) {
       return false;
     }
+    // A plain server may take a ClientHello for an unfinished request and use up all the time.
+    ConnectSettings probe =
+        settings.tls()
+            ? settings.within(1 + PLAIN_PROBE_MILLIS / settings.endpoints().size())
+            : bounded(shares);
     try {
-      open(failure.endpoint(), bounded(shares).toAnyTls());
+      open(failure.endpoint(), probe.withOtherScheme());
       return true;
     } catch (ConnectFailure e) {
-      return e.httpStatus() > 0;
+      // TLS proxies answer plain requests with 400, so that status proves nothing.
+      return settings.tls() ? e.kind() == Kind.AUTH : e.httpStatus() > 0;
     }
   }
 
-  private static ConnectFailure tlsOnly(ConnectFailure failure) {
+  private ConnectFailure wrongScheme(ConnectFailure failure) {
     Endpoint endpoint = failure.endpoint();
+    String advice =
+        settings.tls()
+            ? "does not speak TLS; use ws:: (tls=off)"
+            : "speaks TLS; use wss:: (tls=on)";
     return ConnectFailure.misconfigured(
-        endpoint, "cannot use " + endpoint + ": this port speaks TLS; use wss:: (tls=on)", failure);
+        endpoint, "cannot use " + endpoint + ": this port " + advice, failure);
   }
 
   /** Each server's answer, in one line. */
