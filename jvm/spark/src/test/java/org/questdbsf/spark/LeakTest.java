@@ -100,7 +100,7 @@ class LeakTest {
                     .selectExpr("value as id", "timestamp as ts"),
                 SERVER.port(),
                 "batches_t")
-            .option("checkpointLocation", inMemory().toString())
+            .option("checkpointLocation", TestSpark.temporary("checkpoint").toString())
             .trigger(Trigger.ProcessingTime(0))
             .start();
     try {
@@ -111,13 +111,6 @@ class LeakTest {
     } finally {
       query.stop();
     }
-  }
-
-  private static Path inMemory() throws IOException {
-    Path shm = Path.of("/dev/shm");
-    return Files.isWritable(shm)
-        ? Files.createTempDirectory(shm, "questdb-sf-cp")
-        : TestSpark.temporary("cp");
   }
 
   private static void awaitBatch(StreamingQuery query, long batch) throws InterruptedException {
@@ -148,12 +141,18 @@ class LeakTest {
      */
     private static long countDescriptors() {
       try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"));
-          Stream<String> sockets = Files.lines(Path.of("/proc/net/tcp"))) {
+          Stream<String> sockets = Stream.concat(sockets("tcp"), sockets("tcp6"))) {
         return descriptors.filter(Held::isPoller).count()
             + sockets.filter(Held::isOpenToServer).count();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
+    }
+
+    /** If the host has IPv6, Java's sockets are listed in tcp6, also those to 127.0.0.1. */
+    private static Stream<String> sockets(String protocol) throws IOException {
+      Path table = Path.of("/proc/net", protocol);
+      return Files.exists(table) ? Files.lines(table) : Stream.empty();
     }
 
     private static boolean isPoller(Path descriptor) {
