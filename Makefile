@@ -7,6 +7,8 @@ ARGS ?=
 # Which server: testserver, or source, which `make questdb` builds.
 SERVER ?= testserver
 export SERVER
+# Packages are installed without bytecode. If Python cannot cache it, every process compiles pandas and PySpark again.
+unexport PYTHONDONTWRITEBYTECODE
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 16

@@ -1,9 +1,8 @@
-"""Archives of the classes that a JVM loads (class data sharing): with one, Spark and the test server take a third to a
-half less processor time until they are up, most of which goes into loading classes.
+"""Makes the JVMs of tests start faster, with options for short runs and archives of their classes (class data sharing).
 
-``python -m harness.class_archives spark server`` makes them in ``build/class-archives``, for the Spark of that Python
-and for the jars that are there. A JVM that finds other jars, or another Java, goes on without; so do tests where none
-was made.
+``python -m harness.class_archives spark server`` writes the archives to ``build/class-archives``, for the Spark of that
+Python and the current jars. An archive saves a third to a half of the start-up time. A JVM ignores an archive that was
+made for other jars or another Java, and tests run without one too.
 """
 
 from __future__ import annotations
@@ -16,15 +15,21 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 ARCHIVES = REPOSITORY / "build/class-archives"
-SHORT_LIVED_JVM = (
-    "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m"
+_LINUX = ["-XX:+UseTransparentHugePages", "-Djdk.lang.Process.launchMechanism=VFORK"]
+SHORT_LIVED_JVM = " ".join(
+    [
+        *("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=256m"),
+        *("-XX:+UseSerialGC", "-XX:MetaspaceSize=256m"),
+        *("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"),
+        *(_LINUX if sys.platform == "linux" else []),
+    ]
 )
-"""For Spark and servers, which live for seconds here: half of their time went into the compiler for long runs."""
+"""For Spark and servers, which live for seconds here: no optimizing compiler, fewer page faults, cheaper forks."""
 _QUIET = ["-Xlog:cds=off", "-Xlog:cds+dynamic=off"]
 
 
 def options(name: str) -> list[str]:
-    """Java's options for the archive ``server`` or ``spark``; none where it was not made."""
+    """The Java options that use the archive ``server`` or ``spark``; none if it does not exist."""
     archive = _archive(name)
     return [f"-XX:SharedArchiveFile={archive}", *_QUIET] if archive.is_file() else []
 
@@ -35,12 +40,12 @@ def use_in_children() -> None:
 
 
 def _archive(name: str) -> Path:
-    """Its file; each Python has a Spark of its own."""
+    """The archive's file. Each virtual environment has its own Spark."""
     return ARCHIVES / (f"spark-{Path(sys.prefix).name}.jsa" if name == "spark" else f"{name}.jsa")
 
 
 def make(name: str) -> None:
-    """Starts the program, has it do what is typical, and ends it: then the JVM writes down what it has loaded."""
+    """Runs the program with a typical workload. At exit, its JVM archives the classes that it loaded."""
     archive = _archive(name)
     archive.parent.mkdir(parents=True, exist_ok=True)
     archive.unlink(missing_ok=True)
@@ -76,12 +81,12 @@ def _spark(work: Path, recorded: str) -> None:
     spark.stop()
     gateway = SparkContext._gateway
     gateway.shutdown()
-    gateway.proc.stdin.close()  # at whose end the JVM ends
+    gateway.proc.stdin.close()  # The JVM exits when its input ends.
     gateway.proc.wait(120)
 
 
 def _nothing(frame: object, batch: int) -> None:
-    """What a stream calls."""
+    """A ``foreachBatch`` function that writes nothing."""
 
 
 _PROGRAMS: dict[str, Callable[[Path, str], None]] = {"server": _server, "spark": _spark}

@@ -203,7 +203,7 @@ def wait_for_end(group: int) -> None:
 
 def main() -> None:
     """The program in the process."""
-    from harness.spark import session, write_stream
+    from harness.spark import last_progress, session, write_stream
 
     started_by = os.getppid()
     settings = json.loads(sys.argv[1])
@@ -240,14 +240,14 @@ def main() -> None:
         if os.getppid() != started_by:
             os.killpg(0, signal.SIGKILL)  # nobody is left who would end this group
         for name, query in queries.items():
-            progress = query.lastProgress
+            progress = last_progress(query)
             if progress and progress["batchId"] != told[name] and progress["numInputRows"]:
                 told[name] = progress["batchId"]
                 metrics = dict(progress["sink"].get("metrics") or {})
                 tell("batch", query=name, id=told[name], metrics=metrics)
         if any(query.exception() is not None for query in queries.values()):
             break
-        time.sleep(0.05)
+        time.sleep(0.1)
     for name, query in queries.items():
         if (error := query.exception()) is not None:
             tell("failed", query=name, message=str(error))

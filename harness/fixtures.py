@@ -1,6 +1,4 @@
-"""What tests of all directories share, a plugin of pytest. Servers are processes on ports and roots of their own; see
-:mod:`harness.servers`.
-"""
+"""A pytest plugin with the fixtures that all test directories share. See :mod:`harness.servers` for the servers."""
 
 from __future__ import annotations
 
@@ -20,9 +18,9 @@ APPLICABLE = {
     "full_disk": {"testserver"},
     "real": {"source", "image"},
 }
-"""Servers that tests with a marker are for."""
+"""The servers on which tests with each marker can run."""
 NEEDS_SERVER = {"server", "new_server", "applications"}
-"""Fixtures that start one."""
+"""Fixtures that start a server."""
 
 if TYPE_CHECKING:
     from harness.driver import Driver
@@ -38,7 +36,7 @@ def pytest_configure() -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Marks what needs a server, and leaves out what the one at hand cannot do."""
+    """Marks the tests that need a server, and skips those that the selected server cannot run."""
     for item in items:
         if NEEDS_SERVER.intersection(getattr(item, "fixturenames", ())):
             item.add_marker(pytest.mark.on_server)
@@ -50,14 +48,14 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture(scope="session")
 def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
-    """A healthy server for all tests that need no other: use table names of your own, and leave its script alone."""
+    """The shared, healthy server. Use unique table names, and do not script it."""
     with servers.new_server(tmp_path_factory.mktemp("server") / "root") as running:
         yield running
 
 
 @pytest.fixture
 def new_server(tmp_path: Path) -> Iterator[NewServer]:
-    """Servers of the test's own that are not started yet."""
+    """Creates private servers without starting them."""
     with ExitStack() as stack:
 
         def make(
@@ -77,7 +75,7 @@ def new_server(tmp_path: Path) -> Iterator[NewServer]:
 
 @pytest.fixture
 def start_server(new_server: NewServer) -> NewServer:
-    """Servers of the test's own, to be scripted, killed and started again: ``start_server("--token", "t")``."""
+    """Starts private servers, which a test may script, kill and restart: ``start_server("--token", "t")``."""
 
     def start(*arguments: str, **where: Any) -> ServerProcess:
         return new_server(*arguments, **where).start()
@@ -87,19 +85,12 @@ def start_server(new_server: NewServer) -> NewServer:
 
 @pytest.fixture(scope="session")
 def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
-    """One Spark for all tests that need no JVM of their own. ``spark_log`` is what it logs."""
-    pyspark = pytest.importorskip("pyspark")
-    from harness.spark import session
+    """The shared Spark session. ``spark_log`` reads its log."""
+    pytest.importorskip("pyspark")
+    from harness.spark import fast_checkpoints, session
 
     work = tmp_path_factory.mktemp("spark")
-    # Spark's default manager forks `readlink` several times for each checkpoint file.
-    package = "org.apache.spark.sql.execution.streaming"
-    if pyspark.__version__ >= "4.1":
-        package += ".checkpointing"
-    manager = f"{package}.FileSystemBasedCheckpointFileManager"
-    running = session(
-        "tests", work, settings={"spark.sql.streaming.checkpointFileManagerClass": manager}
-    )
+    running = session("tests", work, settings=fast_checkpoints())
     running.work = work
     yield running
     running.stop()
@@ -140,7 +131,7 @@ def no_query_left(request: pytest.FixtureRequest) -> Iterator[None]:
 
 @pytest.fixture
 def start_driver(tmp_path: Path) -> Iterator[Callable[[Feed], Driver]]:
-    """Spark drivers of the test's own, to be killed; each reads a feed."""
+    """Creates Spark drivers that a test may kill. Each reads a feed."""
     from harness.driver import Driver
 
     with ExitStack() as stack:

@@ -17,7 +17,7 @@ from typing import Any
 
 import requests
 
-from harness.spark import ROW, Feed, eventually, metrics_page, rows, write_stream
+from harness.spark import ROW, Feed, eventually, fast_checkpoints, metrics_page, rows, write_stream
 
 HALTING = {"schema": 0x03, "parse": 0x05, "security": 0x08}
 RETRIED = {"write": 0x09}
@@ -147,6 +147,8 @@ def session(master: str, work: Path, plugin: bool = True) -> Any:
         .config("spark.sql.session.timeZone", "UTC")
         .config("spark.sql.shuffle.partitions", "2")
         .config("spark.sql.warehouse.dir", str(work / "warehouse"))
+        .config("spark.sql.streaming.pollingDelay", "100ms")
+        .config(map=fast_checkpoints())
     )
     spark = configure(builder, plugin=plugin).getOrCreate()
     spark.sparkContext.setLogLevel("ERROR")

@@ -91,7 +91,7 @@ def read_reports(folder: Path, what: str, tally: Tally) -> int:
 
 def say(text: str, out: TextIO | None = None) -> None:
     """Progress for people; at once, so that it stays in order with what the programs print."""
-    print(text, file=out, flush=True)
+    print(f"{text}\n", end="", file=out, flush=True)  # One write: threads must not mix lines.
 
 
 _RUNNING: set[subprocess.Popen[str]] = set()

@@ -30,6 +30,17 @@ appender.file.layout.pattern = %d{{HH:mm:ss.SSS}} %p %X %c: %m%n%ex
 """
 
 
+def fast_checkpoints() -> dict[str, str]:
+    """Selects a checkpoint manager that does not fork ``readlink`` several times for each file, as the default does."""
+    import pyspark
+
+    package = "org.apache.spark.sql.execution.streaming"
+    if pyspark.__version__ >= "4.1":
+        package += ".checkpointing"
+    manager = f"{package}.FileSystemBasedCheckpointFileManager"
+    return {"spark.sql.streaming.checkpointFileManagerClass": manager}
+
+
 def session(
     name: str, work: Path, cores: int = 2, settings: Mapping[str, str] | None = None
 ) -> Any:
@@ -200,11 +211,22 @@ def finish(query: Any, seconds: float = PATIENCE_SECONDS) -> None:
         raise AssertionError(f"the query did not end within {seconds} s; last progress {progress}")
 
 
+def recent_progress(query: Any) -> list[dict[str, Any]]:
+    """``query.recentProgress`` for polling: on Spark 4, PySpark makes a call into the JVM for each field."""
+    return [json.loads(progress.json()) for progress in query._jsq.recentProgress()]
+
+
+def last_progress(query: Any) -> dict[str, Any] | None:
+    """``query.lastProgress`` for polling; see :func:`recent_progress`."""
+    progress = query._jsq.lastProgress()
+    return None if progress is None else dict(json.loads(progress.json()))
+
+
 def batches_done(query: Any) -> int:
     """Micro-batches with rows that a query has finished in this run; raises the query's error."""
     if (error := query.exception()) is not None:
         raise error
-    return len([p for p in query.recentProgress if p["numInputRows"] > 0])
+    return len([p for p in recent_progress(query) if p["numInputRows"] > 0])
 
 
 def files_logged(checkpoint: Path, log: str) -> int:
@@ -225,7 +247,7 @@ def files_logged(checkpoint: Path, log: str) -> int:
 
 def sink_metrics(query: Any) -> dict[str, str]:
     """What the sink last reported in the query's progress."""
-    progress = query.lastProgress
+    progress = last_progress(query)
     return dict(progress["sink"].get("metrics") or {}) if progress else {}
 
 

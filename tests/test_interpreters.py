@@ -53,7 +53,7 @@ def test_the_wheel_on_another_python(python: Path, tmp_path: Path) -> None:
     tests: list[str | Path] = [REPO / "tests" / name for name in TESTS]
     commands: tuple[list[str | Path], ...] = (
         [python, "-m", "venv", "--without-pip", fresh],
-        [*pip, "install", wheel, "pytest", "pytest-timeout", "requests"],
+        [*pip, "install", "--no-compile", wheel, "pytest", "pytest-timeout", "requests"],
         [inside, "-W", "error", "-m", "compileall", "-q", package],
         [inside, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--timeout=60", *tests],
         [fresh / "bin/questdb-sf", "--version"],
@@ -65,7 +65,7 @@ def test_the_wheel_on_another_python(python: Path, tmp_path: Path) -> None:
         done = subprocess.run(
             command,
             cwd=REPO,
-            env={**ours, "PYTHONDONTWRITEBYTECODE": "1"},
+            env=ours,
             capture_output=True,
             text=True,
             timeout=280,

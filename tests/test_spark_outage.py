@@ -232,7 +232,7 @@ def test_a_cut_connection_shows_in_progress_and_sql_tab(
         eventually("one more micro-batch", partial(has_done, query, batch + 1))
     total = ROWS + 2 * SIZE
     eventually("all rows", lambda: missing(server, "t", total) == [])
-    shown = sink_metrics(query)
+    shown = query.lastProgress["sink"]["metrics"]
     executions = sql_tab(spark, after=before)
     for name, label in (
         ("reconnect_attempts", "attempts to reconnect"),

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from harness.server import ServerProcess
-from harness.spark import batches_done, eventually, metric, sink_metrics, write_stream
+from harness.spark import eventually, last_progress, metric, sink_metrics, write_stream
 
 BATCHES = 200
 WARM = 40
@@ -108,10 +108,8 @@ def test_two_hundred_micro_batches(
     query = write_stream(frame, tmp_path / "checkpoint", options)
 
     def done(batches: int) -> bool:
-        return (
-            batches_done(query) >= 0
-            and (query.lastProgress or {"batchId": -1})["batchId"] >= batches
-        )
+        assert query.isActive, query.exception()
+        return (last_progress(query) or {"batchId": -1})["batchId"] >= batches
 
     eventually("a warm start", lambda: done(WARM))
     before = Counted(pid)

@@ -21,8 +21,8 @@ def rows() -> list[list[str]]:
 
 
 @cache
-def text_of_all_tests() -> str:
-    """The text of all tests."""
+def words_of_all_tests() -> set[str]:
+    """Every identifier and word in the tests."""
     here = [
         path
         for folder in ("tests", "conformance", "torture")
@@ -30,7 +30,8 @@ def text_of_all_tests() -> str:
     ]
     paths = [path for path in here if path != Path(__file__)]
     java = REPO.glob("jvm/*/src/test/java/**/*.java")
-    return "\n".join(path.read_text(encoding="utf-8") for path in [*paths, *java])
+    text = "\n".join(path.read_text(encoding="utf-8") for path in [*paths, *java])
+    return set(re.findall(r"\w+", text))
 
 
 @pytest.mark.parametrize("row", rows(), ids=lambda row: row[0].strip()[:60])
@@ -42,5 +43,4 @@ def test_the_tests_of_a_fault_are_there(row: list[str]) -> None:
     targets = re.findall(r"make (\w+)", row[3])
     assert files or names or targets
     assert all(f"\n{name}:" in (REPO / "Makefile").read_text() for name in targets), row[3]
-    missing = [name for name in names if not re.search(rf"\b{name}\b", text_of_all_tests())]
-    assert not missing, row[3]
+    assert not set(names) - words_of_all_tests(), row[3]

@@ -32,7 +32,6 @@ unset jdk
 # A build is too short for the optimizing compiler to pay off.
 export GRADLE_OPTS=${GRADLE_OPTS:--Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m}
 export PIP_ROOT_USER_ACTION=ignore PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_INPUT=1
-export PYTHONDONTWRITEBYTECODE=1
 
 # Debian's start script tells the Java version at each call. (With pipefail the status is Gradle's.)
 run_gradle() {

@@ -1,4 +1,4 @@
-"""Everything that `make test` runs: one part's failure hides no other, and the last line says `N passed, N failed`.
+"""Runs the parts of `make test`. A failed part does not stop the others, and the last line is `N passed, N failed`.
 
 Parts: Java (format, checkstyle, Error Prone, compilation), jars and wheel, Python (ruff, mypy), JUnit of all modules,
 pytest on Spark 4.3, and the Spark tests again on 3.5. Each starts as soon as the parts it needs are done. A check that
@@ -32,7 +32,7 @@ SPARK_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
 
 
 def gradle(arguments: str, limit: float) -> tuple[int, str]:
-    """A call of Gradle: exit status and output."""
+    """Runs Gradle; returns its exit status and output."""
     script = f". tools/env.sh; set -o pipefail; run_gradle -q --continue {arguments}"
     return run(["bash", "-c", script], limit, keep_output=True)
 
@@ -48,7 +48,7 @@ def java(tally: Tally) -> None:
 
 
 def junit(tally: Tally) -> None:
-    """JUnit of all modules side by side, by the commands that Gradle names: other tests call Gradle meanwhile."""
+    """Runs JUnit for all modules in parallel, outside Gradle, because other tests call Gradle meanwhile."""
     status, output = gradle("junitCommand", 600)
     modules = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
     if status or not modules:
@@ -66,7 +66,7 @@ def junit(tally: Tally) -> None:
 
 
 def junit_module(module: Mapping[str, Any]) -> int:
-    """The tests of a module; their reports go to a directory of their own. Returns the exit status."""
+    """Runs the tests of one module; returns the exit status."""
     name = module["module"]
     reports = RESULTS / f"junit-{name}"
     shutil.rmtree(reports, ignore_errors=True)
@@ -89,14 +89,14 @@ def oldest_spark(tally: Tally) -> None:
 
 
 def package(tally: Tally) -> None:
-    """Jars into the package, wheel and sdist, the wheel into the Python of the oldest Spark, archives of classes."""
+    """Builds wheel and sdist, installs the wheel next to the oldest Spark, and writes the class archives."""
     status, _ = run([sys.executable, "tools/package.py"], 300)
     tally.check("jars and wheel", status == 0)
     if status == 0:
         status, _ = run(["tools/setup.sh", "spark", OLDEST_SPARK, "wheel", OLDEST_SPARK], 1200)
         tally.check(f"installation of the wheel beside Spark {OLDEST_SPARK}", status == 0)
     for python, programs in ((sys.executable, ["server", "spark"]), (SPARK_PYTHON, ["spark"])):
-        # Without archives tests take longer, and say the same.
+        # A failure here only makes the tests slower.
         run([python, "-m", "harness.class_archives", *programs], 300)
 
 
@@ -111,7 +111,7 @@ def pytest(
 ) -> Callable[[Tally], None]:
     """A part that runs the tests of a selection in one virtual environment.
 
-    :param workers: processes that share the files of tests; 0: all in one
+    :param workers: how many processes share the test files; 0 runs them in pytest's own
     """
 
     def part(tally: Tally) -> None:
