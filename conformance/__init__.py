@@ -1,9 +1,9 @@
-"""One suite for everything that talks to a server: it runs against the test server and against a real QuestDB.
+"""Tests of everything that talks to a server. The same suite runs against the test server and a real QuestDB.
 
-``kinds`` has every column type with its edge values, ``ways`` how each way in writes them. ``events`` is what happens
-to tables and the verdict by SQL, ``writers`` what writes to them meanwhile at full rate.
-
-``wire`` writes QWP frames, ``connection`` sends them and reads the replies; neither knows anything of the engine, whose
-encoder and connection are among what is judged here. ``matrix.tsv`` is what a real server did with every wire type in
-every column type.
+- ``kinds``: every column type with its edge values
+- ``ways``: writes those values through each API (rows, Arrow, Spark)
+- ``events``: table changes and their SQL checks
+- ``writers``: writes at full rate during those changes
+- ``wire``, ``connection``: a QWP encoder and client, independent of the engine under test
+- ``matrix.tsv``: a real server's recorded behaviour for every pair of wire type and column type
 """

@@ -1,4 +1,4 @@
-"""What only these tests share; servers and Spark are those of :mod:`harness.fixtures`."""
+"""Fixtures specific to this suite. Servers and Spark come from :mod:`harness.fixtures`."""
 
 from __future__ import annotations
 
@@ -10,5 +10,5 @@ import pytest
 
 @pytest.fixture
 def session(request: pytest.FixtureRequest) -> Callable[[], Any]:
-    """Spark for the ways in that need it; it starts at the first of them."""
+    """Returns a function that starts Spark on first use."""
     return lambda: request.getfixturevalue("spark")

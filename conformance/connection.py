@@ -1,4 +1,4 @@
-"""A QWP connection, byte by byte: a WebSocket client that sends what it is told to and hides nothing of the answers.
+"""A byte-level QWP client that sends arbitrary frames and exposes the raw replies.
 
 ::
 
@@ -6,7 +6,7 @@
         reply = connection.ask(frame)
         assert reply.ok, reply
 
-After a refusal a server takes nothing more on that connection: open another.
+After a refusal, the server ignores further frames on that connection. Open a new one.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class Opcode(IntEnum):
 
 
 class UpgradeRefused(Exception):
-    """The server answered the upgrade with something else than 101."""
+    """The server answered the upgrade with a status other than 101."""
 
     def __init__(self, status: int, headers: dict[str, str], body: bytes) -> None:
         super().__init__(f"upgrade refused: {status} {headers} {body!r}")
@@ -59,11 +59,11 @@ class UpgradeRefused(Exception):
 
 
 class Disconnected(Exception):
-    """The server ended the TCP connection."""
+    """The server closed the TCP connection."""
 
 
 class Closed(Exception):
-    """The server sent a CLOSE where a reply was awaited."""
+    """The server sent CLOSE instead of a reply."""
 
     def __init__(self, payload: bytes) -> None:
         self.code = int.from_bytes(payload[:2], "big") if payload else None
@@ -73,7 +73,7 @@ class Closed(Exception):
 
 @dataclass(frozen=True)
 class WebSocketFrame:
-    """One frame of the server."""
+    """One frame from the server."""
 
     opcode: int
     payload: bytes
@@ -81,7 +81,7 @@ class WebSocketFrame:
 
 @dataclass(frozen=True)
 class Reply:
-    """A QWP reply. ``tables`` are those of an OK, with their transactions; ``text`` is that of a refusal."""
+    """A QWP reply. An OK has ``tables`` with their transaction numbers, and a refusal has ``text``."""
 
     status: int
     sequence: int
@@ -95,7 +95,7 @@ class Reply:
 
     @staticmethod
     def decode(raw: bytes) -> Reply:
-        """Reads an OK or a refusal; raises where bytes are missing or left."""
+        """Decodes an OK or a refusal. Raises on missing or trailing bytes."""
         status, sequence, count = struct.unpack_from("<BqH", raw)
         at = 11
         if status != Status.OK:
@@ -115,10 +115,10 @@ class Reply:
 
 
 class Connection:
-    """An upgraded connection to 127.0.0.1, or :class:`UpgradeRefused`.
+    """An upgraded connection to 127.0.0.1. Raises :class:`UpgradeRefused` if the upgrade fails.
 
-    ``headers`` are added to those of the upgrade, or replace the ones of the same name; one that is None is left out.
-    ``response`` are the headers that the server answered with, names in lower case.
+    ``headers`` extend or override the request headers, and None removes one. ``response`` holds the response headers,
+    with lower-case names.
     """
 
     def __init__(
@@ -135,7 +135,7 @@ class Connection:
 
     @property
     def cap(self) -> int:
-        """How many bytes a frame may have, as the server said."""
+        """The maximum frame size that the server advertised."""
         return int(self.response["x-qwp-max-batch-size"])
 
     def ask(self, frame: bytes) -> Reply:
@@ -148,11 +148,11 @@ class Connection:
         self.send_raw(b"".join(web_socket_frame(Opcode.BINARY, frame) for frame in frames))
 
     def send_raw(self, raw: bytes) -> None:
-        """Sends bytes as they are."""
+        """Sends raw bytes."""
         self._socket.sendall(raw)
 
     def reply(self, seconds: float = _SECONDS) -> Reply:
-        """The next reply; PONGs before it are passed over. Raises :class:`Closed` or :class:`Disconnected`."""
+        """Returns the next reply, skipping PONGs. Raises :class:`Closed` or :class:`Disconnected`."""
         while True:
             frame = self.receive(seconds)
             if frame.opcode == Opcode.CLOSE:
@@ -161,7 +161,7 @@ class Connection:
                 return Reply.decode(frame.payload)
 
     def receive(self, seconds: float = _SECONDS) -> WebSocketFrame:
-        """The next frame of any kind; TimeoutError if none comes, :class:`Disconnected` at the end of the stream."""
+        """Returns the next frame of any kind. Raises TimeoutError, or :class:`Disconnected` at end of stream."""
         self._socket.settimeout(seconds)
         first, size = self._take(2)
         if size == 126:
@@ -171,7 +171,7 @@ class Connection:
         return WebSocketFrame(first & 0x0F, self._take(size))
 
     def close(self) -> None:
-        """Ends the TCP connection, without a CLOSE."""
+        """Closes the TCP connection without sending CLOSE."""
         self._socket.close()
 
     def __enter__(self) -> Connection:
@@ -220,7 +220,7 @@ class Connection:
         return head.decode("iso-8859-1")
 
     def _body(self, headers: dict[str, str]) -> bytes:
-        """The body of a refusal: as long as it says, otherwise what is there when the server ends the connection."""
+        """Reads a refusal's body: up to Content-Length if given, otherwise to the last chunk or end of stream."""
         if "content-length" in headers:
             return self._take(int(headers["content-length"]))
         with contextlib.suppress(Disconnected, TimeoutError):

@@ -1,7 +1,7 @@
-"""What happens to tables, which rows have to be there afterwards, and the verdict by SQL.
+"""Table changes, the rows that must survive each, and the SQL checks for them.
 
-A row is a function of its number ``n``. Rows that were acknowledged before the event, or not yet sent when it was over,
-are judged one by one; of those that were on their way only values are.
+A row's values are derived from its number ``n``. Rows acknowledged before the event or sent after it are checked for
+presence and values. Rows in flight during the event are checked only for values.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ COLUMNS = "n LONG, v INT, s STRING, w STRING, ts LONG"
 
 
 def row(n: int) -> dict[str, Any]:
-    """Row ``n``; odd ones are a day later. ``ts`` is in microseconds."""
+    """Returns row ``n``. Odd rows fall on the next day. ``ts`` is in microseconds."""
     return {
         "n": n,
         "v": n * 7,
@@ -46,15 +46,16 @@ def _odd(n: int) -> bool:
 
 @dataclass(frozen=True)
 class Event:
-    """``statements`` make it; ``{t}`` is the table, ``{u}`` the name that it gets in a RENAME,
-    ``{ts}`` is its designated timestamp.
+    """A table change, performed by ``statements``.
 
-    :param stays: which of the rows that were acknowledged before are still there
-    :param also_in: where rows may be besides ``{t}``
-    :param later: statements after further rows were written
-    :param loses: a column whose earlier values are gone, and with them, as a server does it, those of the first frame
-        of each connection
-    :param moves: the column where ``loses`` is found instead
+    In a statement, ``{t}`` is the table, ``{u}`` its name after a RENAME, and ``{ts}`` its designated timestamp.
+
+    :param stays: whether a previously acknowledged row survives
+    :param also_in: tables other than ``{t}`` that may hold rows
+    :param later: statements to run after more rows are written
+    :param loses: a column that loses its earlier values; the server also loses that column in each connection's first
+        frame after the event
+    :param moves: the column that holds the values of ``loses`` instead
     """
 
     statements: tuple[str, ...]
@@ -114,12 +115,12 @@ def designated(server: ServerProcess, table: str) -> str:
 
 
 def exists(server: ServerProcess, table: str) -> bool:
-    """Whether there is such a table."""
+    """Whether the table exists."""
     return bool(server.sql(f"SELECT 1 FROM tables() WHERE table_name = '{table}'"))
 
 
 def contents(server: ServerProcess, event: Event, table: str) -> dict[int, list[dict[str, Any]]]:
-    """Rows by their number, from all tables where they may be."""
+    """Returns the rows by number, from every table that may hold them."""
     found: dict[int, list[dict[str, Any]]] = {}
     for name in ("{t}", *event.also_in):
         place = name.format(t=table, u=f"{table}_renamed")
@@ -146,13 +147,12 @@ def wrong(
     nulled: Collection[int],
     under_way: bool = False,
 ) -> list[str]:
-    """What is not as it has to be, in words.
+    """Returns a description of each mismatch.
 
-    :param before: rows that were written before the event
-    :param after: rows that were written when it was over
-    :param nulled: those of ``after`` in frames that may have been the first of their connection since the event
-    :param under_way: not all of ``before`` was acknowledged, so that what the event takes may have come after it; and
-        frames may have been sent twice
+    :param before: rows written before the event
+    :param after: rows written after the event
+    :param nulled: rows of ``after`` that may be in a connection's first frame after the event
+    :param under_way: some of ``before`` were in flight, so they may have arrived after the event, or twice
     """
     wanted = [n for n in before if event.stays(n)] + list(after)
     problems = [f"row {n} is missing" for n in wanted if n not in found]
@@ -173,11 +173,11 @@ def wrong(
 
 
 def lacks(event: Event, cells: dict[str, Any]) -> bool:
-    """Whether a row has no value in the column that the event takes."""
+    """Whether a row has no value in the column that the event removes."""
     return event.loses is not None and cells.get(event.loses) is None
 
 
 def may_be_lost(event: Event, cells: dict[str, Any], allowed: bool) -> bool:
-    """Whether a row may lack the value of the column that the event takes; a renamed column has it instead."""
+    """Whether a row may lack the removed column's value. After a rename, the new column must have it."""
     moved = event.moves is None or cells.get(event.moves) == row(cells["n"])[str(event.loses)]
     return allowed and lacks(event, cells) and moved

@@ -1,4 +1,4 @@
-"""Every column type of QuestDB with its edge values, and in which form each way in takes them."""
+"""Every QuestDB column type, its edge values, and their representation in each write API."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def _as_it_is(value: Any) -> Any:
 
 @dataclass(frozen=True)
 class Spark:
-    """How a DataFrame has the values: its type, the form of a value, an expression over it, options that it needs."""
+    """The DataFrame representation: Spark type, value conversion, SQL expression and required options."""
 
     type: str
     form: Callable[[Any], Any] = _as_it_is
@@ -34,7 +34,7 @@ class Spark:
 
 @dataclass(frozen=True)
 class Arrow:
-    """How an Arrow table has them. ``makes`` is the column that the server makes where it is another one."""
+    """The Arrow representation. ``makes`` is the auto-created column's type, if it differs."""
 
     type: Any
     form: Callable[[Any], Any] = _as_it_is
@@ -44,7 +44,7 @@ class Arrow:
 
 @dataclass(frozen=True)
 class Row:
-    """How ``Sender.row`` takes them. ``makes`` is the column that the server makes; None: it must be there."""
+    """The ``Sender.row`` representation. ``makes`` is the auto-created type, or None if the column must exist."""
 
     makes: str | None
     form: Callable[[Any], Any] = _as_it_is
@@ -62,16 +62,16 @@ class Kind:
     select: str = "x"
     read: Callable[[Any], Any] = _as_it_is
     made: bool = True
-    """Whether a client can have such a column made, or only SQL."""
+    """Whether a client can auto-create this column type. If not, only SQL can create it."""
 
     @property
     def has_null(self) -> bool:
-        """Whether the column type has a null."""
+        """Whether the column type is nullable."""
         return self.column not in ("BOOLEAN", "BYTE", "SHORT", "CHAR")
 
 
 def _float32(value: float | None) -> float | None:
-    """/exec shows the shortest text of a FLOAT; this is the number that it stands for."""
+    """Recovers the exact FLOAT from the shortest decimal form that /exec prints."""
     return None if value is None else float(np.float32(value))
 
 
@@ -106,7 +106,7 @@ TEXTS = [
     "ü",
     "漢字",
     "😀\U0010ffff",
-    "e\u0301",  # two code points that look as one
+    "e\u0301",  # two code points, one glyph
     "\u200b\u202e",
     "null",
     "NaN",
@@ -122,7 +122,7 @@ MICROS = [
     0,
     1,
     1_709_251_199_123_456,
-    253_402_300_799_999_999,  # the last of year 9999
+    253_402_300_799_999_999,  # end of year 9999
     None,
     -LONG_MAX,
     LONG_MAX,
@@ -132,7 +132,7 @@ FLOATS = [np.float32(x).item() for x in (1.5, -0.25, 0.1, 1e-45, 3.4028235e38, -
 
 
 def _decimals(digits: int, scale: int) -> list[Decimal | None]:
-    """The ends, what is next to zero, zero and null."""
+    """Returns the extremes, the values nearest zero, zero and null."""
     most = Decimal((0, (9,) * digits, -scale))
     least = Decimal((0, (1,), -scale))
     return [
@@ -170,7 +170,7 @@ KINDS = {
         ["A", "é", "€", "漢", '"', "\\", "\uffff"],
         Spark("STRING"),
         Arrow(pa.uint16(), ord, named="CHAR"),
-        select="x::string",  # /exec escapes no quote of a CHAR
+        select="x::string",  # /exec does not escape a quote in a CHAR
     ),
     "int": Kind(
         "INT",

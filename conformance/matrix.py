@@ -1,11 +1,11 @@
-"""What a server does with every wire type in every type of column: the record, and how it is made.
+"""Reads and records how a server handles every pair of wire type and column type.
 
-``matrix.tsv`` was recorded on QuestDB 9.4.4-SNAPSHOT, built from source (development tree of July 2026), on 2026-11-28.
-A line is one value in one column: wire type, value, column, status of the reply, and the answer: what SQL shows
-afterwards where the value was taken, otherwise the text of the refusal. Values and answers that SQL shows are JSON.
+``matrix.tsv`` was recorded on 2026-11-28 against QuestDB 9.4.4-SNAPSHOT, built from the July 2026 development tree.
+Each line has a wire type, a value, a column, the reply status and the answer. The answer is the value read back over
+SQL, or the error text of a refusal. Sent and read values are JSON.
 
-``python -m conformance.matrix PORT`` sends the same values to another server and prints what that one does. To try one
-more value, add a line that has it and record again.
+``python -m conformance.matrix PORT`` sends the same values to another server and prints its results. To test a new
+value, add a line for it and record again.
 """
 
 from __future__ import annotations
@@ -57,10 +57,10 @@ COLUMNS = {
     "DEC128": "DECIMAL(38,2)",
     "DEC256": "DECIMAL(76,2)",
 }
-"""Columns of the record, with their SQL types."""
+"""The recorded columns and their SQL types."""
 
 _SHOWN = {
-    "FLOAT": "FLOAT::double",  # all its digits; versions print a FLOAT differently
+    "FLOAT": "FLOAT::double",  # full precision; versions print a FLOAT differently
     "BINARY": "base64(BINARY, 100)",
 }
 
@@ -69,7 +69,7 @@ _DECIMALS = (Wire.DECIMAL64, Wire.DECIMAL128, Wire.DECIMAL256)
 
 @dataclass(frozen=True)
 class Cell:
-    """One value in one column, and what came of it."""
+    """The result of sending one value to one column."""
 
     wire: str
     value: str
@@ -79,13 +79,13 @@ class Cell:
 
 
 def read(path: Path = RECORD) -> list[Cell]:
-    """The record."""
+    """Reads the recorded cells."""
     lines = path.read_text(encoding="utf-8").splitlines()
     return [Cell(*line.split("\t")) for line in lines[1:]]
 
 
 class Prober:
-    """Puts values into columns of a server and looks at what becomes of them; a table for each column."""
+    """Sends values to a server and reads back the results. Uses one table per column type."""
 
     def __init__(self, server: QuestDb) -> None:
         self._server = server
@@ -99,7 +99,7 @@ class Prober:
             )
 
     def cells(self, wire: Wire, values: list[str], name: str) -> list[Cell]:
-        """Sends each value in a frame of its own; ``values`` are JSON."""
+        """Sends each value in a separate frame. ``values`` are JSON."""
         first, replies = next(self._times), []
         times = [next(self._times) for _ in values]
         for at, value in zip(times, values, strict=True):
@@ -133,7 +133,7 @@ class Prober:
         return reply
 
     def _shown(self, name: str, first: int) -> dict[int, Any]:
-        """What SQL shows of the rows since ``first``, by time."""
+        """Reads the values from timestamp ``first`` onwards, keyed by timestamp."""
         self._server.await_applied(_table(name))
         rows = self._server.sql(
             f"SELECT ts::long, {_SHOWN.get(name, name)} FROM {_table(name)} WHERE ts >= {first}"
@@ -164,13 +164,13 @@ def _frame(wire: Wire, value: Any, name: str, at: int) -> bytes:
 
 @contextlib.contextmanager
 def prober(server: QuestDb) -> Iterator[Prober]:
-    """A prober whose tables are dropped in the end."""
+    """Yields a prober and drops its tables afterwards."""
     with contextlib.closing(Prober(server)) as made:
         yield made
 
 
 def main(port: int) -> None:
-    """Prints a record of the server at this port."""
+    """Records the server at this port and prints the result."""
     server = QuestDb()
     server.port = port
     values: dict[str, list[str]] = {}

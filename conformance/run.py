@@ -1,9 +1,10 @@
-"""``make conformance``: everything that talks to a server, against the one that ``SERVER`` or ``QUESTDB_IMAGE`` names.
+"""``make conformance``: runs every test that talks to a server. ``SERVER`` or ``QUESTDB_IMAGE`` selects the server.
 
-The tests here, those in ``tests`` that need a server, and the demo. What the server at hand cannot do, such
-as being scripted, is not applicable, and counted with its reason. ``ARGS`` go to pytest: ``ARGS="-k matrix"`` (then the
-demo is left out). Progress and a table go to standard error, one JSON line to standard output; exit status 0 when
-nothing failed.
+This covers the tests here, the server tests in ``tests``, and the demo. Tests that the server cannot support, such as
+scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
+``ARGS="-k matrix"``.
+
+Prints progress and a table to stderr, and one JSON line to stdout. Exits 0 if nothing fails.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from harness.reports import REPOSITORY, Case, cases, run, say, short
 
 RESULTS = REPOSITORY / "build/test-results/conformance"
 WORKERS = 3
-"""More than there are cores on a small machine: most tests wait for something."""
+"""More workers than a small machine has cores, because most tests spend their time waiting."""
 TESTS_SECONDS = 2400
 DEMO_SECONDS = 400
 
@@ -55,7 +56,7 @@ def main(arguments: list[str]) -> int:
 
 
 def server_version() -> str:
-    """What a server of this kind says that it is."""
+    """Starts the selected server and returns its version."""
     work = Path(tempfile.mkdtemp(prefix="questdb-sf-conformance-"))
     try:
         with servers.new_server(work / "root") as server:
@@ -65,7 +66,7 @@ def server_version() -> str:
 
 
 def pytest(arguments: list[str]) -> list[Case]:
-    """All tests; one more that failed where pytest did not come to its end."""
+    """Runs pytest and returns its cases. Adds a failed case if pytest did not finish."""
     shutil.rmtree(RESULTS, ignore_errors=True)
     command = [sys.executable, "-m", "pytest", "-q", "-rfE", "-m", "on_server", "--timeout=900"]
     spread = ["-n", str(WORKERS), "--dist", "loadfile"]
@@ -83,7 +84,7 @@ def pytest(arguments: list[str]) -> list[Case]:
 
 
 def demo() -> Case:
-    """The demo as one test."""
+    """Runs the demo as one test case."""
     began = time.monotonic()
     status, _ = run([sys.executable, "demo/run.py"], DEMO_SECONDS, out=sys.stderr)
     outcome = "failed" if status else "passed"
@@ -91,7 +92,7 @@ def demo() -> Case:
 
 
 def table(done: list[Case]) -> Iterator[str]:
-    """A line a file, then what failed, and why what did not apply."""
+    """Yields one line per file, then the failures and the reasons for skipped tests."""
     by_place: dict[str, list[Case]] = defaultdict(list)
     for case in done:
         by_place[case.where].append(case)

@@ -1,4 +1,4 @@
-"""Connections that cannot be: wrong credentials, TLS where there is none, and peers that are no QuestDB."""
+"""Connections that must fail: wrong credentials, TLS to a plain port, and peers that are not QuestDB."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ pytestmark = pytest.mark.on_server
 
 USER, PASSWORD = "writer", "geheim"
 SOON_SECONDS = 60
-"""Far above what it takes, far below what a wait for an outage is."""
+"""Well above the time needed to fail, and well below the outage budget."""
 
 
 @pytest.fixture(scope="module")
 def guarded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
-    """A server that wants a user and a password."""
+    """A server that requires a user name and password."""
     work = tmp_path_factory.mktemp("guarded")
     with new_server(work / "root", "--user", USER, "--password", PASSWORD) as running:
         yield running
 
 
 def told_by_sender(addr: str, keys: str = "", scheme: str = "ws") -> QuestDBSfError:
-    """What a sender says that cannot connect."""
+    """Returns the error of a sender that cannot connect."""
     began = time.monotonic()
     with pytest.raises(QuestDBSfError) as told:
         Sender(f"{scheme}::addr={addr};auth_timeout_ms=3000;{keys}")
@@ -46,7 +46,7 @@ def told_by_sender(addr: str, keys: str = "", scheme: str = "ws") -> QuestDBSfEr
 
 
 def told_by_spark(session: Any, addr: str, **options: str) -> QuestDBSfError:
-    """What a batch write says that cannot connect."""
+    """Returns the error of a batch write that cannot connect."""
     frame = session.sql(f"SELECT 1L AS x, timestamp_micros({START}) AS ts")
     writer = frame.write.format("questdb-sf").mode("append").option("timestamp", "ts")
     writer = writer.options(addr=addr, table="t", auth_timeout_ms="3000", **options)
@@ -101,7 +101,7 @@ def test_paths_that_take_rows(server: ServerProcess, path: str) -> None:
 
 
 def no_answer(peer: socket.socket) -> None:
-    """Takes the request and says nothing, until the client goes."""
+    """Reads without replying until the client disconnects."""
     with contextlib.suppress(OSError):
         while peer.recv(4096):
             pass
@@ -144,7 +144,7 @@ PEERS: dict[str, Callable[[socket.socket], None]] = {
 
 @pytest.fixture
 def peer(request: pytest.FixtureRequest) -> Iterator[str]:
-    """The address of a peer that treats every connection in one way."""
+    """The address of a peer that handles every connection the same way."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
         def serve() -> None:

@@ -1,4 +1,4 @@
-"""Which columns a frame makes, and which it takes for the designated timestamp."""
+"""Which columns a frame auto-creates, and which becomes the designated timestamp."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ NAME = "columns"
 
 @pytest.fixture(autouse=True)
 def no_table(server: QuestDb) -> Iterator[None]:
-    """Each test begins without the table."""
+    """Drops the table before and after each test."""
     server.sql(f"DROP TABLE IF EXISTS {NAME}")
     yield
     server.sql(f"DROP TABLE IF EXISTS {NAME}")

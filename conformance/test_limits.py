@@ -1,4 +1,4 @@
-"""Limits of servers: rows and bytes of a frame, columns, symbols, tables, sizes of values, caps that were set."""
+"""Server limits: rows and bytes per frame, columns, symbols, tables, value sizes and configured caps."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ WARM_UP = 50_000
 
 
 def write(server: ServerProcess, name: str, table: pa.Table, **keys: Any) -> None:
-    """Writes a table in which ``ts`` is the time."""
+    """Writes a table with ``ts`` as the designated timestamp."""
     with open_sender(server, **keys) as sender:
         sender.write(table, table=name, timestamp="ts")
         assert sender.drain(DRAIN_SECONDS)
@@ -34,11 +34,11 @@ def write(server: ServerProcess, name: str, table: pa.Table, **keys: Any) -> Non
 
 @pytest.mark.parametrize("rows", [MOST_ROWS, MOST_ROWS + 1, MOST_ROWS + 2])
 def test_rows_of_a_frame(server: ServerProcess, rows: int) -> None:
-    """A frame of a million would be acknowledged without a word about its table."""
+    """The ack for a frame of a million rows would not name its table."""
     name = f"rows_{rows}"
-    flags = pa.table({"b": np.arange(rows) % 2 == 0})  # a bit a row, so that they fit into a frame
+    flags = pa.table({"b": np.arange(rows) % 2 == 0})  # one bit per row, to fit in a frame
     with open_sender(server, frame_rows=MOST_ROWS) as sender:
-        # Frames stay small until a server has said its cap, and are measured by those before.
+        # Frames stay small until the server's cap is known, and are sized from earlier frames.
         sender.write(flags.slice(0, WARM_UP), table=name, timestamp=None)
         assert sender.drain(DRAIN_SECONDS)
         before = sender.counters().frames_written
@@ -55,7 +55,7 @@ def test_rows_of_a_frame(server: ServerProcess, rows: int) -> None:
 def test_columns_of_a_table(
     request: pytest.FixtureRequest, start_server: NewServer, way: str
 ) -> None:
-    """As many as a frame may have, with the designated timestamp; the server opens thousands of files for them."""
+    """The maximum column count, including the designated timestamp. The server opens thousands of files."""
     server = start_server()
     name, columns = f"columns_{way}", MOST_COLUMNS - 1
     if way == "arrow":
@@ -87,7 +87,7 @@ def test_more_columns_than_a_frame_may_have(server: ServerProcess) -> None:
 
 @pytest.mark.parametrize("mode", ["memory", "store"])
 def test_symbols_of_a_connection(server: ServerProcess, tmp_path: Any, mode: str) -> None:
-    """More distinct ones than a slot keeps: others begin, and none is mixed up."""
+    """More distinct symbols than a slot's dictionary holds: a new dictionary starts and no symbol is mixed up."""
     name, rows = f"symbols_{mode}", 25_000
     texts = pa.array([f"s{i}" for i in range(rows)])
     table = pa.table({"n": np.arange(rows), "s": texts, "ts": times(rows)})
@@ -103,7 +103,7 @@ def test_symbols_of_a_connection(server: ServerProcess, tmp_path: Any, mode: str
 
 
 def test_tables_of_a_frame(new_server: NewServer) -> None:
-    """More tables than one commit of some servers takes; a server of its own, for its many files."""
+    """More tables than some servers accept in one commit. Uses its own server because it creates many files."""
     server, tables = new_server().start(), 300
     with open_sender(server, auto_flush="off") as sender:
         for n in range(2 * tables):
@@ -116,7 +116,7 @@ def test_tables_of_a_frame(new_server: NewServer) -> None:
 
 
 def test_a_table_that_many_make_at_once(server: ServerProcess) -> None:
-    """Each of the senders is told by the server to make table and columns; one does."""
+    """Several senders race to auto-create the same table and columns."""
     senders, rows = 8, 200
     errors: list[BaseException] = []
     begin = threading.Barrier(senders)
@@ -160,7 +160,7 @@ def test_values_almost_as_large_as_a_frame(server: ServerProcess, name: str) -> 
     cell: dict[str, Any] = {"x": value}
     with open_sender(server) as sender:
         sender.row(table, columns={"n": 0}, at=Micros(START))
-        assert sender.drain(DRAIN_SECONDS)  # frames stay small until a server has said its cap
+        assert sender.drain(DRAIN_SECONDS)  # frames stay small until the cap is known
         for n in range(1, 4):
             symbols = cell if name == "symbol" else {}
             columns = {"n": n} if name == "symbol" else {"n": n, **cell}
@@ -178,7 +178,7 @@ CAPS = [65_536 - 14, 262_144 - 14, 8 * 1_048_576 - 14]
 
 @pytest.fixture
 def capped(request: pytest.FixtureRequest, new_server: NewServer) -> Iterator[ServerProcess]:
-    """A server that takes frames up to a size and no larger."""
+    """A server with a custom frame size cap."""
     if servers.scriptable():
         server = new_server().start()
         server.script(max_batch_bytes=request.param)
@@ -191,7 +191,7 @@ def capped(request: pytest.FixtureRequest, new_server: NewServer) -> Iterator[Se
 @pytest.mark.spark
 @pytest.mark.parametrize("capped", CAPS, indirect=True)
 def test_frames_follow_the_cap(spark: Any, capped: ServerProcess) -> None:
-    """Rows of all ways in arrive through a cap below and above what frames have otherwise."""
+    """Rows from every write API arrive, whether the cap is below or above the default frame size."""
     rows = 20_000
     texts = pa.array([f"text {n} " * (n % 7) for n in range(rows)])
     table = pa.table({"n": np.arange(rows), "w": texts, "ts": times(rows)})
@@ -214,7 +214,7 @@ def test_frames_follow_the_cap(spark: Any, capped: ServerProcess) -> None:
 
 @pytest.mark.parametrize("capped", CAPS[:1], indirect=True)
 def test_a_row_larger_than_the_cap(capped: ServerProcess) -> None:
-    """It is refused alone; what is below the cap goes."""
+    """Only the oversized row is refused. Smaller rows are sent."""
     with open_sender(capped) as sender:
         sender.row("t", columns={"w": "small"}, at=Micros(START))
         assert sender.drain(DRAIN_SECONDS)

@@ -1,4 +1,4 @@
-"""Every wire type in every type of column: the server answers and stores as the recorded one did."""
+"""For every pair of wire type and column type, the server's reply and stored value match the recording."""
 
 from __future__ import annotations
 
@@ -32,5 +32,5 @@ def test_coercion(prober: Prober, wire: str, column: str) -> None:
 
 
 def _comparable(cells: list[Cell]) -> list[Cell]:
-    """Without the words of parse errors: the test server's name the offset."""
+    """Removes the text of parse errors, because the test server's version includes an offset."""
     return [replace(cell, answer="") if cell.status == "PARSE_ERROR" else cell for cell in cells]

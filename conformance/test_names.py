@@ -1,4 +1,4 @@
-"""Names of tables and columns: those that go through each way in, and those that client and server refuse alike."""
+"""Table and column names: valid names work in every write API, and both client and server refuse invalid ones."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ EITHER = {
     "127 bytes in 64 characters": "ü" * (LONGEST // 2) + "x",
     "127 bytes in 34 characters": "\U0001f600" * (LONGEST // 4) + "xyz",
 }
-"""Names that a table and a column may have."""
+"""Names that are valid for both tables and columns."""
 TABLES = {**EITHER, "dash": "a-b", "dot": "a.b", "ellipsis": "…"}
 COUNTER = itertools.count()
 
 Way = Callable[[Callable[[], Any], ServerProcess, str, str], None]
-"""Writes one row, 7 in the column of that name."""
+"""Writes one row with the value 7 in the named column."""
 
 
 def by_row(_: Any, server: ServerProcess, table: str, column: str) -> None:
@@ -66,7 +66,7 @@ WAYS: list[Way] = [by_row, by_arrow, by_spark]
 
 
 def quoted(name: str) -> str:
-    """A name in SQL."""
+    """Quotes a SQL identifier."""
     return '"' + name + '"'
 
 
@@ -74,7 +74,7 @@ def quoted(name: str) -> str:
 @pytest.mark.parametrize("name", TABLES)
 def test_table_names(session: Any, server: ServerProcess, name: str, way: Way) -> None:
     own = TABLES[name]
-    server.sql(f"DROP TABLE IF EXISTS {quoted(own)}")  # of the way before
+    server.sql(f"DROP TABLE IF EXISTS {quoted(own)}")  # left by the previous write API
     way(session, server, own, "v")
     assert server.await_count(own, 1) == 1
     assert server.sql(f"SELECT v FROM {quoted(own)}") == [[7]]
@@ -93,7 +93,7 @@ def test_column_names(session: Any, server: ServerProcess, name: str, way: Way) 
 
 @pytest.mark.parametrize("way", WAYS)
 def test_names_that_differ_in_case_are_one(session: Any, server: ServerProcess, way: Way) -> None:
-    """The spelling that was first stays; a capital with an accent has its small letter as well."""
+    """The first spelling wins. Accented letters are case-insensitive too."""
     own = f"Écase {WAYS.index(way)}"
     for spelled, value in ((own, "Ü v"), (own.upper(), "ü V"), (own.lower(), "ü v")):
         way(session, server, spelled, value)
@@ -123,7 +123,7 @@ REFUSED_COLUMNS = {**REFUSED_EITHER, "dash": "a-b", "dot": "a.b"}
 
 
 def client_refuses(server: ServerProcess, table: str, column: str) -> None:
-    """The engine does, before anything is sent, by row and by table; it can be used on."""
+    """Asserts that row and Arrow writes refuse the name before sending, and that the sender stays usable."""
     with open_sender(server) as sender:
         with pytest.raises(DataError) as by_row:
             sender.row(table, columns={column: 7}, at=Micros(START))
@@ -136,7 +136,7 @@ def client_refuses(server: ServerProcess, table: str, column: str) -> None:
 
 
 def server_refuses(server: ServerProcess, name: str, of_column: str) -> None:
-    """The server does, in a frame that no client of ours would send; nothing is made."""
+    """Asserts that the server refuses the name in a hand-built frame and creates nothing."""
     before = server.sql("SELECT count() FROM tables()")
     with Connection(server.port) as connection:
         frame = message(table(name, column(of_column, Wire.LONG, [7]), designated(START)))

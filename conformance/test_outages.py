@@ -1,4 +1,4 @@
-"""The server is stopped, killed and frozen while rows are on their way, and comes back: nothing is lost or altered."""
+"""No row is lost or altered when the server is stopped, killed or frozen with rows in flight."""
 
 from __future__ import annotations
 
@@ -28,19 +28,19 @@ IMPATIENT = {
     "auth_timeout_ms": "1000",
     "reconnect_max_backoff_millis": "200",
 }
-"""A frozen server is noticed soon."""
+"""Short timeouts, to detect a frozen server quickly."""
 
 
 @dataclass(frozen=True)
 class Fault:
-    """How the server goes, and how it comes back."""
+    """How to take the server down and bring it back."""
 
     goes: Callable[[ServerProcess], None]
     returns: Callable[[ServerProcess], Any]
 
     @contextmanager
     def on(self, server: ServerProcess) -> Iterator[None]:
-        """The server is away in the block."""
+        """Keeps the server down for the duration of the block."""
         self.goes(server)
         try:
             yield
@@ -57,7 +57,7 @@ FAULTS = {
 
 @pytest.fixture(scope="module")
 def mortal(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
-    """A server for these tests alone."""
+    """A dedicated server for these tests."""
     with new_server(tmp_path_factory.mktemp("mortal") / "root") as running:
         yield running
 
@@ -115,7 +115,7 @@ def test_server_goes_and_returns_under_a_stream(
 def test_slots_are_drained_when_the_server_is_back(
     mortal: ServerProcess, tmp_path: Path, by: str
 ) -> None:
-    """What a sender could not send before it was closed is in its slot, and is sent from there."""
+    """Rows that are unsent when a sender closes stay in its slot and are delivered later."""
     table, rows = table_name("slots", by), range(1_000)
     happen(mortal, [DDL], table)
     keys = f"ws::addr={mortal.addr};sf_dir={tmp_path};sf_min_free_bytes=64m;close_flush_timeout_millis=0;"

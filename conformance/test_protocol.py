@@ -1,4 +1,4 @@
-"""Frames, acknowledgements and the WebSocket under them, byte by byte: what the engine relies on."""
+"""The byte-level behaviour of frames, acks and WebSocket that the engine relies on."""
 
 from __future__ import annotations
 
@@ -47,18 +47,18 @@ def frame(name: str, *values: int, flags: int = Flag.DELTA_SYMBOLS) -> bytes:
 
 
 def bad(name: str) -> bytes:
-    """A frame whose values no LONG takes."""
+    """A frame with a value that a LONG column refuses."""
     return message(table(name, column("v", Wire.BINARY, [b"abc"]), designated(START)))
 
 
 def values(server: ServerProcess, name: str) -> list[int]:
-    """What SQL shows, when all is applied."""
+    """Waits for the WAL to be applied and returns the values."""
     server.await_applied(name)
     return [value for (value,) in server.sql(f"SELECT v FROM {name} ORDER BY v")]
 
 
 def replies(connection: Connection, last: int) -> list[int]:
-    """The sequence numbers of OKs up to the last one."""
+    """Reads OKs up to sequence ``last`` and returns their sequence numbers."""
     seen = [connection.reply().sequence]
     while seen[-1] < last:
         seen.append(connection.reply().sequence)
@@ -114,7 +114,7 @@ def test_a_frame_without_rows_is_acknowledged_without_a_table(
 def test_after_a_refusal_nothing_is_taken(
     server: ServerProcess, name: str, connection: Connection
 ) -> None:
-    """What was good before it is acknowledged, then comes the refusal, then nothing, but PONGs."""
+    """The server acknowledges the earlier frames, sends the refusal, and then sends only PONGs."""
     connection.send(*(frame(name, n) for n in range(5)), bad(name), frame(name, 6), frame(name, 7))
     assert replies(connection, 4)[-1] == 4
     refusal = connection.reply()
@@ -129,7 +129,7 @@ def test_after_a_refusal_nothing_is_taken(
 def test_a_refused_frame_leaves_nothing_of_itself(
     server: ServerProcess, name: str, connection: Connection
 ) -> None:
-    """Not even of a good table in the same frame."""
+    """A refusal also discards the valid tables in the same frame."""
     good = table(f"{name}_good", column("v", Wire.LONG, [1]), designated(START))
     rest = table(name, column("v", Wire.BINARY, [b"abc"]), designated(START))
     assert not connection.ask(message(good, rest)).ok
@@ -163,7 +163,7 @@ def test_deferred_frames_go_with_their_connection(server: ServerProcess, name: s
 
 
 def test_symbols_belong_to_the_connection(server: ServerProcess, name: str) -> None:
-    """Ids go on from frame to frame, and start over with a connection."""
+    """Symbol ids carry over between frames and restart on a new connection."""
 
     def symbols(ids: list[int | None], new: list[str], start: int, first: int) -> bytes:
         cells = [
@@ -214,7 +214,7 @@ def test_a_frame_that_is_cut_is_refused(
 
 @pytest.mark.parametrize("at", [0, 1, 2, 3, 4])
 def test_a_frame_of_something_else_is_refused(name: str, connection: Connection, at: int) -> None:
-    """Another word at its beginning, or another version."""
+    """A wrong magic number or version."""
     raw = bytearray(frame(name, 1))
     raw[at] ^= 0x55
     assert connection.ask(bytes(raw)).status == Status.PARSE_ERROR
@@ -223,11 +223,11 @@ def test_a_frame_of_something_else_is_refused(name: str, connection: Connection,
 def test_a_frame_as_large_as_the_cap(
     server: ServerProcess, name: str, connection: Connection
 ) -> None:
-    """One more byte ends the connection with 1009, and what came before is acknowledged."""
+    """One byte over the cap closes the connection with 1009. Earlier frames are acknowledged."""
 
     def of(size: int) -> bytes:
         small = len(message(table(name, column("w", Wire.VARCHAR, [""]), designated(START))))
-        # The length of the text is an offset of fixed width, so that each byte of text is one of the frame.
+        # The text's length is a fixed-width offset, so each byte of text adds exactly one byte to the frame.
         text = "x" * (size - small)
         made = message(table(name, column("w", Wire.VARCHAR, [text]), designated(START)))
         assert len(made) == size

@@ -1,4 +1,4 @@
-"""Real refusals by servers: each is reported with code and table, nothing is written, and nothing hangs."""
+"""Real server refusals: each is reported with its code and table, nothing is written, and nothing hangs."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from questdb_sf.sender import Micros
 from questdb_sf.spark import failure
 
 Way = Callable[[Callable[[], Any], ServerProcess, str, dict[str, Any]], QuestDBSfError]
-"""Writes a row to a table that does not take it, and returns what is told."""
+"""Writes a row that the table refuses and returns the error."""
 
 
 def by_row(_: Any, server: ServerProcess, table: str, columns: dict[str, Any]) -> QuestDBSfError:
@@ -107,7 +107,7 @@ def test_a_column_of_another_type(session: Any, server: ServerProcess, name: str
     error = way(session, server, table, {"x": value})
     assert error.code in (ErrorCode.TABLE_MISMATCH, ErrorCode.SERVER_REJECTED), error
     assert f"'{table}'" in str(error) and kind in str(error), error
-    assert "'x'" in str(error) or "[column=x" in str(error), error  # the server's words, or ours
+    assert "'x'" in str(error) or "[column=x" in str(error), error  # our wording or the server's
     assert server.count(table) == 0
 
 
@@ -132,7 +132,7 @@ BAD_VALUES = {
 def test_a_value_that_the_column_does_not_have(
     session: Any, server: ServerProcess, kind: str
 ) -> None:
-    """Spark carries a wider type than the column: the row is told, with its value."""
+    """If the Spark type is wider than the column, the error names the row and value that do not fit."""
     table = table_name("bad_value", kind)
     server.sql(f"CREATE TABLE {table} (x {kind}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     error = by_spark(session, server, table, {"x": BAD_VALUES[kind]})
@@ -143,7 +143,7 @@ def test_a_value_that_the_column_does_not_have(
 
 @pytest.mark.parametrize("kind", ["BYTE", "SHORT", "INT", "FLOAT", "DOUBLE"])
 def test_arrow_numbers_of_a_wider_type(server: ServerProcess, kind: str) -> None:
-    """Arrow says what its columns hold: the type decides, though these values would fit."""
+    """Arrow columns are checked by type, even if their values would fit."""
     table = table_name("wider", kind)
     server.sql(f"CREATE TABLE {table} (x {kind}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     data = pa.table({"x": pa.array([1], pa.int64()), "ts": times(1)})
@@ -160,7 +160,7 @@ def test_arrow_numbers_of_a_wider_type(server: ServerProcess, kind: str) -> None
 def test_a_second_timestamp_in_a_new_table(
     session: Any, server: ServerProcess, name: str, way: Way
 ) -> None:
-    """The server would take the rows, and nobody could read them. The sink leaves no table to the server."""
+    """The server would accept the rows into an unreadable table. The sink never relies on auto-creation."""
     table = table_name("second", way.__name__, name)
     error = way(session, server, table, {"x": 1, name: 2})
     if way is by_row:
@@ -173,7 +173,7 @@ def test_a_second_timestamp_in_a_new_table(
 
 @pytest.mark.parametrize("name", ["time", "TIME"])
 def test_the_designated_timestamp_twice(server: ServerProcess, name: str) -> None:
-    """It would shift the times of all later rows, also of other senders."""
+    """Sending it twice would shift the timestamps of all later rows, including other senders' rows."""
     table = f"twice_{'small' if name.islower() else 'capital'}"
     server.sql(
         f"CREATE TABLE {table} (x LONG, time TIMESTAMP) TIMESTAMP(time) PARTITION BY DAY WAL"
@@ -211,7 +211,7 @@ def test_a_server_that_makes_no_tables(session: Any, new_server: NewServer, way:
     setting = {"QDB_LINE_AUTO_CREATE_NEW_TABLES": "false"}
     server = new_server(environment=setting).start()
     error = way(session, server, "t", {"x": 1})
-    # The sink asks for the table first.
+    # The sink checks for the table first.
     code = ErrorCode.SERVER_REJECTED if way is by_row else ErrorCode.TABLE_MISSING
     assert error.code == code, error
     assert "'t'" in str(error)

@@ -1,4 +1,4 @@
-"""Tables change between frames of a sender that stays connected: later rows are there as they were written."""
+"""Tables change between the frames of a connected sender. Later rows must arrive intact."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ FIRST_FRAME = range(10, 12)
 
 
 def write(sender: Sender, table: str, numbers: range, frame: int = 2) -> None:
-    """Rows in small frames, each acknowledged before the next is written."""
+    """Writes small frames and waits for the ack of each."""
     for first in numbers[::frame]:
         rows = arrow(range(first, first + frame))
         sender.write(rows, table=table, timestamp="ts", symbols=["s"])

@@ -1,4 +1,4 @@
-"""Tables change between micro-batches of a stream and between batch writes of one session, whose connections stay."""
+"""Tables change between micro-batches and between batch writes, while the connections stay open."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tables change while senders or a stream write to them at full rate: what was written afterwards is there."""
+"""Tables change while senders or a stream write at full rate. Rows written afterwards must arrive."""
 
 from __future__ import annotations
 
@@ -51,14 +51,14 @@ def test_table_changes_under_a_stream(
     stream = Stream(spark, server.addr, table, tmp_path, commit_on)
     stream.await_batch(1)
     happen(server, event.statements, table)
-    # The micro-batch of the moment may have sent rows before the event was over.
+    # The current micro-batch may have sent rows before the event finished.
     after = stream.done + 2
     stream.await_batch(after + 2)
     happen(server, event.later, table)
     stream.finish()
     before, later = stream.rows(0, after - 1), stream.rows(after, stream.done)
     found = contents(server, event, table)
-    # Of each connection the first frame after the event, which may be late: two tasks may share a lane for a while.
+    # Affects each connection's first frame after the event. It can come late if two tasks share a lane for a while.
     nulled = {n for n in later if any(lacks(event, cells) for cells in found.get(n, []))}
     assert len(nulled) <= FIRST_FRAMES_ROWS
     assert wrong(found, event, before, later, nulled, under_way=True) == []

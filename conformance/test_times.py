@@ -1,4 +1,4 @@
-"""The designated timestamp: its ends, its units, rows out of order, and every way to cut a table into partitions."""
+"""The designated timestamp: range limits, units, out-of-order rows and every partitioning scheme."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from harness.sending import DRAIN_SECONDS, START, open_sender
 from harness.server import ServerProcess
 from questdb_sf.sender import SERVER_TIMESTAMP, Micros, Nanos
 
-LAST_MICROS = 253_402_300_799_999_999  # the last of year 9999
-LAST_NANOS = 9_214_646_399_999_999_999  # the last of year 2261
+LAST_MICROS = 253_402_300_799_999_999  # end of year 9999
+LAST_NANOS = 9_214_646_399_999_999_999  # end of year 2261
 DAY_MICROS = 86_400_000_000
 
 
 @dataclass(frozen=True)
 class Times:
-    """Designated times in a unit of a second, the type that they are sent as and the column that they make."""
+    """Designated timestamps in one unit, the types to send them as, and the column type they create."""
 
     per_second: int
     values: list[int]
@@ -31,7 +31,7 @@ class Times:
     column: str
 
     def shown(self, column: str) -> list[int]:
-        """The same times in the unit of a column."""
+        """Converts the timestamps to a column's unit."""
         unit = 10**9 if column == "TIMESTAMP_NS" else 10**6
         return sorted(value * unit // self.per_second for value in self.values)
 
@@ -70,7 +70,7 @@ def create(server: ServerProcess, table: str, kind: str, partition: str = "YEAR"
 
 
 def check(server: ServerProcess, table: str, kind: str, times: Times) -> None:
-    """Type and values of the designated timestamp."""
+    """Asserts the type and values of the designated timestamp."""
     server.await_applied(table)
     name = designated(server, table)
     types = f"SELECT type FROM table_columns('{table}') WHERE designated"
@@ -116,7 +116,7 @@ WAYS = [by_row, by_arrow, by_spark]
         (kind, unit)
         for kind in ("made", "TIMESTAMP", "TIMESTAMP_NS")
         for unit in TIMES
-        if (kind, unit) != ("TIMESTAMP", "nanoseconds")  # it does not keep them
+        if (kind, unit) != ("TIMESTAMP", "nanoseconds")  # would lose precision
     ],
 )
 def test_designated_times(
@@ -124,7 +124,7 @@ def test_designated_times(
 ) -> None:
     times = TIMES[unit]
     if kind == "TIMESTAMP_NS" and times.column == "TIMESTAMP":
-        # The last of year 9999 is none in nanoseconds.
+        # Year 9999 is out of range in nanoseconds.
         later = [value for value in times.values if value < LAST_NANOS // 10**9 * times.per_second]
         times = Times(times.per_second, later, times.arrow, times.spark, times.column)
     table = table_name("times", kind, unit, way.__name__)
@@ -166,7 +166,7 @@ def test_the_server_gives_the_time(server: ServerProcess) -> None:
 
 @pytest.mark.parametrize("way", ["row", "arrow"])
 def test_times_that_no_table_has_are_refused_alone(server: ServerProcess, way: str) -> None:
-    """A row before 1970 or after 9999 takes no other with it."""
+    """A row before 1970 or after 9999 is refused without affecting other rows."""
     table = f"no_time_{way}"
     with open_sender(server) as sender:
         for at in (-1, LAST_MICROS + 1):

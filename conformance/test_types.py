@@ -1,4 +1,4 @@
-"""Every type with its edge values through every way in, into tables that are there and tables that are made."""
+"""Writes every type's edge values through every API, to both existing and new tables."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def arrow_existing(_: Any, server: ServerProcess, table: str, kind: Kind) -> str
 
 
 def spark_made(session: Any, server: ServerProcess, table: str, kind: Kind) -> str:
-    """The sink makes the table, with the type that an option names."""
+    """The sink creates the table, with the type given in an option."""
     by_spark(
         session(),
         server,
@@ -56,14 +56,14 @@ def spark_made(session: Any, server: ServerProcess, table: str, kind: Kind) -> s
 
 
 def spark_existing(session: Any, server: ServerProcess, table: str, kind: Kind) -> str:
-    """The type is that of the table's column; no option says it."""
+    """The sink takes the type from the existing column, without an option."""
     create(server, table, f"x {kind.column}")
     by_spark(session(), server, table, kind, kind.values)
     return kind.column
 
 
 def ways(kind: Kind) -> list[Way]:
-    """Those that can carry a kind."""
+    """Returns the write APIs that support a kind."""
     found: list[Way] = []
     if kind.row is not None:
         found += [row_existing, *([row_made] if kind.row.makes else [])]
@@ -88,7 +88,7 @@ def test_values_arrive(session: Any, server: ServerProcess, name: str, way: Way)
     column = way(session, server, table, kind)
     assert server.await_count(table, len(kind.values)) == len(kind.values)
     assert column_type(server, table) == column
-    # Written out: 0.0 is not -0.0 then, nor True 1.
+    # Compare reprs to distinguish 0.0 from -0.0, and True from 1.
     assert list(map(repr, read(server, table, kind))) == list(map(repr, kind.values))
 
 
@@ -103,7 +103,7 @@ def test_values_arrive(session: Any, server: ServerProcess, name: str, way: Way)
     ],
 )
 def test_nulls_alone_arrive(session: Any, server: ServerProcess, name: str, way: Way) -> None:
-    """A frame whose column has not one value."""
+    """A frame with an all-null column."""
     kind = replace(KINDS[name], values=[None, None, None])
     table = table_name("nulls", way.__name__, name)
     way(session, server, table, kind)

@@ -1,4 +1,4 @@
-"""Every type that Spark has, side by side in one stream: what one column is does not touch its neighbours."""
+"""Writes all Spark types in one stream, to check that columns do not affect each other."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ COLUMNS = {
     table_name(name): kind for name, kind in KINDS.items() if kind.spark is not None and kind.made
 }
 ROWS = 40
-"""More than any column has values: they start over, each column at another row."""
+"""More rows than any column has values, so the values repeat with different periods."""
 
 
 def values(kind: Kind) -> list[Any]:
@@ -32,7 +32,7 @@ def written(
     server: ServerProcess,
     tmp_path_factory: pytest.TempPathFactory,
 ) -> str:
-    """The table that a stream wrote, two micro-batches with all columns."""
+    """A table with all columns, written by a stream in two micro-batches."""
     table, work = f"stream_{request.param}", tmp_path_factory.mktemp("stream")
     columns = {name: (kind, values(kind)) for name, kind in COLUMNS.items()}
     for half in (f"n < {ROWS // 2}", f"n >= {ROWS // 2}"):

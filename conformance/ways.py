@@ -1,4 +1,4 @@
-"""The ways in: each writes the values of a :class:`~conformance.kinds.Kind` as column ``x`` beside a number ``n``."""
+"""The write APIs. Each writes a :class:`~conformance.kinds.Kind`'s values to ``x``, with row numbers in ``n``."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from questdb_sf.sender import Micros
 
 
 def table_name(*parts: str) -> str:
-    """A name made of whatever a test is called."""
+    """Builds a valid table name from arbitrary strings."""
     return re.sub(r"\W+", "_", "_".join(parts))
 
 
 def create(server: ServerProcess, table: str, columns: str, more: str = "") -> None:
-    """A table with a number ``n`` and the designated timestamp ``ts``."""
+    """Creates a table with row number ``n``, the given columns and designated timestamp ``ts``."""
     server.sql(
         f"CREATE TABLE '{table}' (n LONG, {columns}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL {more}"
     )
 
 
 def by_rows(server: ServerProcess, table: str, kind: Kind, values: Sequence[Any]) -> None:
-    """``Sender.row``."""
+    """Writes with ``Sender.row``."""
     assert kind.row is not None
     symbol = kind.column == "SYMBOL"
     with open_sender(server) as sender:
@@ -44,7 +44,7 @@ def by_rows(server: ServerProcess, table: str, kind: Kind, values: Sequence[Any]
 
 
 def by_arrow(server: ServerProcess, table: str, kind: Kind, values: Sequence[Any]) -> None:
-    """``Sender.write`` of an Arrow table."""
+    """Writes an Arrow table with ``Sender.write``."""
     arrow = kind.arrow
     assert arrow is not None
     data = pa.table(
@@ -63,7 +63,7 @@ def by_arrow(server: ServerProcess, table: str, kind: Kind, values: Sequence[Any
 
 
 def frame_of(spark: Any, columns: Mapping[str, tuple[Kind, Sequence[Any]]]) -> Any:
-    """A DataFrame of one partition: a number ``n``, and columns in the types that Spark has their values in."""
+    """Returns a single-partition DataFrame with row number ``n`` and the columns in their Spark types."""
     data, schema = [], ["n LONG"]
     for name, (kind, values) in columns.items():
         assert kind.spark is not None
@@ -96,6 +96,6 @@ def save(frame: Any, server: ServerProcess, table: str, **options: str) -> None:
 
 
 def read(server: ServerProcess, table: str, kind: Kind, column: str = "x") -> list[Any]:
-    """Values by SQL, in the order of their numbers."""
+    """Reads the values over SQL, ordered by row number."""
     select = re.sub(r"\bx\b", f'"{column}"', kind.select)
     return [kind.read(row[0]) for row in server.sql(f"SELECT {select} FROM {table} ORDER BY n")]

@@ -1,4 +1,4 @@
-"""QWP frames, written from plain Python values: what a test wants to put on the wire, right or wrong.
+"""Encodes valid or invalid QWP frames from plain Python values.
 
 ::
 
@@ -7,8 +7,8 @@
         symbols=["EU"],
     )
 
-A writer of its own beside the engine's encoder and the decoders, so that no two of them share a mistake. It checks
-only what it cannot write: frames that a server must refuse are made with it too. Numbers are little-endian.
+This encoder is independent of the engine's encoder and the decoders, so that they do not share bugs. It rejects only
+input that it cannot encode, because tests also need frames that a server must refuse. Numbers are little-endian.
 
 Values, per wire type; ``None`` is a NULL, sent in the bitmap::
 
@@ -31,7 +31,7 @@ from typing import Any
 
 
 class Wire(IntEnum):
-    """Wire types of columns, each with the code it has in a frame."""
+    """Column wire types and their codes."""
 
     BOOLEAN = 0x01
     BYTE = 0x02
@@ -40,7 +40,7 @@ class Wire(IntEnum):
     LONG = 0x05
     FLOAT = 0x06
     DOUBLE = 0x07
-    STRING = 0x08  # once assigned; servers refuse the code
+    STRING = 0x08  # retired; servers refuse it
     SYMBOL = 0x09
     TIMESTAMP = 0x0A
     DATE = 0x0B
@@ -69,7 +69,7 @@ class Flag(IntFlag):
 
 @dataclass(frozen=True)
 class Column:
-    """One column of a table block: its place in the list of columns, and its values."""
+    """One column of a table block: its schema entry and its encoded values."""
 
     head: bytes
     data: bytes
@@ -83,7 +83,7 @@ def message(
     flags: int = Flag.DELTA_SYMBOLS,
     version: int = 1,
 ) -> bytes:
-    """A whole frame. ``symbols`` are the dictionary's entries from id ``delta_start`` on."""
+    """Encodes a frame. ``symbols`` are the dictionary entries starting at id ``delta_start``."""
     payload = b"".join(tables)
     if flags & Flag.DELTA_SYMBOLS:
         entries = b"".join(text(symbol) for symbol in symbols)
@@ -92,7 +92,7 @@ def message(
 
 
 def table(name: str | bytes, *columns: Column, rows: int | None = None) -> bytes:
-    """A table block; ``rows`` only where it is not what the columns have."""
+    """Encodes a table block. ``rows`` overrides the columns' row count."""
     counts = {column.rows for column in columns}
     if rows is None:
         (rows,) = counts or {0}
@@ -122,7 +122,7 @@ def designated(*values: int | None, wire: Wire = Wire.TIMESTAMP) -> Column:
 
 
 def null_section(absent: Sequence[bool]) -> bytes:
-    """A zero byte where nothing is NULL, otherwise a one and the bitmap."""
+    """Encodes a zero byte if there are no NULLs, otherwise a one followed by the bitmap."""
     return b"\1" + bits(absent) if any(absent) else b"\0"
 
 
@@ -137,13 +137,13 @@ def varint(value: int) -> bytes:
 
 
 def text(value: str | bytes) -> bytes:
-    """A string with its length before it; bytes are taken as they are, UTF-8 or not."""
+    """Encodes a length-prefixed string. Bytes are used as given, even if they are not UTF-8."""
     raw = value if isinstance(value, bytes) else value.encode()
     return varint(len(raw)) + raw
 
 
 def bits(values: Sequence[bool]) -> bytes:
-    """Eight to a byte, the first in the lowest bit."""
+    """Packs booleans into bytes, least significant bit first."""
     packed = sum(1 << i for i, value in enumerate(values) if value)
     return packed.to_bytes((len(values) + 7) // 8, "little")
 

@@ -1,4 +1,4 @@
-"""Writers at full rate of the rows of :mod:`conformance.events`: senders with a thread each, and a stream of Spark."""
+"""Writes the rows of :mod:`conformance.events` at full rate, from sender threads or a Spark stream."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ ARROW = pa.schema(
 )
 LANES = 3
 LANE_ROWS = 1_000_000
-"""Lane l numbers its rows from l times this one on."""
+"""Lane n's row numbers start at n times this value."""
 WRITE_ROWS, FRAME_ROWS = 200, 50
 BATCH_ROWS = 1_000
 SPARK_ROW = (
@@ -38,7 +38,7 @@ SPARK_ROW = (
     "concat('word ', value, ' ä') AS w",
     f"{START} + value % 2 * {DAY_MICROS} + value AS ts",
 )
-"""The columns of :func:`conformance.events.row`, of a number ``value``."""
+"""The columns of :func:`conformance.events.row` as expressions of ``value``."""
 SPARK_OPTIONS = {
     "timestamp": "ts",
     "timestamp_unit": "us",
@@ -48,16 +48,16 @@ SPARK_OPTIONS = {
     "frame_rows": "100",
 }
 FIRST_FRAMES_ROWS = 2 * 100
-"""Of a stream: rows in the first frames that its lanes, one for each of two tasks, send after an event."""
+"""The rows in the first frames that a stream's two lanes send after an event."""
 
 
 class Lane:
-    """A sender and the thread that writes with it, frame after frame."""
+    """A sender and the thread that continuously writes to it."""
 
     def __init__(self, number: int, sender: Sender, table: str) -> None:
         self.sender = sender
         self.first = self.next = self.after = number * LANE_ROWS
-        """``next`` is the row that is written next, ``after`` the first that was written after the event."""
+        """``next`` is the next row to write, and ``after`` is the first row written after the event."""
         self._error: BaseException | None = None
         self._table = table
         self._lock = threading.Lock()
@@ -78,34 +78,34 @@ class Lane:
             self._error = error
 
     def written(self, since: int, writes: int) -> bool:
-        """Whether so many writes have begun from a row on; raises what ended the lane."""
+        """Whether ``writes`` writes have started since row ``since``. Raises if the lane failed."""
         self.check()
         return self.next >= since + writes * WRITE_ROWS
 
     def event_is_over(self) -> None:
-        """What is written from here on was not on its way during the event."""
+        """Marks all further rows as written after the event."""
         with self._lock:
             self.after = self.next
 
     def stop(self) -> None:
-        """No more rows; returns when all of them are acknowledged, or the lane has ended otherwise."""
+        """Stops writing and waits until all rows are acknowledged or the lane fails."""
         self._stop.set()
         self._thread.join()
 
     def check(self) -> None:
-        """Raises what ended the lane."""
+        """Raises the lane's error, if any."""
         if self._error is not None:
             raise self._error
 
 
 class Lanes:
-    """Several of them, which write to one table."""
+    """Several lanes that write to one table."""
 
     def __init__(self, senders: list[Sender], table: str) -> None:
         self.each = [Lane(number, sender, table) for number, sender in enumerate(senders)]
 
     def await_writes(self, writes: int) -> None:
-        """Until each has begun so many more."""
+        """Waits until each lane has started ``writes`` more writes."""
         since = {lane: lane.next for lane in self.each}
         eventually("writes", lambda: all(x.written(first, writes) for x, first in since.items()))
 
@@ -115,12 +115,12 @@ class Lanes:
             lane.event_is_over()
 
     def stop(self) -> None:
-        """Stops all, whatever became of them."""
+        """Stops all lanes, ignoring their errors."""
         for lane in self.each:
             lane.stop()
 
     def finish(self) -> None:
-        """Stops all and raises what ended one."""
+        """Stops all lanes and raises the first error."""
         self.stop()
         for lane in self.each:
             lane.check()
@@ -137,13 +137,13 @@ class Lanes:
 
     @property
     def first_frames(self) -> set[int]:
-        """Those of them that may be in the first frame of their connection since the event."""
+        """Rows that may be in a connection's first frame after the event."""
         return {n for lane in self.each for n in range(lane.after, lane.after + WRITE_ROWS)}
 
 
 @contextmanager
 def lanes(server: ServerProcess, table: str, store: Path | None, **keys: Any) -> Iterator[Lanes]:
-    """Lanes that write until they are stopped; ``store`` is the ``sf_dir`` of all, None for rings in memory."""
+    """Yields lanes that write until stopped. ``store`` is their ``sf_dir``, or None for memory rings."""
     with ExitStack() as stack:
         senders = []
         for number in range(LANES):
@@ -161,7 +161,7 @@ def arrow(numbers: range) -> pa.Table:
 
 
 class Stream:
-    """A streaming query that takes as many rows as the sink does, two tasks at a time."""
+    """A two-task streaming query that writes as fast as the sink allows."""
 
     def __init__(
         self, spark: Any, addr: str, table: str, work: Path, commit_on: str, **options: str
@@ -180,28 +180,28 @@ class Stream:
 
     @property
     def done(self) -> int:
-        """The last micro-batch that is over, −1 before the first; raises the query's error."""
+        """The last completed micro-batch, or -1. Raises if the query failed."""
         if (error := self.query.exception()) is not None:
             raise error
         progress = self.query.lastProgress
         return progress["batchId"] if progress else -1
 
     def await_batch(self, number: int) -> None:
-        """Until this one is over."""
+        """Waits until this micro-batch completes."""
         eventually(f"micro-batch {number}", lambda: self.done >= number)
 
     def finish(self) -> None:
-        """Stops the query, and waits until the server has acknowledged what is in slots."""
+        """Stops the query and waits until its slots are drained."""
         self.query.stop()
         if self._slots.exists():
             eventually("slots are drained", lambda: drained(self._slots))
 
     @staticmethod
     def rows(first: int, last: int) -> range:
-        """The numbers of the rows of micro-batches."""
+        """Returns the row numbers of micro-batches ``first`` to ``last``, inclusive."""
         return range(first * BATCH_ROWS, (last + 1) * BATCH_ROWS)
 
 
 def drained(sf_dir: Path) -> bool:
-    """Whether no slot holds a frame that was not acknowledged."""
+    """Whether every frame in every slot is acknowledged."""
     return all(slot.acked_fsn == slot.published_fsn for slot in list_slots(sf_dir))

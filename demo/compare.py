@@ -1,4 +1,4 @@
-"""What arrived, against what was sent: row by row and column by column, over SQL."""
+"""Reads a table over SQL and compares every value with the source."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from flights import COLUMNS, KEYS
 
 @dataclass(frozen=True)
 class Difference:
-    """Counts of what does not agree; all zero when the table holds exactly the source."""
+    """Mismatch counts. All are zero if the table equals the source."""
 
     missing_keys: int
     unknown_keys: int
@@ -21,7 +21,7 @@ class Difference:
 
 
 def fetch(http: str, table: str) -> pd.DataFrame:
-    """The whole table as a frame with the types of the source."""
+    """Reads the whole table into a DataFrame with the source's types."""
     columns = ", ".join(f'"{name}"' for name in COLUMNS)
     answer = requests.get(
         f"{http}/exp", params={"query": f"SELECT {columns} FROM {table}"}, timeout=120
@@ -38,7 +38,7 @@ def fetch(http: str, table: str) -> pd.DataFrame:
 
 
 def compare(source: pd.DataFrame, arrived: pd.DataFrame) -> Difference:
-    """Joins both on the keys; a key that is there twice counts as a duplicate, its first row is compared."""
+    """Joins both frames on the keys. A repeated key counts as a duplicate, and only its first row is compared."""
     duplicated = arrived.duplicated(KEYS)
     left = source.set_index(KEYS).sort_index()
     right = arrived[~duplicated].set_index(KEYS).sort_index()

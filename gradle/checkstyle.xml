@@ -1,6 +1,6 @@
 <?xml version="1.0"?>
 <!DOCTYPE module PUBLIC "-//Checkstyle//DTD Checkstyle Configuration 1.3//EN" "https://checkstyle.org/dtds/configuration_1_3.dtd">
-<!-- What google-java-format does not see: size, names, Javadoc on what is public, one room description a package. -->
+<!-- Checks that google-java-format lacks: file size, names, public Javadoc, a package-info in each package. -->
 <module name="Checker">
   <property name="severity" value="error"/>
   <property name="charset" value="UTF-8"/>
@@ -23,7 +23,7 @@
     <property name="checks" value="JavadocPackage"/>
     <property name="files" value="[\\/]jmh_generated[\\/]"/>
   </module>
-  <!-- The C library's own names. -->
+  <!-- These methods must match the C library's names. -->
   <module name="SuppressionSingleFilter">
     <property name="checks" value="MethodName"/>
     <property name="files" value="LibC\.java$"/>

@@ -1,4 +1,4 @@
-"""What tests, the demo and the fault runs share to drive real programs: the test server as a process.
+"""Helpers that run servers and Spark for the tests, the demo and the fault runs.
 
 Nothing here is part of the product.
 """

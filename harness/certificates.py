@@ -1,4 +1,4 @@
-"""Certificates for servers of tests."""
+"""TLS certificates for test servers."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ ROOTS_PASSWORD = "changeit"
 
 
 def make(directory: Path) -> Path:
-    """A directory with a server's key (server.p12) and what trusts it (roots.pem, roots.p12); for 127.0.0.1 only."""
+    """Writes a server key for 127.0.0.1 (server.p12) and its trust roots (roots.pem, roots.p12) to ``directory``."""
     store = ["-keystore", str(directory / "server.p12"), "-storetype", "PKCS12"]
     store += ["-storepass", SERVER_PASSWORD]
     _keytool(

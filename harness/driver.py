@@ -1,9 +1,12 @@
-"""A Spark application as a process of its own, to be killed with SIGKILL in the middle of what it does.
+"""Runs a Spark application in a separate process, so that tests can SIGKILL it mid-write.
 
-Run as a program it starts streaming queries that read the same :class:`harness.spark.Feed`, one file a micro-batch, and
-writes what happens to a file, a JSON line an event. The row ``hold_at`` makes the task that reads it wait for the file
-``go``: what it read before is then with the sink, the rest is not, and the micro-batch stays open for as long as the
-test wants. It ends when its queries do, when one fails, when the file ``stop`` appears, or when who started it is gone.
+The application starts streaming queries that read the same :class:`harness.spark.Feed`, one file per micro-batch. It
+logs each event to a file as a JSON line.
+
+The task that reads row ``hold_at`` blocks until the file ``go`` appears. The sink then has only the earlier rows, and
+the micro-batch stays open for as long as the test needs.
+
+The application exits when its queries finish, a query fails, the file ``stop`` appears, or its parent process dies.
 """
 
 from __future__ import annotations
@@ -29,16 +32,16 @@ PIECE_ROWS = 10
 
 
 class DriverEnded(Exception):
-    """The application ended without having been killed; the text has its last words."""
+    """The application exited unexpectedly. The message contains its last error or output."""
 
 
 class Driver:
-    """The process and all below it: Python, the driver's JVM, with ``local-cluster`` also the executors.
+    """The application's process group: Python, the driver JVM and, with ``local-cluster``, the executors.
 
-    Use as a context manager; :meth:`kill` may be called before its end, and :meth:`start` after that.
+    Use as a context manager. Inside the block, :meth:`kill` and :meth:`start` restart the application.
 
-    :param settings: of Spark, on top of those of :func:`harness.spark.session`
-    :param package: directory with another ``questdb_sf`` package than the one that this process would import
+    :param settings: Spark settings that override those of :func:`harness.spark.session`
+    :param package: directory with an alternative ``questdb_sf`` package to import
     """
 
     def __init__(
@@ -59,7 +62,7 @@ class Driver:
         self._process: subprocess.Popen[bytes] | None = None
 
     def checkpoint(self, query: str) -> Path:
-        """Where a query has its checkpoint."""
+        """Returns a query's checkpoint directory."""
         return self.work / f"checkpoint-{query}"
 
     def start(
@@ -70,11 +73,11 @@ class Driver:
         handlers: bool = False,
         hold_first: bool = False,
     ) -> Driver:
-        """Starts it, or starts it again, and returns at once; :meth:`events` says how far it is.
+        """Starts or restarts the application without waiting. :meth:`events` reports its progress.
 
-        :param queries: options of the sink by the name of a query
-        :param hold_first: only a task's first attempt waits; a copy of it passes ``hold_at`` once that one is there
-        :param handlers: of errors and events, which say in :meth:`events` what they hear
+        :param queries: sink options by query name
+        :param hold_first: block only a task's first attempt; later attempts pass ``hold_at`` once the first reaches it
+        :param handlers: register error and event handlers that log their calls to :meth:`events`
         """
         self.work.mkdir(parents=True, exist_ok=True)
         settings = {
@@ -102,7 +105,7 @@ class Driver:
         return self
 
     def check(self) -> None:
-        """Raises :class:`DriverEnded` if it has ended by itself and not well."""
+        """Raises :class:`DriverEnded` if the application has exited with a non-zero status."""
         if self._process is not None and self._process.poll() not in (None, 0):
             told = [event["message"] for event in self._told() if event["event"] == "failed"]
             raise DriverEnded(
@@ -110,7 +113,7 @@ class Driver:
             )
 
     def events(self, name: str | None = None) -> list[dict[str, Any]]:
-        """What it said so far, of one name or all; raises as :meth:`check` does."""
+        """Returns the events so far, optionally filtered by name. Raises like :meth:`check`."""
         self.check()
         return [event for event in self._told() if name in (None, event["event"])]
 
@@ -120,16 +123,16 @@ class Driver:
         return [json.loads(line) for line in lines]
 
     def holds(self) -> bool:
-        """Whether a task has come to ``hold_at`` and waits there."""
+        """Whether a task has reached ``hold_at``."""
         self.check()
         return (self.work / "reached").exists()
 
     def log(self) -> str:
-        """The end of what it printed."""
+        """Returns the tail of the application's output."""
         return (self.work / "driver.log").read_text(encoding="utf-8", errors="replace")[-4000:]
 
     def executors(self) -> list[int]:
-        """Process ids of its executors of the moment: processes of its group with the executor's main class."""
+        """Returns the pids of the running executors, identified by process group and main class."""
         assert self._process is not None
         found = []
         for entry in Path("/proc").iterdir():
@@ -139,13 +142,13 @@ class Driver:
                 ours = os.getpgid(int(entry.name)) == self._process.pid
                 arguments = (entry / "cmdline").read_bytes().split(b"\0") if ours else []
             except OSError:
-                continue  # ended meanwhile
+                continue  # the process has exited
             if any(a.endswith(b"CoarseGrainedExecutorBackend") for a in arguments):
                 found.append(int(entry.name))
         return sorted(found)
 
     def stop(self, seconds: float) -> None:
-        """Lets the queries stop and the application end; :class:`TimeoutError` if it does not."""
+        """Stops the queries and waits for the application to exit. Raises :class:`TimeoutError` if it does not."""
         assert self._process is not None
         (self.work / "stop").touch()
         try:
@@ -156,16 +159,16 @@ class Driver:
         self.kill()
 
     def kill(self) -> None:
-        """SIGKILL for the whole group at once: no hook runs, nothing is flushed. Waits until nothing of it is left."""
+        """Sends SIGKILL to the whole group and waits for it to exit. No hooks run and nothing is flushed."""
         process, self._process = self._process, None
         if process is not None:
-            with contextlib.suppress(ProcessLookupError):  # all of it may have ended
+            with contextlib.suppress(ProcessLookupError):  # the group may already be gone
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
             wait_for_end(process.pid)
 
     def kill_python(self) -> None:
-        """SIGKILL for Python alone, and waits until the JVM has ended by itself."""
+        """Sends SIGKILL to Python only and waits for the JVM to exit on its own."""
         process, self._process = self._process, None
         assert process is not None
         process.kill()
@@ -185,12 +188,12 @@ class Driver:
 
 
 def inherited_path() -> list[str]:
-    """This process's PYTHONPATH: what it imports from there, the application has to import as well."""
+    """Returns this process's PYTHONPATH, so that the application imports the same packages."""
     return [part for part in os.environ.get("PYTHONPATH", "").split(os.pathsep) if part]
 
 
 def wait_for_end(group: int) -> None:
-    """Until no process of a killed group is left, so that its locks and connections are gone."""
+    """Waits until every process in a killed group has exited and released its locks and connections."""
     deadline = time.monotonic() + 60
     while time.monotonic() < deadline:
         try:
@@ -202,7 +205,7 @@ def wait_for_end(group: int) -> None:
 
 
 def main() -> None:
-    """The program in the process."""
+    """Entry point of the child process."""
     from harness.spark import last_progress, session, write_stream
 
     started_by = os.getppid()
@@ -238,7 +241,7 @@ def main() -> None:
     told = dict.fromkeys(queries, -1)
     while any(query.isActive for query in queries.values()) and not (work / "stop").exists():
         if os.getppid() != started_by:
-            os.killpg(0, signal.SIGKILL)  # nobody is left who would end this group
+            os.killpg(0, signal.SIGKILL)  # orphaned: nothing else would stop this group
         for name, query in queries.items():
             progress = last_progress(query)
             if progress and progress["batchId"] != told[name] and progress["numInputRows"]:
@@ -258,10 +261,10 @@ def main() -> None:
 
 
 def holder(work: Path, hold_at: int, hold_first: bool) -> Any:
-    """The function for ``mapInPandas``: passes rows on in small pieces, and waits at one of them.
+    """Returns a ``mapInPandas`` function that yields rows in small chunks and blocks at ``hold_at``.
 
-    What it has passed on lies in a buffer of 64 KiB before Spark reads it, so the last rows before ``hold_at`` do too.
-    With ``hold_first`` a copy of the task that waits goes on as soon as that one waits.
+    Yielded rows pass through a 64 KiB buffer, so the last rows before ``hold_at`` may not have reached Spark yet. With
+    ``hold_first``, a later attempt continues as soon as the first attempt blocks.
     """
 
     def hold(frames: Any) -> Any:

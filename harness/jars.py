@@ -1,4 +1,4 @@
-"""Jars of this library that say of themselves that they are of another version."""
+"""Copies of this library's jars that report a different version."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ VERSION_FILE = "org/questdbsf/sender/version.txt"
 
 
 def of_another_version(jar: Path, copy: Path, version: str) -> Path:
-    """A copy of a jar, the same in all but its version."""
+    """Copies a jar, changing only its version."""
     with zipfile.ZipFile(jar) as source, zipfile.ZipFile(copy, "w") as target:
         for entry in source.infolist():
             content = source.read(entry)

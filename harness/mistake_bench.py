@@ -1,4 +1,4 @@
-"""What mistakes are made with (:mod:`harness.mistakes`): a session, good servers, and ports that are none."""
+"""The environment for :mod:`harness.mistakes`: a Spark session, working servers, and ports without QWP."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ CREATE = (
 
 @dataclass(frozen=True)
 class Bench:
-    """What the mistakes are made with.
+    """The session, servers and addresses that the mistakes use.
 
-    ``guarded`` speaks TLS with the certificate in ``roots`` and asks for a user; ``page`` and ``old`` are ports that
-    answer 404, one as web servers do, one as a QuestDB without QWP.
+    ``guarded`` requires TLS (certificate in ``roots``) and a login. ``page`` and ``old`` both answer 404: ``page`` like
+    a web server, ``old`` like a QuestDB without QWP.
     """
 
     spark: Any
@@ -54,12 +54,12 @@ class Bench:
         return self.spark.range(0, 3, 1, 1).selectExpr(*named.values())
 
     def save(self, frame: Any = None, **options: Any) -> None:
-        """A batch write; options that are None are left out."""
+        """Runs a batch write. Options set to None are omitted."""
         writer = (self.rows() if frame is None else frame).write.format("questdb-sf")
         writer.mode("append").options(**self.options(options)).save()
 
     def stream(self, **options: Any) -> None:
-        """A query that ends by itself, if it is not refused; one that waits is stopped, which is no error."""
+        """Runs a streaming query and raises its error. A query that is still running at the timeout is stopped."""
         work = Path(tempfile.mkdtemp(dir=self.work))
         frame = feed(work / "source", 1).stream(self.spark)
         mode = options.pop("mode", "append")
@@ -72,12 +72,12 @@ class Bench:
             query.stop()
 
     def options(self, changes: dict[str, Any]) -> dict[str, Any]:
-        """Options of a write that succeeds, but for the changes."""
+        """Returns valid write options with ``changes`` applied."""
         chosen = {"addr": self.server.addr, "table": TABLE, "timestamp": "ts", **changes}
         return {name: value for name, value in chosen.items() if value is not None}
 
     def login(self, **changes: Any) -> dict[str, Any]:
-        """Options that fit the guarded server, but for the changes."""
+        """Returns valid options for the guarded server with ``changes`` applied."""
         return {
             "addr": self.guarded.addr,
             "tls": "on",
@@ -89,16 +89,16 @@ class Bench:
         }
 
     def store(self, **changes: Any) -> dict[str, Any]:
-        """Options for a write into slots, but for the changes."""
+        """Returns valid store mode options with ``changes`` applied."""
         slots = str(self.work / "slots")
         return {"commit_on": "store", "sf_dir": slots, "sender_id": "mistakes", **changes}
 
 
 @contextmanager
 def bench(spark: Any, server: ServerProcess, work: Path) -> Iterator[Bench]:
-    """Makes what is needed besides a session and a healthy server, and writes once.
+    """Sets up a :class:`Bench` around a session and a healthy server.
 
-    So what is loaded at the first write is no part of a mistake.
+    A warm-up write keeps class loading out of the first mistake's time.
     """
     server.sql(CREATE)
     roots = certificates.make(work) / "roots.pem"
@@ -122,7 +122,7 @@ def bench(spark: Any, server: ServerProcess, work: Path) -> Iterator[Bench]:
 
 @contextmanager
 def not_found(kind: str, body: bytes, port: int = 0) -> Iterator[str]:
-    """A port, any that is free or this one, that answers each request with this 404; its address."""
+    """Answers every GET with a 404 and yields the address. Port 0 picks a free port."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:

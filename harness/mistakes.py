@@ -1,8 +1,8 @@
-"""Mistakes that users of the sink make, and what Python shows them: ``make mistakes``, and a test that runs the same.
+"""Common user mistakes and the errors that Python shows for them. Run by ``make mistakes`` and by a test.
 
-Each is made in one Spark session against the project's test server. What counts is how many lines the exception has,
-which error code is in it, and how long it takes to come. A table goes to standard error, one JSON line to standard
-output; exit status 0 when nearly all are one line, and all come soon.
+All mistakes share one Spark session and the test server. Each is measured by the exception's line count, its error code
+and the time to fail. Prints a table to stderr and one JSON line to stdout. Exits 0 if every mistake quickly raises the
+expected error and nearly all errors fit on one line.
 """
 
 from __future__ import annotations
@@ -28,14 +28,14 @@ SLOWEST_SECONDS = 10.0
 
 
 def misspelt_field() -> None:
-    """Python says it itself."""
+    """Python raises this error, not the sink."""
     from questdb_sf.spark import SinkOptions
 
     SinkOptions(tabel="t")  # type: ignore[call-arg]
 
 
 def counters_of_another_sink(b: Bench) -> None:
-    """Of a query that writes elsewhere."""
+    """Requests the counters of a query that uses another sink."""
     from questdb_sf.spark import counters
 
     rows = feed(b.work / "elsewhere", 1).stream(b.spark).writeStream.format("noop")
@@ -45,13 +45,13 @@ def counters_of_another_sink(b: Bench) -> None:
 
 
 def without_checkpoint(b: Bench) -> None:
-    """Spark says it itself."""
+    """Spark raises this error, not the sink."""
     frame = b.spark.readStream.format("rate").load()
     frame.writeStream.format("questdb-sf").options(**b.options({"timestamp": "timestamp"})).start()
 
 
 def below_a_file(b: Bench) -> str:
-    """A path that cannot be."""
+    """Returns a path whose parent is a regular file."""
     path = b.work / "file"
     path.touch()
     return str(path / "slots")
@@ -178,7 +178,7 @@ MISTAKES: tuple[Mistake, ...] = (
 
 @dataclass(frozen=True)
 class Shown:
-    """What Python printed of one mistake, without the traceback of the program."""
+    """The error that Python printed for one mistake, without the traceback."""
 
     name: str
     text: str
@@ -187,12 +187,12 @@ class Shown:
 
     @property
     def lines(self) -> int:
-        """How many it is."""
+        """The error's line count."""
         return len(self.text.splitlines())
 
     @property
     def wrong(self) -> str | None:
-        """What is not as it should be, whatever the number of lines."""
+        """Describes the problem if the expected error is missing. Ignores the line count."""
         if not self.text:
             return f"{self.name}: no error in {self.seconds:.0f} s"
         if self.expected not in self.text:
@@ -201,7 +201,7 @@ class Shown:
 
 
 def make(bench: Bench, mistakes: Iterable[Mistake] = MISTAKES) -> list[Shown]:
-    """Makes them one after the other."""
+    """Runs the mistakes in order."""
     return [_make(bench, *mistake) for mistake in mistakes]
 
 
@@ -210,13 +210,13 @@ def _make(bench: Bench, name: str, expected: str, mistake: Callable[[Bench], Non
     text = ""
     try:
         mistake(bench)
-    except Exception as error:  # whatever it is: that is the question
+    except Exception as error:  # any exception is a result
         text = "".join(traceback.format_exception_only(error)).strip()
     return Shown(name, text, time.monotonic() - began, expected)
 
 
 def summary(shown: list[Shown]) -> dict[str, Any]:
-    """The JSON line."""
+    """Returns the fields of the JSON summary."""
     return {
         "mistakes": len(shown),
         "one_liners": sum(one.lines == 1 for one in shown),
@@ -226,7 +226,7 @@ def summary(shown: list[Shown]) -> dict[str, Any]:
 
 
 def table(shown: list[Shown]) -> Iterator[str]:
-    """A line a mistake."""
+    """Yields one line per mistake."""
     yield f"{'mistake':32} {'s':>5} {'lines':>5}  first line"
     for one in shown:
         first = one.text.splitlines()[0] if one.text else "no error"
@@ -235,7 +235,7 @@ def table(shown: list[Shown]) -> Iterator[str]:
 
 
 def main() -> int:
-    """``make mistakes``."""
+    """Entry point of ``make mistakes``."""
     work = Path(tempfile.mkdtemp(prefix="questdb-sf-mistakes-"))
     try:
         spark = session("mistakes", work)

@@ -1,4 +1,4 @@
-"""Pages as a reader uses them: their blocks, and a place in which they are run word for word."""
+"""Extracts code blocks from documentation pages and runs them verbatim."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ ANY_BLOCK = re.compile(r"^```(python|bash|sh|shell|console|sql|scala)\n(.*?)^```
 
 
 def blocks(page: Path) -> Iterator[tuple[str, str]]:
-    """Language and text of the blocks to be run, in order."""
+    """Yields the language and text of each runnable block, in order."""
     yield from BLOCK.findall(page.read_text(encoding="utf-8"))
 
 
 def block(page: Path, word: str) -> str:
-    """The text of the one block on a page that has a word in it."""
+    """Returns the only block on the page that contains ``word``."""
     (found,) = [text for _, text in ANY_BLOCK.findall(page.read_text()) if word in text]
     return str(found)
 
 
 class Reader:
-    """Does what a page says, word for word: the environment names the server and the directory of the slots."""
+    """Runs a page's examples verbatim. Environment variables supply the server address and the slot directory."""
 
     def __init__(self, server: ServerProcess, work: Path, python: Path | None = None) -> None:
         self._server = server
@@ -59,11 +59,11 @@ class Reader:
     def run(
         self, command: list[str], *, typed: str = "", good: tuple[int, ...] = (0,), **also: str
     ) -> subprocess.CompletedProcess[str]:
-        """Runs a command to its end.
+        """Runs a command to completion.
 
-        :param typed: its standard input
-        :param good: exit statuses; a command that looks at slots ends with 1 when one needs attention
-        :param also: more of the environment
+        :param typed: standard input
+        :param good: accepted exit statuses; slot commands exit 1 if a slot needs attention
+        :param also: extra environment variables
         """
         done = subprocess.run(
             command,

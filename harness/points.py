@@ -1,4 +1,4 @@
-"""A user-defined type of Spark that is stored as an array of doubles."""
+"""A Spark user-defined type, stored as an array of doubles."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ class PointType(UserDefinedType):  # type: ignore[misc]
 
     @classmethod
     def sqlType(cls) -> DataType:  # noqa: N802 (the name that Spark calls)
-        """What it is stored as."""
+        """Returns the storage type."""
         return ArrayType(DoubleType(), False)
 
     @classmethod
     def module(cls) -> str:
-        """Where Python finds it."""
+        """Returns the module that defines this type."""
         return __name__
 
     def serialize(self, obj: Any) -> list[float]:
-        """To what it is stored as."""
+        """Converts a point to an array."""
         return [obj.x, obj.y]
 
     def deserialize(self, datum: Any) -> Point:
-        """From what it is stored as."""
+        """Converts an array to a point."""
         return Point(*datum)
 
 
 @dataclass
 class Point:
-    """A value."""
+    """A point in two dimensions."""
 
     x: float
     y: float

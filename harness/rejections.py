@@ -1,8 +1,9 @@
-"""A Spark application with handlers, as a process of its own: meets each rejection of a scripted server once.
+"""A Spark application that registers handlers and triggers each rejection of a scripted server.
 
-Its arguments are a master, the server's address, a directory for its files, and "without" for a session without the
-sink's plugin, which then meets only the rejections that a query survives. It prints one JSON line: what handlers
-were called with, what ended each query, counters, and what the metrics page shows.
+Arguments: the Spark master, the server address, a work directory, and optionally "without". "without" disables the
+sink's plugin and triggers only the rejections that a query survives.
+
+Prints one JSON line with the handler calls, each query's terminal error, the counters and the metrics page.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ ROWS = 40
 
 
 def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str, Any]:
-    """Meets them all, one after the other."""
+    """Triggers each rejection in turn and returns the results."""
     from questdb_sf.spark import counters, failure, on_error, on_event
 
     spark = session(master, work, plugin)
@@ -97,7 +98,7 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
         if name in RETRIED:
             query.stop()
     script(address, nack={"times": 0})
-    # Attempts of tasks whose query is over report their errors until their executors are done with them.
+    # Task attempts can still report errors after their query has ended.
     told["metrics"], heard_of = eventually(
         "handlers and the metrics page agree", partial(agreed, spark, errors, plugin)
     )
@@ -120,7 +121,7 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
 
 
 def ended(query: Any) -> bool:
-    """Whether a query is over."""
+    """Whether a query has ended."""
     return not query.isActive
 
 
@@ -130,7 +131,7 @@ def heard(errors: list[Any], category: str) -> bool:
 
 
 def session(master: str, work: Path, plugin: bool = True) -> Any:
-    """A Spark as a user would make it."""
+    """Creates a Spark session the way a user would."""
     from pyspark.sql import SparkSession
 
     from questdb_sf.spark import configure
@@ -161,13 +162,13 @@ def script(address: str, **changes: Any) -> None:
 
 
 def agreed(spark: Any, errors: list[Any], plugin: bool) -> tuple[dict[str, Any], list[Any]] | None:
-    """The metrics page and the errors that a handler received, once their numbers are the same."""
+    """Returns the metrics page and the handler's errors if their counts agree, otherwise None."""
     page, heard_of = metrics_page(spark), list(errors)
     shown = [value for name, value in page.items() if name.endswith(".server_errors")]
     return (page, heard_of) if not plugin or len(heard_of) in shown else None
 
 
 if __name__ == "__main__":
-    # Ends without stopping Spark, while one handler sleeps: the interpreter must end all the same.
+    # The interpreter must exit even though Spark is still running and one handler is asleep.
     told = main(sys.argv[1], sys.argv[2], Path(sys.argv[3]), "without" not in sys.argv[4:])
     print(json.dumps(told), flush=True)

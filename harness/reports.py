@@ -1,4 +1,4 @@
-"""Programs that run tests, with a time limit, and what their JUnit reports say."""
+"""Runs test programs with a time limit and reads their JUnit reports."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ REPOSITORY = Path(__file__).resolve().parents[1]
 
 
 OUTCOMES = {"skipped": "skipped", "failure": "failed", "error": "failed"}
-"""What an element of a JUnit XML report's test case means; a test that passed has none of them."""
+"""Maps a child element of a JUnit XML test case to its outcome. A passing test has none of them."""
 
 LONGEST_REASON = 500
-"""Characters of a failure's message in a summary."""
+"""Maximum length of a failure message in a summary, in characters."""
 
 
 @dataclass
 class Tally:
-    """What a part counted, and the names of what failed."""
+    """The pass and skip counts and the failures of one part of a run."""
 
     passed: int = 0
     skipped: int = 0
@@ -41,7 +41,7 @@ class Tally:
 
 @dataclass(frozen=True)
 class Case:
-    """A test of a report."""
+    """One test case in a report."""
 
     where: str
     """Its class or module."""
@@ -54,7 +54,7 @@ class Case:
 
 
 def cases(folder: Path) -> Iterator[Case]:
-    """The tests of all JUnit XML reports in a folder."""
+    """Yields the test cases of all JUnit XML reports in a folder."""
     for report in sorted(folder.glob("*.xml")):
         for case in ElementTree.parse(report).getroot().iter("testcase"):
             outcome, reason = "passed", ""
@@ -71,12 +71,12 @@ def cases(folder: Path) -> Iterator[Case]:
 
 
 def short(reason: str) -> str:
-    """The reason of a failure as part of a line."""
+    """Collapses a failure message to one line and truncates it."""
     return " ".join(reason.split())[:LONGEST_REASON]
 
 
 def read_reports(folder: Path, what: str, tally: Tally) -> int:
-    """Adds the tests of all reports in a folder; returns how many there were."""
+    """Adds all test cases in a folder to ``tally`` and returns their count."""
     count = 0
     for case in cases(folder):
         count += 1
@@ -90,16 +90,16 @@ def read_reports(folder: Path, what: str, tally: Tally) -> int:
 
 
 def say(text: str, out: TextIO | None = None) -> None:
-    """Progress for people; at once, so that it stays in order with what the programs print."""
+    """Prints a progress line and flushes it, to keep it in order with the output of child processes."""
     print(f"{text}\n", end="", file=out, flush=True)  # One write: threads must not mix lines.
 
 
 _RUNNING: set[subprocess.Popen[str]] = set()
-"""What :func:`run` has started and waits for."""
+"""The processes that :func:`run` is waiting for."""
 
 
 def end_all() -> None:
-    """Kills all that :func:`run` waits for, with their children."""
+    """Kills every process that :func:`run` is waiting for, including its children."""
     for process in list(_RUNNING):
         os.killpg(process.pid, signal.SIGKILL)
 
@@ -112,13 +112,13 @@ def run(
     label: str = "",
     directory: Path = REPOSITORY,
 ) -> tuple[int, str]:
-    """Runs a program with a time limit for it and all its children; returns exit status and, if kept, output.
+    """Runs a program and its children with a time limit. Returns the exit status and, if kept, the output.
 
-    Any thread may call it; where it is not the main one, :func:`end_all` ends the program at Ctrl-C.
+    Any thread may call this. For calls outside the main thread, use :func:`end_all` to stop the program on Ctrl-C.
 
-    :param out: where it prints, standard output by default
-    :param label: what stands before each of its lines, for programs that run side by side
-    :param directory: where it runs
+    :param out: output stream, stdout by default
+    :param label: prefix for each output line, for programs that run in parallel
+    :param directory: working directory
     """
     out = out or sys.stdout
     read = keep_output or bool(label)

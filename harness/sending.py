@@ -1,4 +1,4 @@
-"""The Python sender for tests: opens one, writes a table until it is visible, reads by SQL what arrived."""
+"""Test helpers that write tables with the Python sender and read them back over SQL."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ DRAIN_SECONDS = 240
 
 
 def open_sender(server: ServerProcess, store: Path | None = None, **keys: Any) -> Sender:
-    """A sender with keys of the connect string; ``store`` is its ``sf_dir``."""
+    """Opens a sender with the given connect string keys. ``store`` is its ``sf_dir``."""
     if store is not None:
         keys = {"sf_dir": store, **keys}
     return Sender(f"ws::addr={server.addr};" + "".join(f"{k}={v};" for k, v in keys.items()))
 
 
 def times(rows: int) -> Any:
-    """So many designated times, a microsecond apart."""
+    """Returns ``rows`` designated timestamps, one microsecond apart."""
     return pa.array(np.arange(rows) + START, pa.timestamp("us"))
 
 
 def write(server: ServerProcess, name: str, columns: dict[str, Any], **options: Any) -> None:
-    """One table, acknowledged and visible."""
+    """Writes one table and waits until its rows are acknowledged and visible."""
     table = pa.table(columns)
     options.setdefault("timestamp", "ts")
     if "ts" not in columns:
@@ -48,18 +48,18 @@ def write(server: ServerProcess, name: str, columns: dict[str, Any], **options: 
 
 
 def read(server: ServerProcess, name: str, what: str = "x") -> list[Any]:
-    """One expression over all rows, in the order of their times."""
+    """Evaluates an expression for every row, in timestamp order."""
     return [row[0] for row in server.sql(f"SELECT {what} FROM '{name}' ORDER BY timestamp")]
 
 
 def column_type(server: ServerProcess, name: str, column: str = "x") -> str:
-    """The type of a column by SQL."""
+    """Queries the type of a column."""
     query = f"SELECT type FROM table_columns('{name}') WHERE \"column\" = '{column}'"
     return str(server.sql(query)[0][0])
 
 
 def script(source: str, *arguments: str, **options: Any) -> subprocess.Popen[str]:
-    """Runs Python of its own; what it prints can be read."""
+    """Starts a Python script in a subprocess with piped output."""
     return subprocess.Popen(
         [sys.executable, "-c", textwrap.dedent(source), *arguments],
         stdout=subprocess.PIPE,
@@ -70,7 +70,7 @@ def script(source: str, *arguments: str, **options: Any) -> subprocess.Popen[str
 
 
 def ran(source: str, *arguments: str, seconds: float = 120, **options: Any) -> str:
-    """What Python of its own printed; it must end by itself, well and in time."""
+    """Runs a Python script and returns its stdout. Fails unless the script exits 0 in time."""
     process = script(source, *arguments, **options)
     try:
         out, err = process.communicate(timeout=seconds)

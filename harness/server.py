@@ -1,6 +1,6 @@
-"""A QuestDB as a process of its own, to be started, frozen, killed and started again on the same root and port.
+"""A QuestDB process that tests can start, freeze, kill and restart on the same root and port.
 
-Which QuestDB it is, :mod:`harness.servers` says.
+:mod:`harness.servers` selects the kind of server.
 """
 
 from __future__ import annotations
@@ -28,9 +28,10 @@ _READY_SECONDS = 90
 
 
 def free_port() -> int:
-    """A port of 127.0.0.1 that nothing listens on, below those that outgoing connections get.
+    """Returns a free port on 127.0.0.1, below the ephemeral range.
 
-    So it is free again for a server that was away, and who tries to connect meanwhile is not connected with himself.
+    Outgoing connections never take such a port. It stays free while a server restarts, and a reconnecting client cannot
+    connect to itself.
     """
     for port in random.SystemRandom().sample(range(20_000, 32_000), 100):
         with socket.socket() as probe, contextlib.suppress(OSError):
@@ -40,7 +41,7 @@ def free_port() -> int:
 
 
 class QuestDb:
-    """SQL over the HTTP port of a QuestDB on 127.0.0.1, however it runs."""
+    """An HTTP SQL client for any QuestDB on 127.0.0.1."""
 
     port: int
 
@@ -51,15 +52,15 @@ class QuestDb:
 
     @property
     def http(self) -> str:
-        """Base address of the HTTP side."""
+        """The base URL of the HTTP API."""
         return f"http://{self.addr}"
 
     def _request(self, method: str, path: str, seconds: float, **what: Any) -> requests.Response:
-        """A request to the HTTP side."""
+        """Sends a request to the HTTP API."""
         return requests.request(method, self.http + path, timeout=seconds, **what)
 
     def sql(self, query: str) -> list[list[Any]]:
-        """The rows of a statement, or an empty list for one that returns none."""
+        """Runs a statement and returns its rows, if any."""
         answer = self._request("GET", "/exec", 60, params={"query": query})
         body = answer.json()
         if "error" in body:
@@ -67,13 +68,13 @@ class QuestDb:
         return list(body.get("dataset", []))
 
     def version(self) -> str:
-        """What it says that it is."""
+        """Returns the version that the server reports."""
         said = str(self.sql("SELECT build()")[0][0])
         found = re.search(r"QuestDB ([^\s,]+)", said)
         return found.group(1) if found else said
 
     def count(self, table: str) -> int:
-        """Rows visible in a table; 0 while it does not exist."""
+        """Returns the number of visible rows in a table, or 0 if it does not exist."""
         try:
             return int(self.sql(f"SELECT count() FROM '{table}'")[0][0])
         except RuntimeError as error:
@@ -82,13 +83,13 @@ class QuestDb:
             raise
 
     def untouched(self, table: str) -> bool:
-        """Whether nothing was sent for a table, as far as the server knows: here, whether no row is in it."""
+        """Whether the server received nothing for a table. This default only checks that the table is empty."""
         return self.count(table) == 0
 
     def await_count(self, table: str, rows: int, seconds: float = 300) -> int:
-        """Polls until at least ``rows`` are visible (they are applied a moment after they are acknowledged).
+        """Polls until at least ``rows`` rows are visible. The server applies rows shortly after it acknowledges them.
 
-        :param seconds: far above what that takes, also beside other tests on two cores
+        :param seconds: timeout; the default is generous even for parallel tests on two cores
         """
         deadline = time.monotonic() + seconds
         while (seen := self.count(table)) < rows and time.monotonic() < deadline:
@@ -96,7 +97,10 @@ class QuestDb:
         return seen
 
     def await_applied(self, table: str, seconds: float = 300) -> None:
-        """Until all that was acknowledged of a table is visible; :class:`RuntimeError` when that does not come."""
+        """Waits until all acknowledged rows of a table are visible.
+
+        Raises :class:`RuntimeError` on timeout or if the table is suspended.
+        """
         deadline = time.monotonic() + seconds
         query = (
             f"SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = '{table}'"
@@ -113,26 +117,27 @@ class QuestDb:
 
 
 SMALL_FILES = {
-    # A file is laid out a page ahead: by default 16 MiB for each column of each partition.
+    # QuestDB preallocates one page per file: by default 16 MiB for each column of each partition.
     "QDB_CAIRO_WRITER_DATA_APPEND_PAGE_SIZE": "65536",
     "QDB_CAIRO_WRITER_DATA_INDEX_VALUE_APPEND_PAGE_SIZE": "65536",
     "QDB_CAIRO_WAL_WRITER_DATA_APPEND_PAGE_SIZE": "65536",
     "QDB_CAIRO_SYSTEM_WAL_WRITER_DATA_APPEND_PAGE_SIZE": "65536",
 }
-"""Settings of a server that many tests share: 30 GB of column files fill a small disk."""
+"""Keeps files small. With the defaults, a server shared by many tests allocates 30 GB of column files."""
 
 
 class NotApplicable(RuntimeError):
-    """What was asked of a server only another kind of server can do."""
+    """This kind of server does not support the operation."""
 
 
 class ServerProcess(QuestDb, ABC):
-    """One server on one root directory and one fixed port. Use as a context manager, or call :meth:`start` and
-    :meth:`stop`.
+    """A server with a fixed root directory and port.
 
-    :param arguments: options of the test server, e.g. ``"--ack-delay-millis", "200"``; another server takes those that
-        it has a setting for
-    :param environment: settings of QuestDB, as ``QDB_...``
+    Use as a context manager, or call :meth:`start` and :meth:`stop`.
+
+    :param arguments: test server options, e.g. ``"--ack-delay-millis", "200"``; other servers accept only those with an
+        equivalent setting
+    :param environment: QuestDB settings as ``QDB_...`` variables
     """
 
     def __init__(
@@ -150,26 +155,26 @@ class ServerProcess(QuestDb, ABC):
 
     @property
     def http(self) -> str:
-        """Base address of the HTTP side."""
+        """The base URL of the HTTP API."""
         return f"{'https' if self._argument('--tls-') else 'http'}://{self.addr}"
 
     def change_arguments(self, *arguments: str) -> None:
-        """What the program gets at its next start."""
+        """Sets the arguments for the next start."""
         self._arguments = arguments
 
     def _argument(self, name: str) -> str | None:
-        """The value of the first argument whose name begins so."""
+        """Returns the value of the first option that starts with ``name``."""
         for given, value in self._options():
             if given.startswith(name):
                 return value
         return None
 
     def _options(self) -> Iterator[tuple[str, str]]:
-        """The arguments as pairs of name and value."""
+        """Returns the arguments as (name, value) pairs."""
         return zip(self._arguments[::2], self._arguments[1::2], strict=True)
 
     def _request(self, method: str, path: str, seconds: float, **what: Any) -> requests.Response:
-        """With the credentials that the program asks for; its own certificate is not checked here."""
+        """Sends a request with the server's credentials, without verifying its certificate."""
         if token := self._argument("--token"):
             what["headers"] = {"Authorization": f"Bearer {token}"}
         user, password = self._argument("--user"), self._argument("--password")
@@ -181,14 +186,14 @@ class ServerProcess(QuestDb, ABC):
 
     @abstractmethod
     def _command(self) -> list[str]:
-        """What runs the program."""
+        """Returns the command that starts the server."""
 
     def _environment(self) -> dict[str, str]:
-        """Its environment."""
+        """Returns the server's environment variables."""
         return {**os.environ, **SMALL_FILES, **self._settings}
 
     def start(self) -> ServerProcess:
-        """Starts the program and returns when it answers SQL."""
+        """Starts the server and waits until it answers SQL."""
         command, environment = self._command(), self._environment()
         self.root.mkdir(parents=True, exist_ok=True)
         path = self.root.parent / f"{self.root.name}-server.log"
@@ -205,34 +210,34 @@ class ServerProcess(QuestDb, ABC):
         return self
 
     def _answers(self) -> bool:
-        """Whether it answers SQL."""
+        """Whether the server answers SQL."""
         try:
             return bool(self._request("GET", "/exec", 5, params={"query": "SELECT 1"}).ok)
         except requests.RequestException:
             return False
 
     def kill(self) -> None:
-        """SIGKILL, and waits until it is gone."""
+        """Sends SIGKILL and waits for the server to exit."""
         self._end(signal.SIGKILL)
 
     def stop(self) -> None:
-        """SIGTERM, and waits until it is gone."""
+        """Sends SIGTERM and waits for the server to exit."""
         self._end(signal.SIGTERM)
 
     def pause(self) -> None:
-        """SIGSTOP: connections stay open, nothing answers."""
+        """Sends SIGSTOP. Connections stay open but get no replies."""
         self._running().send_signal(signal.SIGSTOP)
 
     def resume(self) -> None:
-        """SIGCONT."""
+        """Sends SIGCONT."""
         self._running().send_signal(signal.SIGCONT)
 
     def fill_disk(self) -> None:
-        """From now on none of its files takes a write, as on a full disk; pages that it has in memory go on."""
+        """Simulates a full disk: file writes fail, but pages that are already mapped stay writable."""
         self._limit_files(0)
 
     def free_disk(self) -> None:
-        """Files take writes again."""
+        """Undoes :meth:`fill_disk`."""
         self._limit_files(resource.RLIM_INFINITY)
 
     def _limit_files(self, size: int) -> None:
@@ -240,7 +245,7 @@ class ServerProcess(QuestDb, ABC):
         resource.prlimit(self._running().pid, resource.RLIMIT_FSIZE, (size, hard))
 
     def counters(self) -> dict[str, Any]:
-        """What the test server counted; what concerns rows is kept on disk and survives a kill."""
+        """Returns the test server's counters. Row counters are stored on disk and survive a kill."""
         raise NotApplicable("counters() needs a scriptable server: SERVER=testserver")
 
     def script(self, **changes: Any) -> None:

@@ -1,7 +1,8 @@
-"""Which QuestDB everything here runs against: ``SERVER`` in the environment says it.
+"""Selects the server to test against from the ``SERVER`` environment variable.
 
-``testserver``, the default, is the project's own; ``source`` is what ``make questdb`` built from QuestDB's source;
-``image`` is a container of the image that ``QUESTDB_IMAGE`` names.
+- ``testserver`` (default): the project's test server
+- ``source``: the QuestDB that ``make questdb`` built from source
+- ``image``: a container of the image ``QUESTDB_IMAGE``
 """
 
 from __future__ import annotations
@@ -22,15 +23,15 @@ _KINDS: dict[str, type[ServerProcess]] = {
 
 
 def kind() -> str:
-    """The name of the server that was chosen."""
+    """Returns the name of the selected server."""
     named = os.environ.get("SERVER") or "testserver"
     if named not in _KINDS:
-        raise ValueError(f"SERVER={named}: it is one of {', '.join(_KINDS)}")
+        raise ValueError(f"SERVER={named}: must be one of {', '.join(_KINDS)}")
     return named
 
 
 def scriptable() -> bool:
-    """Whether it can be told how to behave, and says what it counted."""
+    """Whether the selected server supports scripts and counters."""
     return kind() == "testserver"
 
 
@@ -40,5 +41,5 @@ def new_server(
     port: int | None = None,
     environment: Mapping[str, str] | None = None,
 ) -> ServerProcess:
-    """A server that is not started yet; see :class:`harness.server.ServerProcess`."""
+    """Creates a server without starting it. See :class:`harness.server.ServerProcess`."""
     return _KINDS[kind()](root, *arguments, port=port, environment=environment)

@@ -1,4 +1,4 @@
-"""Slots made byte by byte, as files that no sender wrote: what readers, repairs and pages are tried on."""
+"""Builds slots byte by byte, without a sender, to test readers, repairs and the docs."""
 
 from __future__ import annotations
 
@@ -38,9 +38,10 @@ def make_slot(
     acked: int | None = None,
     witness: tuple[int, int, int, int] | None = None,
 ) -> Path:
-    """The slot ``app-0`` below an ``sf_dir``, with segments of (base FSN, frames), maybe a watermark, maybe a witness.
+    """Creates the slot ``app-0`` in an ``sf_dir``, with an optional watermark and witness.
 
-    The witness says acknowledged, oldest needed, written and forced FSN, as of this boot of the host.
+    Each segment is (base FSN, frame count). The witness holds the acknowledged, oldest needed, written and forced FSNs,
+    and the current boot id.
     """
     slot = root / "app-0"
     slot.mkdir(parents=True)
@@ -57,5 +58,5 @@ def make_slot(
 
 
 def boot() -> int:
-    """How a witness names this boot of the host."""
+    """Returns the host's current boot id as a witness stores it."""
     return int(google_crc32c.value(Path("/proc/sys/kernel/random/boot_id").read_bytes().strip()))

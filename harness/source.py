@@ -1,4 +1,4 @@
-"""Servers that are a whole QuestDB: what ``make questdb`` built from its source, and any image of one. Not scripted."""
+"""Real QuestDB servers, built by ``make questdb`` or run from an image. They cannot be scripted."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from pathlib import Path
 from harness.server import REPOSITORY, SMALL_FILES, NotApplicable, ServerProcess
 
 _SETTING_OF = {"--user": "QDB_HTTP_USER", "--password": "QDB_HTTP_PASSWORD"}
-"""Options of the test server that QuestDB has a setting for."""
+"""Test server options that have an equivalent QuestDB setting."""
 _IDLE_WORKERS = {
     f"QDB_{pool}_WORKER_{step}_THRESHOLD": loops
     for pool in ("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH", "VIEW_COMPILER", "EXPORT")
     for step, loops in (("YIELD", "1"), ("NAP", "2"), ("SLEEP", "50"))
 }
-"""By default an idle worker spins after each job, which takes the cores from the tests."""
+"""By default an idle worker spins after each job, which starves the tests of CPU."""
 
 
 class RealServer(ServerProcess):
-    """Settings that the test server takes as options are of its environment."""
+    """A real QuestDB. Translates test server options into environment variables."""
 
     def _real_settings(self) -> dict[str, str]:
-        """As ``QDB_...``, with those that the arguments stand for."""
+        """Returns the ``QDB_...`` variables, including those translated from the arguments."""
         settings = SMALL_FILES | _IDLE_WORKERS
         for name, value in self._options():
             if name not in _SETTING_OF:
@@ -31,11 +31,11 @@ class RealServer(ServerProcess):
         return settings | self._settings
 
     def _limit_files(self, size: int) -> None:
-        raise NotApplicable("it maps its files, and dies where they cannot grow: SERVER=testserver")
+        raise NotApplicable("QuestDB crashes if mapped files cannot grow: use SERVER=testserver")
 
 
 def build_directory() -> Path:
-    """What ``make questdb`` built, or where ``QUESTDB_SOURCE_BUILD`` says."""
+    """Returns ``QUESTDB_SOURCE_BUILD`` if set, otherwise the output directory of ``make questdb``."""
     named = os.environ.get("QUESTDB_SOURCE_BUILD")
     return Path(named) if named else REPOSITORY / "build/questdb"
 
@@ -54,7 +54,7 @@ class SourceServer(RealServer):
 
 
 class ImageServer(RealServer):
-    """A container of the image that ``QUESTDB_IMAGE`` names, its volume is the root; the process is Docker's client."""
+    """A container of ``QUESTDB_IMAGE`` with the root as its volume. The child process is the Docker client."""
 
     @property
     def _name(self) -> str:
@@ -75,17 +75,17 @@ class ImageServer(RealServer):
         ]
 
     def kill(self) -> None:
-        """SIGKILL, and waits until it is gone."""
+        """Sends SIGKILL and waits for the container to exit."""
         if self._process is not None:
             self._docker("kill")
         super().stop()
 
     def pause(self) -> None:
-        """Freezes all its processes: connections stay open, nothing answers."""
+        """Freezes the container. Connections stay open but get no replies."""
         self._docker("pause")
 
     def resume(self) -> None:
-        """They go on."""
+        """Unfreezes the container."""
         self._docker("unpause")
 
     def _docker(self, what: str) -> None:

@@ -1,6 +1,6 @@
-"""Spark for tests: a session with the sink's jar, sources that make one micro-batch a file, and waiting for events.
+"""Spark test helpers: a session with the sink's jar, sources with one file per micro-batch, and polling.
 
-Spark's own log goes to a file, where tests may look for what must or must not be in it.
+Spark logs to a file that tests can inspect.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import Any
 import requests
 
 PATIENCE_SECONDS = 400.0
-"""Far above what anything here takes, also beside other tests on two cores: only what hangs gets there."""
+"""A timeout that only a hang should reach, even with parallel tests on two cores."""
 LOG_FORMAT = """
 rootLogger.level = warn
 rootLogger.appenderRef.file.ref = file
@@ -44,9 +44,9 @@ def fast_checkpoints() -> dict[str, str]:
 def session(
     name: str, work: Path, cores: int = 2, settings: Mapping[str, str] | None = None
 ) -> Any:
-    """A new Spark in a JVM of its own, with the jar of the installed package; its log is ``work/spark.log``.
+    """Starts a Spark session in a new JVM with the installed package's jar. It logs to ``work/spark.log``.
 
-    ``settings`` of Spark come on top of what is set here.
+    ``settings`` override the defaults below.
     """
     from pyspark.sql import SparkSession
 
@@ -79,7 +79,7 @@ def session(
 def eventually(
     what: str, look: Callable[[], Any], seconds: float = PATIENCE_SECONDS, pause: float = 0.05
 ) -> Any:
-    """Looks until the answer is true and returns it; after ``seconds`` fails with the last answer."""
+    """Polls until ``look`` returns a truthy value and returns it. Fails with the last value after ``seconds``."""
     deadline = time.monotonic() + seconds
     while not (answer := look()):
         if time.monotonic() > deadline:
@@ -89,7 +89,7 @@ def eventually(
 
 
 class Feed:
-    """A directory of JSON files that a stream reads one a micro-batch, in the order in which they were added."""
+    """A directory of JSON files that a stream reads in the order they were added, one per micro-batch."""
 
     def __init__(self, directory: Path, schema: str) -> None:
         self.directory = directory
@@ -98,19 +98,19 @@ class Feed:
         directory.mkdir(parents=True)
 
     def add(self, rows: Iterable[dict[str, Any]]) -> None:
-        """One more micro-batch."""
+        """Adds one micro-batch."""
         text = "".join(json.dumps(row) + "\n" for row in rows)
         name = f"{self._files:05d}.json"
         hidden = self.directory / f".{name}.tmp"
         hidden.write_text(text, encoding="utf-8")
-        # The file source goes by time, in whole seconds or milliseconds: spaced so that the order is fixed.
+        # The file source sorts by modification time, which may be coarse. Space the times to fix the order.
         stamp = 1_700_000_000 + 10 * self._files
         os.utime(hidden, (stamp, stamp))
         hidden.rename(self.directory / name)
         self._files += 1
 
     def stream(self, spark: Any) -> Any:
-        """The streaming frame."""
+        """Returns the streaming DataFrame."""
         return (
             spark.readStream.schema(self.schema)
             .option("maxFilesPerTrigger", 1)
@@ -124,7 +124,7 @@ START_MICROS = 1_704_067_200_000_000
 
 
 def row(number: int, **changes: Any) -> dict[str, Any]:
-    """Row ``number`` of :data:`ROW`, every column a function of the number."""
+    """Returns a row with schema :data:`ROW`. Every value is derived from ``number``."""
     seconds, millis = divmod(number, 1000)
     minutes, seconds = divmod(seconds, 60)
     return {
@@ -142,7 +142,7 @@ def rows(first: int, last: int) -> list[dict[str, Any]]:
 
 
 def feed(directory: Path, batches: int, size: int = 50) -> Feed:
-    """A feed that already holds so many micro-batches of :data:`ROW`."""
+    """Creates a feed with ``batches`` micro-batches of schema :data:`ROW`."""
     made = Feed(directory, ROW)
     for batch in range(batches):
         made.add(rows(batch * size, (batch + 1) * size))
@@ -150,7 +150,7 @@ def feed(directory: Path, batches: int, size: int = 50) -> Feed:
 
 
 def differences(server: Any, table: str, total: int) -> list[str]:
-    """What of rows 0 to ``total - 1`` is missing, there more than once, or different; empty when all is well."""
+    """Compares a table with rows 0 to ``total - 1``. Lists missing, duplicate, unexpected and differing rows."""
     there = server.sql(f"SELECT id, name, value, ts FROM '{table}' ORDER BY id")
     found: dict[int, list[Any]] = {}
     for number, *values in there:
@@ -170,14 +170,14 @@ def differences(server: Any, table: str, total: int) -> list[str]:
 
 
 def missing(server: Any, table: str, total: int) -> list[str]:
-    """As :func:`differences`, but rows may be there more than once: for tables without keys."""
+    """Like :func:`differences`, but allows duplicates. Use it for tables without dedup keys."""
     return [text for text in differences(server, table, total) if not text.endswith(" times")]
 
 
 def write_stream(
     frame: Any, checkpoint: Path, options: dict[str, Any], mode: str = "append", **trigger: Any
 ) -> Any:
-    """Starts a query into the sink. Without a trigger: the next micro-batch as soon as there is one."""
+    """Starts a query that writes to the sink. Without a trigger, micro-batches run as soon as data arrives."""
     writer = (
         frame.writeStream.format("questdb-sf")
         .options(**options)
@@ -188,7 +188,7 @@ def write_stream(
 
 
 def keyed(addr: str, slots: Path, commit_on: str, **more: Any) -> dict[str, Any]:
-    """Options for a table ``t`` with keys, so that a row sent again is there once."""
+    """Returns options for a table ``t`` with dedup keys, so that replayed rows appear once."""
     chosen = {
         "addr": addr,
         "table": "t",
@@ -204,7 +204,7 @@ def keyed(addr: str, slots: Path, commit_on: str, **more: Any) -> dict[str, Any]
 
 
 def finish(query: Any, seconds: float = PATIENCE_SECONDS) -> None:
-    """Waits until a query has ended by itself; its error is raised."""
+    """Waits for a query to end and raises its error, if any."""
     if not query.awaitTermination(seconds):
         progress = query.lastProgress
         query.stop()
@@ -223,16 +223,17 @@ def last_progress(query: Any) -> dict[str, Any] | None:
 
 
 def batches_done(query: Any) -> int:
-    """Micro-batches with rows that a query has finished in this run; raises the query's error."""
+    """Counts the non-empty micro-batches that a query finished in this run. Raises the query's error, if any."""
     if (error := query.exception()) is not None:
         raise error
     return len([p for p in recent_progress(query) if p["numInputRows"] > 0])
 
 
 def files_logged(checkpoint: Path, log: str) -> int:
-    """How many files of a :class:`Feed` the micro-batches cover that are in one of Spark's logs, offsets or commits.
+    """Counts the :class:`Feed` files covered by Spark's ``offsets`` or ``commits`` log.
 
-    One a micro-batch, but two in the one after a kill that fell between the log of the source and that of the query.
+    A micro-batch normally covers one file. It covers two after a kill between the writes to the source's log and the
+    query's log.
     """
     try:
         names = [entry.name for entry in (checkpoint / log).iterdir()]
@@ -246,13 +247,13 @@ def files_logged(checkpoint: Path, log: str) -> int:
 
 
 def sink_metrics(query: Any) -> dict[str, str]:
-    """What the sink last reported in the query's progress."""
+    """Returns the sink metrics from the query's last progress report."""
     progress = last_progress(query)
     return dict(progress["sink"].get("metrics") or {}) if progress else {}
 
 
 def metric(query: Any, name: str) -> int:
-    """One counter or gauge of the last progress, 0 before the first."""
+    """Returns a counter or gauge from the last progress report, or 0 before the first report."""
     return int(sink_metrics(query).get(name, 0))
 
 
@@ -277,9 +278,9 @@ def live_metrics(spark: Any, *names: str) -> list[int]:
 
 
 def sql_tab(spark: Any, after: int = -1) -> list[dict[str, Any]]:
-    """SQL executions with higher ids, as the UI's SQL tab shows them, through the REST API."""
+    """Fetches the SQL tab's executions with ids above ``after`` from the REST API."""
     context = spark.sparkContext
-    # The UI may name itself by a host that does not resolve here.
+    # The UI's URL may have a host name that does not resolve here.
     port = context.uiWebUrl.rsplit(":", 1)[1]
     answer = requests.get(
         f"http://127.0.0.1:{port}/api/v1/applications/{context.applicationId}/sql",
@@ -291,12 +292,12 @@ def sql_tab(spark: Any, after: int = -1) -> list[dict[str, Any]]:
 
 
 def last_execution(spark: Any) -> int:
-    """The highest id in the SQL tab, -1 where it is empty."""
+    """Returns the highest execution id in the SQL tab, or -1 if the tab is empty."""
     return max((int(execution["id"]) for execution in sql_tab(spark)), default=-1)
 
 
 def sql_tab_total(executions: Sequence[dict[str, Any]], name: str) -> int:
-    """The sum of one of the sink's metrics over executions; its label is the one that the sink gives it."""
+    """Sums a sink metric over executions. ``name`` is the metric's label in the SQL tab."""
     total = 0
     for execution in executions:
         for node in execution["nodes"]:

@@ -1,4 +1,4 @@
-"""A standalone Spark cluster on this machine: a master and workers, each a process of its own."""
+"""A local standalone Spark cluster. The master and each worker run in separate processes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from harness.server import free_port
 
 
 def await_port(port: int, seconds: float = 60) -> None:
-    """Until something listens there."""
+    """Waits until the port accepts connections."""
     deadline = time.monotonic() + seconds
     with socket.socket() as trial:
         while trial.connect_ex(("127.0.0.1", port)) != 0:
@@ -24,9 +24,9 @@ def await_port(port: int, seconds: float = 60) -> None:
 
 
 class Standalone:
-    """The cluster, from the installed pyspark. Use as a context manager; ``master`` is what a session takes.
+    """Runs a cluster from the installed pyspark. Use as a context manager and pass ``master`` to the session.
 
-    Workers have addresses of their own, so that they are different hosts to Spark.
+    Each worker has its own address, so Spark treats the workers as different hosts.
     """
 
     def __init__(self, work: Path, workers: int = 2, cores: int = 1) -> None:
@@ -43,7 +43,7 @@ class Standalone:
             self._start(
                 log, "master.Master", "--host", "127.0.0.1", "--port", port, "--webui-port", "0"
             )
-            await_port(int(port))  # a worker that is refused tries again only seconds later
+            await_port(int(port))  # a refused worker waits seconds before it retries
             for number in range(self._workers):
                 self._start(
                     log,

@@ -1,4 +1,4 @@
-"""The project's test server: QuestDB 9.3.4 with a QWP endpoint of our own in front, which can be told how to behave."""
+"""The project's test server: QuestDB 9.3.4 behind our own scriptable QWP endpoint."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from harness.server import REPOSITORY, ServerProcess
 
 
 def jar() -> Path:
-    """The runnable jar: in the build tree, or where ``QUESTDB_SF_TESTSERVER_JAR`` says."""
+    """Returns the runnable jar: ``QUESTDB_SF_TESTSERVER_JAR`` if set, otherwise the one in the build tree."""
     named = os.environ.get("QUESTDB_SF_TESTSERVER_JAR")
     if named:
         return Path(named)
@@ -23,18 +23,18 @@ def jar() -> Path:
 
 
 class TestServer(ServerProcess):
-    """Real storage and SQL; how frames are answered can be scripted."""
+    """A server with real storage and SQL, and scriptable replies to frames."""
 
-    __test__ = False  # pytest takes the name for that of a class of tests
+    __test__ = False  # stop pytest from collecting this class
 
     def _command(self) -> list[str]:
-        # QuestDB asks for two full collections while it starts: a sixth of its start-up time.
+        # QuestDB requests two full GCs at startup, which cost a sixth of its startup time.
         memory = ["-Xmx1g", "-Xmn256m", "-XX:+DisableExplicitGC"]
         java = ["java", *memory, *class_archives.options("server"), "-jar", str(jar())]
         return [*java, "--root", str(self.root), "--port", str(self.port), *self._arguments]
 
     def version(self) -> str:
-        """Of the QuestDB in it, which does not say when it is embedded."""
+        """Reads the version from gradle.properties, because an embedded QuestDB does not report it."""
         build = (REPOSITORY / "gradle.properties").read_text(encoding="utf-8")
         (version,) = re.findall(r"^questdbVersion=(\S+)$", build, re.MULTILINE)
         return str(version)
@@ -44,7 +44,7 @@ class TestServer(ServerProcess):
         return table not in self.counters()["tables"] and super().untouched(table)
 
     def counters(self) -> dict[str, Any]:
-        """What the server counted; what concerns rows is kept on disk and survives a kill."""
+        """Returns the server's counters. Row counters are stored on disk and survive a kill."""
         answer = self._request("GET", "/qwp/counters", 10)
         answer.raise_for_status()
         return dict(answer.json())

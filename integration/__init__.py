@@ -1,7 +1,8 @@
-"""The sink while things happen to its server and to Spark, judged by SQL.
+"""Runs the sink while its server or Spark fails, and verifies the tables with SQL. Not part of ``make test``.
 
-``run`` and ``test_container`` are scenarios against a container, which need a Docker engine; ``kills`` and ``kill_run``
-kill with SIGKILL, on a server as a process; ``drops`` drops, renames, truncates and alters tables under rows that come
-at full rate (``drop_round``, ``drop_lanes``, ``drop_verdict``). ``selftest`` plants the ``faults`` that all of them
-have to find. What streams write and how it is judged is in ``rows``. Nothing here is part of ``make test``.
+- ``run``, ``test_container``: scenarios against a container; they need Docker
+- ``kills``, ``kill_run``: SIGKILL runs against a server process
+- ``drops``, ``drop_round``, ``drop_lanes``, ``drop_verdict``: drop, rename, truncate and alter tables under full load
+- ``selftest``, ``faults``: inject faults that these tests must detect
+- ``rows``: generates and verifies the test data
 """

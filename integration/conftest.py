@@ -1,4 +1,4 @@
-"""What the scenarios share: one Spark, and a report that the table of ``make integration`` is made from."""
+"""Shared fixtures: one Spark session, and the report behind the table that ``make integration`` prints."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ REPORT = Path(
 
 @pytest.fixture(scope="session")
 def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
-    """One Spark for all scenarios; its log is ``spark.log`` in its work directory."""
+    """One Spark session for all scenarios. It logs to ``spark.log`` in its work directory."""
     from harness.spark import session
 
     running = session(
@@ -26,10 +26,10 @@ def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
         tmp_path_factory.mktemp("spark"),
         cores=4,
         settings={
-            # Two tasks a micro-batch, although its file is small.
+            # Run two tasks per micro-batch, even though its file is small.
             "spark.sql.files.minPartitionNum": "2",
             "spark.sql.files.openCostInBytes": "1",
-            # The sink's counters come with progress, also where no rows come any more.
+            # Progress events carry the sink's counters, so keep them coming when the stream is idle.
             "spark.sql.streaming.noDataProgressEventInterval": "1s",
         },
     )
@@ -39,7 +39,7 @@ def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
 
 @pytest.fixture(autouse=True)
 def no_query_left(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Stops what a failed scenario left running."""
+    """Stops any queries that a failed scenario left running."""
     yield
     if "spark" in request.fixturenames:
         for query in request.getfixturevalue("spark").streams.active:
@@ -48,7 +48,7 @@ def no_query_left(request: pytest.FixtureRequest) -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def report() -> list[dict[str, Any]]:
-    """One line a scenario that was begun."""
+    """One entry per started scenario."""
     return []
 
 
@@ -56,7 +56,7 @@ def report() -> list[dict[str, Any]]:
 def line(
     request: pytest.FixtureRequest, report: list[dict[str, Any]], commit_on: str
 ) -> Iterator[dict[str, Any]]:
-    """The line of this scenario, for its counts; the file is written after each."""
+    """This scenario's report entry. The report file is rewritten after each scenario."""
     fault = request.node.callspec.params.get("fault")
     name = fault.__name__ if fault else request.node.originalname.removeprefix("test_")
     counts: dict[str, Any] = {"scenario": name, "commit_on": commit_on}
@@ -68,7 +68,7 @@ def line(
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Iterator[None]:
-    """Whether it passed, into its line."""
+    """Records the outcome and duration in the scenario's report entry."""
     outcome = yield
     result = outcome.get_result()  # type: ignore[attr-defined]
     counts = getattr(item, "funcargs", {}).get("line")

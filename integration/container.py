@@ -1,8 +1,7 @@
-"""A QuestDB in a container on a fixed port of 127.0.0.1, started from an image that is there already.
+"""Runs QuestDB in a container on a fixed port of 127.0.0.1. The image must already exist locally.
 
-By default the image of the project's test server (``make docker``), with ``SERVER=source`` that of the server that
-``make questdb`` built. ``QUESTDB_IMAGE`` names another one, pulled before. Nothing here scripts the server, so every
-scenario runs on all of them.
+The default is the test server's image (``make docker``). ``SERVER=source`` selects the image from ``make questdb``, and
+``QUESTDB_IMAGE`` selects any other. No scenario scripts the server, so all of them run on every image.
 """
 
 from __future__ import annotations
@@ -28,18 +27,18 @@ IMAGES = {"testserver": "questdb-sf/testserver:0.1.0", "source": "questdb-sf/que
 IMAGE = os.environ.get("QUESTDB_IMAGE") or IMAGES[servers.kind()]
 ROOT = "/var/lib/questdb"
 LABELS = {"questdb-sf-tests": str(Path(__file__).resolve().parents[1])}
-"""By them `make docker-stop` of this checkout knows what is its own."""
+"""`make docker-stop` finds this checkout's containers and volumes by these labels."""
 READY_SECONDS = 120
 
-# The reaper is an image that would have to be pulled; everything here carries a label instead.
+# The reaper would have to pull an image, so cleanup relies on the labels instead.
 testcontainers_config.ryuk_disabled = True
 
 
 class Container(QuestDb):
-    """One container, and the volume that its successor may get. Use as a context manager.
+    """A container and its volume, which a successor can reuse. Use as a context manager.
 
-    :param tmpfs_megabytes: size of a disk in memory for the data, in place of a volume
-    :param environment: the server's settings, as ``QDB_...``
+    :param tmpfs_megabytes: store the data in a tmpfs of this size instead of a volume
+    :param environment: QuestDB settings as ``QDB_...`` variables
     """
 
     def __init__(
@@ -58,7 +57,7 @@ class Container(QuestDb):
         self._container: Any = None
 
     def start(self) -> Container:
-        """Starts the container, or starts it again; returns when it answers SQL, or leaves none there."""
+        """Starts or restarts the container and waits until it answers SQL. Removes it on failure."""
         try:
             if self._container is None:
                 self._container = self._run()
@@ -71,9 +70,9 @@ class Container(QuestDb):
         return self
 
     def _run(self) -> Any:
-        self._client.images.get(IMAGE)  # a missing image is an error here, never a pull
+        self._client.images.get(IMAGE)  # fail on a missing image instead of pulling it
         container = DockerContainer(IMAGE)
-        container.ports["9000/tcp"] = ("127.0.0.1", self.port)  # with_bind_ports knows no address
+        container.ports["9000/tcp"] = ("127.0.0.1", self.port)  # with_bind_ports takes no address
         container.with_kwargs(labels=LABELS)
         container.with_envs(**self._environment)
         if self._tmpfs:
@@ -84,7 +83,7 @@ class Container(QuestDb):
         return container.start().get_wrapped_container()
 
     def await_ready(self) -> None:
-        """Until SQL is answered; fails with what the server printed."""
+        """Waits until the server answers SQL. A failure includes the server's output."""
         try:
             eventually("the container answers SQL", self._answers, READY_SECONDS, 0.2)
         except AssertionError as error:
@@ -102,25 +101,25 @@ class Container(QuestDb):
             return False
 
     def stop(self) -> None:
-        """SIGTERM."""
+        """Stops the container with SIGTERM."""
         self._container.stop(timeout=30)
 
     def kill(self) -> None:
-        """SIGKILL."""
+        """Kills the container with SIGKILL."""
         self._container.kill()
         self._container.wait()
 
     def restart(self) -> None:
-        """Stop and start in one."""
+        """Restarts the container and waits until it is ready."""
         self._container.restart(timeout=30)
         self.await_ready()
 
     def pause(self) -> None:
-        """Freezes all its processes; connections stay."""
+        """Freezes the container. Connections stay open."""
         self._container.pause()
 
     def unpause(self) -> None:
-        """Goes on."""
+        """Unfreezes the container."""
         self._container.unpause()
 
     def disconnect(self) -> None:
@@ -128,23 +127,23 @@ class Container(QuestDb):
         self._client.networks.get("bridge").disconnect(self._container)
 
     def connect(self) -> None:
-        """Puts it back."""
+        """Reconnects the container to its network."""
         self._client.networks.get("bridge").connect(self._container)
 
     def remove(self) -> None:
-        """Removes the container, keeps the volume."""
+        """Removes the container but keeps the volume."""
         if self._container is not None:
             self._container.remove(force=True)
             self._container = None
 
     def successor(self) -> Container:
-        """A new container on the same volume and port, after this one was removed."""
+        """Returns a new container with the same volume and port. Remove this one first."""
         heir = Container(volume=self.volume)
         heir.port = self.port
         return heir
 
     def shell(self, command: str) -> str:
-        """Runs a command in the container and returns what it printed."""
+        """Runs a command in the container and returns its output."""
         code, output = self._container.exec_run(["/bin/sh", "-c", command])
         text = str(output, "utf-8", "replace")
         if code:
@@ -152,7 +151,7 @@ class Container(QuestDb):
         return text
 
     def logs(self) -> str:
-        """The end of what the server printed."""
+        """Returns the tail of the server's output."""
         return str(self._container.logs(tail=40), "utf-8", "replace")
 
     def __enter__(self) -> Container:
@@ -169,12 +168,12 @@ class Container(QuestDb):
         trace: TracebackType | None,
     ) -> None:
         if error is not None and self._container is not None:
-            print(f"the container printed: {self.logs()}")  # pytest shows it beside the failure
+            print(f"the container printed: {self.logs()}")  # pytest shows this on failure
         self.remove()
         self._remove_volume()
         self._client.close()
 
     def _remove_volume(self) -> None:
-        with contextlib.suppress(docker.errors.NotFound):  # it did not come to be
+        with contextlib.suppress(docker.errors.NotFound):  # the volume was never created
             if self._own_volume:
                 self._client.volumes.get(self.volume).remove(force=True)

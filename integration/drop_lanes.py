@@ -1,4 +1,4 @@
-"""The lanes of ``make drops``: senders that write rows of known values, each from a thread of its own."""
+"""The lanes of ``make drops``: senders that write predictable rows, each on its own thread."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from questdb_sf.sender import Sender
 
 START = 1_704_067_200_000_000
 LANE_IDS = 1_000_000_000
-"""Lane n numbers its rows from n times this one on."""
+"""Lane n's row ids start at n times this value."""
 LARGEST_WRITE, FRAME_ROWS = 40, 10
 """A write becomes up to four frames that go out together."""
 LONGEST_PAUSE = 0.03
@@ -26,7 +26,7 @@ DRAIN_SECONDS = 60
 
 
 class Rhythm(Enum):
-    """How a lane writes around the event of a round."""
+    """A lane's write pattern around the round's event."""
 
     STEADY = "frame after frame"
     BROKEN = "some frames, a short pause, and again"
@@ -34,7 +34,7 @@ class Rhythm(Enum):
 
 
 def rows(first: int, count: int, add_column: bool) -> pa.Table:
-    """Rows ``first`` to ``first + count - 1``: every column a function of the number."""
+    """Returns rows ``first`` to ``first + count - 1``. Every value is derived from the row id."""
     numbers = range(first, first + count)
     ids = pa.array(numbers, pa.int64())
     columns = {
@@ -51,43 +51,43 @@ def rows(first: int, count: int, add_column: bool) -> pa.Table:
 
 
 class Lane:
-    """A sender that outlives the rounds, as a lane of the sink outlives its tasks.
+    """A sender that is reused across rounds, just as the sink reuses a lane across tasks.
 
-    :param sf_dir: where its frames wait (``store``); None for frames in memory (``ack``)
+    :param sf_dir: the slot directory for ``store`` mode, or None for ``ack`` mode
     """
 
     def __init__(self, number: int, addr: str, sf_dir: Path | None) -> None:
         self.number = number
         self.mode = "ack" if sf_dir is None else "store"
         self.next = number * LANE_IDS
-        """The number of the next row."""
+        """The id of the next row."""
         self.counts: Counter[str] = Counter()
-        """Of its senders that were closed."""
+        """Counter totals of this lane's closed senders."""
         self._keys = f"ws::addr={addr};frame_rows={FRAME_ROWS};"
         if sf_dir is not None:
             self._keys += f"sf_dir={sf_dir};sender_id=lane-{number};sf_durability=flush;sf_min_free_bytes=64m;"
         self.sender = Sender(self._keys)
 
     def work(self, table: str, rhythm: Rhythm, seed: str) -> Part:
-        """Begins to write to a table."""
+        """Starts writing to a table."""
         return Part(self, table, rhythm, random.Random(seed))
 
     def renew(self) -> None:
-        """Another sender in place of one that has ended; with a slot it sends what that one left."""
+        """Replaces a failed sender. In store mode, the new one sends the frames left in the slot."""
         self.close()
         self.sender = Sender(self._keys)
 
     def close(self) -> None:
-        """Ends the sender and keeps its counts."""
+        """Closes the sender and keeps its counters."""
         counters = self.sender.counters()
         self.counts["acks_rejected"] += counters.acks_rejected
         self.counts["frames_dropped"] += counters.frames_dropped
-        with contextlib.suppress(QuestDBSfError):  # the part that it ended has it
+        with contextlib.suppress(QuestDBSfError):  # already recorded in Part.problem
             self.sender.close()
 
 
 class Part:
-    """What one lane writes in one round, on a thread of its own."""
+    """One lane's writes in one round. Runs on its own thread."""
 
     def __init__(self, lane: Lane, table: str, rhythm: Rhythm, chance: random.Random) -> None:
         self.lane = lane
@@ -95,11 +95,11 @@ class Part:
         self.after = lane.next
         """The first row that was published after the event."""
         self.problem: str | None = None
-        """What ended the sender, or that rows were not acknowledged in time: None where all of them were."""
+        """The sender's terminal error or drain timeout. None if all rows were acknowledged."""
         self.begun = threading.Event()
-        """Its first rows are acknowledged."""
+        """Set once the first rows are acknowledged."""
         self.ready = threading.Event()
-        """Nothing of it is on its way, or it does not wait for that."""
+        """Set once the event may happen. A WAITING lane drains first."""
         self._near = threading.Event()
         self._over = threading.Event()
         self._stop = threading.Event()
@@ -113,32 +113,32 @@ class Part:
 
     @property
     def written(self) -> range:
-        """The numbers of its rows, once it was joined."""
+        """The ids of the written rows. Valid after :meth:`join`."""
         return range(self.first, self.lane.next)
 
     @property
     def written_after(self) -> range:
-        """The numbers of those that were published after the event."""
+        """The ids of the rows published after the event."""
         return range(self.after, self.lane.next)
 
     def event_is_near(self) -> None:
-        """A lane that waits for the event lets its rows be acknowledged first."""
+        """Signals a WAITING lane to drain and pause until the event is over."""
         self._near.set()
 
     def event_is_over(self, add_column: bool) -> None:
-        """Rows that get their number from here on are published after the event, and with the new column."""
+        """Marks all further rows as published after the event. With ``add_column`` they include the new column."""
         with self._lock:
             self.after = self.lane.next
             self._add_column = add_column
         self._over.set()
 
     def stop(self) -> None:
-        """No more rows."""
+        """Stops writing."""
         self._stop.set()
         self._over.set()
 
     def join(self) -> None:
-        """Until all its rows are acknowledged, or there is a problem."""
+        """Waits until all rows are acknowledged or the lane fails."""
         self._thread.join()
 
     def _run(self) -> None:

@@ -1,4 +1,4 @@
-"""One round of ``make drops``: lanes write to one table while something happens to it."""
+"""One round of ``make drops``: a DDL statement changes a table while lanes write to it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ LONGEST_AFTER = 0.3
 
 
 class Event(Enum):
-    """What happens to the table."""
+    """The operation to run on the table."""
 
     DROP = "DROP"
     DROP_AND_CREATE = "DROP, CREATE"
@@ -27,7 +27,7 @@ class Event(Enum):
 
     @property
     def takes_rows(self) -> bool:
-        """Whether rows go with it that were acknowledged before."""
+        """Whether the event deletes previously acknowledged rows."""
         return self in (Event.DROP, Event.DROP_AND_CREATE, Event.TRUNCATE)
 
 
@@ -43,7 +43,7 @@ STATEMENTS = {
 
 @dataclass(frozen=True)
 class Plan:
-    """What is drawn of a round: equal seeds give equal plans."""
+    """The random choices of a round. The same seed gives the same plan."""
 
     number: int
     event: Event
@@ -60,12 +60,12 @@ class Plan:
 
     @property
     def renamed(self) -> str:
-        """The name that the table gets in a RENAME."""
+        """The table's name after a RENAME."""
         return f"{self.table}_renamed"
 
     @staticmethod
     def of(seed: int, number: int, lanes: int) -> Plan:
-        """Events take turns; the rest is drawn."""
+        """Cycles through the events and picks everything else at random."""
         text = f"{seed}-{number}"
         chance = random.Random(text)
         return Plan(
@@ -80,7 +80,7 @@ class Plan:
 
 
 def run(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> list[Part]:
-    """What each lane wrote, when all of it is acknowledged or the lane has a problem."""
+    """Runs a round. Returns each lane's part once it is fully acknowledged or has failed."""
     questdb.sql(create(plan))
     parts = [
         lane.work(plan.table, rhythm, f"{plan.seed}-{lane.number}")
@@ -89,7 +89,7 @@ def run(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> list[Part]:
     try:
         for part in parts:
             part.begun.wait()
-        time.sleep(plan.before)  # the moment is random
+        time.sleep(plan.before)  # a random delay
         for part in parts:
             part.event_is_near()
         for part in parts:
@@ -105,14 +105,14 @@ def run(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> list[Part]:
 
 
 def create(plan: Plan) -> str:
-    """The statement that makes the table. After a DROP a frame may come first; then the server has made it."""
+    """Returns the CREATE statement. It needs IF NOT EXISTS: after a DROP, a frame may auto-create the table first."""
     columns = "id LONG, sym SYMBOL, name VARCHAR, value DOUBLE, extra LONG, ts TIMESTAMP"
     keys = " DEDUP UPSERT KEYS(ts, id)" if plan.keyed else ""
     return f"CREATE TABLE IF NOT EXISTS '{plan.table}' ({columns}) TIMESTAMP(ts) PARTITION BY DAY WAL{keys}"
 
 
 def happen(questdb: QuestDb, plan: Plan, parts: Sequence[Part]) -> None:
-    """The event. When its statement has returned, it cannot take rows that are published from then on."""
+    """Runs the event. It must not delete rows that are published after its statement returns."""
     questdb.sql(STATEMENTS[plan.event].format(table=plan.table, renamed=plan.renamed))
     for part in parts:
         part.event_is_over(add_column=plan.event is Event.ADD_COLUMN)

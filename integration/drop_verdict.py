@@ -1,8 +1,8 @@
-"""The verdict on a round of ``make drops``, by SQL: which acknowledged rows are there, and with which values.
+"""Verifies a round of ``make drops`` with SQL: acknowledged rows must be present and unchanged.
 
-Rows that were published after the event and acknowledged have to be there; where the event takes no rows, all rows of
-the round. After a RENAME a row may be in either table. Rows that were on their way while their table was dropped or
-truncated may have reached it before or after: nobody can say, and they are not judged.
+Every acknowledged row published after the event must be present. If the event deletes no rows, all rows of the round
+must be present. After a RENAME, a row may be in either table. Rows in flight during a DROP or TRUNCATE may have arrived
+before or after it, so they may be missing.
 """
 
 from __future__ import annotations
@@ -21,11 +21,16 @@ EXAMPLES = 3
 
 @dataclass
 class Verdict:
-    """What is there and what is not, of one round or of all.
+    """The result of one or more rounds.
 
-    ``counts`` has ``rows``, those that have to be there, and ``lost``, those of them that are not; ``altered``;
-    ``unexpected_duplicates``, copies in a table with keys; and ``nulled``: rows that were published after their column
-    ``extra`` was dropped and have no value in it. Servers do that to one frame of each connection, unseen by clients.
+    Keys of ``counts``:
+
+    - ``rows``: rows that must be present
+    - ``lost``: required rows that are missing
+    - ``altered``: rows with a wrong value
+    - ``unexpected_duplicates``: duplicates in a table with dedup keys
+    - ``nulled``: rows published after column ``extra`` was dropped that have no value in it. The server does this to
+      one frame per connection, and clients cannot detect it.
     """
 
     counts: Counter[str] = field(default_factory=Counter)
@@ -33,7 +38,7 @@ class Verdict:
 
 
 def judge(questdb: QuestDb, plan: Plan, parts: Sequence[Part]) -> Verdict:
-    """Reads the tables of a round. Of a lane with a problem only values are judged: not all is acknowledged."""
+    """Verifies a round's tables. A failed lane has unacknowledged rows, so it is not checked for missing rows."""
     verdict = Verdict()
     tables = existing(questdb, plan)
     for table in tables:
@@ -47,7 +52,7 @@ def judge(questdb: QuestDb, plan: Plan, parts: Sequence[Part]) -> Verdict:
 
 
 def existing(questdb: QuestDb, plan: Plan) -> list[str]:
-    """The table of a round and what it was renamed to, as far as they are there."""
+    """Returns those of the round's two table names (original and renamed) that exist."""
     names = f"'{plan.table}', '{plan.renamed}'"
     found = questdb.sql(f"SELECT table_name FROM tables() WHERE table_name IN ({names})")
     return [name for (name,) in found]
@@ -56,7 +61,7 @@ def existing(questdb: QuestDb, plan: Plan) -> list[str]:
 def look_for_rows(
     questdb: QuestDb, tables: Sequence[str], plan: Plan, part: Part, verdict: Verdict
 ) -> None:
-    """Whether every row of a lane is there that has to be."""
+    """Counts a lane's required rows that are missing."""
     wanted = part.written_after if plan.event.takes_rows else part.written
     verdict.counts["rows"] += len(wanted)
     there = " UNION ALL ".join(
@@ -76,7 +81,7 @@ def look_for_rows(
 def look_at_values(
     questdb: QuestDb, table: str, plan: Plan, parts: Sequence[Part], verdict: Verdict
 ) -> None:
-    """Whether every column of every row is as it was written."""
+    """Counts the rows in which any value differs from the one written."""
     after = within(part.written_after for part in parts)
     differs = [
         "sym != concat('s', id % 23)",
@@ -100,7 +105,7 @@ def look_at_values(
 
 
 def look_for_copies(questdb: QuestDb, table: str, verdict: Verdict) -> None:
-    """Whether a table that has keys has a row twice. One that the server made has none, and may."""
+    """Counts duplicates if the table has dedup keys. An auto-created table has none, so it may hold duplicates."""
     query = f"SELECT dedup FROM tables() WHERE table_name = '{table}'"
     if questdb.sql(query) == [[True]]:
         ((copies,),) = questdb.sql(f"SELECT count() - count_distinct(id) FROM '{table}'")
@@ -113,5 +118,5 @@ def has_column(questdb: QuestDb, table: str, column: str) -> bool:
 
 
 def within(ranges: Iterable[range]) -> str:
-    """A condition: the number of a row is in one of the ranges."""
+    """Returns a SQL condition that matches ids in any of the ranges."""
     return "(" + " OR ".join(f"(id >= {r.start} AND id < {r.stop})" for r in ranges) + ")"

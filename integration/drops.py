@@ -1,10 +1,11 @@
-"""``make drops``: something happens to tables while lanes write to them, and nothing that is acknowledged is lost.
+"""``make drops``: changes tables while lanes write to them, and checks that no acknowledged row is lost.
 
-A round is one event, at a random moment, on a table that lanes of ``ack`` and of ``store`` write to; see
-:mod:`integration.drop_round`, and :mod:`integration.drop_verdict` for which rows have to be there. Servers acknowledge
-rows that they throw away; ``acks_rejected`` counts how often the engine did not take an OK for the truth. Progress goes
-to standard error, one JSON line to standard output. Exit status 0 when all rows are there as they were written, every
-lane has lived, and the engine had an OK to reject: without that nothing was shown.
+Each round runs one event at a random moment, while ``ack`` and ``store`` lanes write to the table. See
+:mod:`integration.drop_round` for the events and :mod:`integration.drop_verdict` for the required rows. A server can
+acknowledge rows that it discards; ``acks_rejected`` counts the OKs that the engine rejected.
+
+Prints progress to stderr and one JSON line to stdout. Exits 0 if all rows are intact, no lane failed, and the engine
+rejected at least one OK. A run without a rejection proves nothing.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ from integration.kills import running_server, say
 
 KEPT = REPOSITORY / "build/drops"
 MODES = ("ack", "ack", "store", "store")
-"""Of the lanes."""
+"""The commit mode of each lane."""
 NONE_ALLOWED = (
     "lost",
     "altered",
@@ -48,7 +49,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--rounds", type=int, default=200)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10_000))
     parser.add_argument(
-        "--fail-fast", action="store_true", help="end with the first round that loses a row"
+        "--fail-fast", action="store_true", help="stop after the first round that loses a row"
     )
     chosen = parser.parse_args(arguments)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -67,7 +68,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def run_all(
     questdb: QuestDb, sf_dir: Path, seed: int, rounds: int, fail_fast: bool
 ) -> dict[str, Any]:
-    """Rounds on one server; the counts of them together."""
+    """Runs all rounds against one server and returns the totals."""
     began = time.monotonic()
     total: Counter[str] = Counter()
     version = questdb.version()
@@ -94,7 +95,7 @@ def run_all(
 
 @contextmanager
 def running_lanes(questdb: QuestDb, sf_dir: Path) -> Iterator[list[Lane]]:
-    """The lanes, which are the same in all rounds."""
+    """Opens the lanes, which all rounds share."""
     with ExitStack() as stack:
         lanes = []
         for number, mode in enumerate(MODES):
@@ -105,7 +106,7 @@ def running_lanes(questdb: QuestDb, sf_dir: Path) -> Iterator[list[Lane]]:
 
 
 def run_one(questdb: QuestDb, lanes: Sequence[Lane], plan: Plan) -> Counter[str]:
-    """Runs and reports one round; returns its counts. Drops its tables and replaces a lane that has ended."""
+    """Runs and reports one round and returns its counts. Drops its tables and replaces failed senders."""
     parts = drop_round.run(questdb, lanes, plan)
     verdict = judge(questdb, plan, parts)
     counts = verdict.counts

@@ -1,7 +1,6 @@
-"""The faults that ``make selftest`` plants, and the proofs that have to fail with each.
+"""The faults that ``make selftest`` injects, and the proofs (test runs) that must fail with each.
 
-A fault is a piece of text that stands once in a source file and what takes its place; where it is not found, the code
-has changed and the list has to follow.
+A fault replaces a snippet that occurs exactly once in a source file. If you change that code, update the snippet here.
 """
 
 from __future__ import annotations
@@ -36,7 +35,7 @@ class Drops:
 
 @dataclass(frozen=True)
 class JUnit:
-    """Test classes of the engine; one of them has to fail."""
+    """Engine test classes, of which at least one must fail."""
 
     classes: tuple[str, ...]
 
@@ -46,7 +45,7 @@ Proof = Plan | Scenario | Demo | Drops | JUnit
 
 @dataclass(frozen=True)
 class Fault:
-    """One fault: in ``file``, ``old`` becomes ``new``. Every one of its proofs has to fail."""
+    """Replaces ``old`` with ``new`` in ``file``. All of ``proofs`` must then fail."""
 
     name: str
     file: str
@@ -56,21 +55,21 @@ class Fault:
 
 
 def kill(scenario: str, mode: str, cut: float = 0, pause: float = 0, more: int = 0) -> Plan:
-    """A kill run at a moment that is chosen so that there is something to lose."""
+    """Returns a plan with a single kill, timed so that data is at risk."""
     blow = Blow(after=5, wait=0.1, cut=cut, heal=0.5, pause=pause, down=0.2, more=more)
     return Plan(scenario, mode, 0, 0, (blow,), 0)
 
 
-# Frames that were sent while the server was stopped die with it.
+# Frames sent to the frozen server are lost when it is killed.
 SERVER_KILLED = kill("server", "ack", pause=1.0)
 SERVER_KILLED_LATE = kill("server", "store", pause=0.5, more=4)
-# What was written while the server was out of reach is in the slots only.
+# Rows written while the server is unreachable exist only in the slots.
 DRIVER_KILLED = kill("driver", "store", cut=0.5, more=3)
 EXECUTOR_KILLED = kill("executor", "store", cut=0.5, more=3)
 CONTAINER_KILLED = Scenario("sigkill", "ack")
 CONTAINER_KILLED_LATE = Scenario("sigkill", "store")
 SPARK_KILLED = Scenario("spark_killed_in_outage", "store")
-# Servers throw away acknowledged rows in these rounds.
+# The server discards acknowledged rows in these rounds.
 TABLES_DROPPED = Drops(rounds=200, seed=1)
 
 FAULTS = (

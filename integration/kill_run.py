@@ -1,17 +1,17 @@
-"""One kill run: two queries write a feed, something is killed with SIGKILL again and again, and SQL judges the tables.
+"""One kill run: two queries write a feed while a process is repeatedly killed. SQL then verifies the tables.
 
-Everything random comes from the run's seed: when the blows fall, whether the server is out of reach meanwhile (what the
-slots hold then is nowhere else), whether it is stopped before it is killed (what is on its way is lost with it), how
-late it acknowledges. A blow waits until something is under way: with ``commit_on=store`` frames in slots above the
-watermark, with ``ack`` a micro-batch that was begun and not committed, and frames of it that the server took and did
-not acknowledge. What it was is counted for each blow. Files come as blows do, so that the stream is not done before.
-What only the test server does of this, :mod:`integration.kill_server` says.
+The seed determines all random choices: the kill times, the ack delay, whether the server is unreachable during a kill
+(so the slots hold the only copy), and whether it is frozen before it is killed (so in-flight frames are lost).
+:mod:`integration.kill_server` describes which of these need the test server.
 
-What may be there twice in the table without keys follows from ``docs/delivery.md``. Before each blow it is noted how
-far Spark's commit log is, then which rows wait in the slots unacknowledged; after it (after the server is within reach
-again, where it was not) how far Spark's offset log is.
-Rows of a micro-batch that was begun and not committed, and rows that waited, may come again. Any other row that is
-there twice is an unexpected duplicate.
+Each kill waits until data is in flight, and records how much. With ``commit_on=store``, that means frames above a
+slot's watermark. With ``ack``, it means an uncommitted micro-batch with frames that the server has not acknowledged.
+Files are added before each kill, so the stream cannot finish early.
+
+``docs/delivery.md`` defines which duplicates the table without keys may have. Before each kill, the run records the
+position of Spark's commit log, then the unacknowledged rows in the slots. After the kill and any network cut, it
+records the position of Spark's offset log. Those unacknowledged rows and the rows of uncommitted micro-batches may
+arrive twice. Any other duplicate is unexpected.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ SCENARIOS = ("driver", "executor", "server")
 MODES = ("ack", "store")
 KEYED, PLAIN = "keyed", "plain"
 KILLS = 5
-"""A run."""
+"""Kills per run."""
 FILES = 30
 FILE_ROWS = 200
 AHEAD = 6
-"""Files beyond those after which a blow falls; no more, so that it meets a stream that has still to write."""
+"""Files fed beyond a kill's trigger point. The limit leaves the stream with work to do at every kill."""
 FRAME_ROWS = 25
 ROWS = FILES * FILE_ROWS
 ACK_DELAYS = {"ack": (30, 100, 200), "store": (100, 300, 1000)}
@@ -48,24 +48,24 @@ MASTERS = {"executor": "local-cluster[2,1,1024]"}
 
 @dataclass(frozen=True)
 class Blow:
-    """One kill: falls ``wait`` seconds after so many files were committed to the table without keys."""
+    """One planned kill, due ``wait`` seconds after ``after`` files are committed to the table without keys."""
 
     after: int
     wait: float
     cut: float
-    """Seconds for which the server is out of reach before the blow; 0: it is not. It is back ``heal`` s after it."""
+    """Seconds that the server is unreachable before the kill, or 0. It returns ``heal`` seconds after the kill."""
     heal: float
     pause: float
-    """Seconds for which the server is stopped before it is killed; 0: it is not."""
+    """Seconds that the server is frozen before it is killed, or 0."""
     down: float
-    """Seconds until the server is started again."""
+    """Seconds until the server restarts."""
     more: int = 0
-    """Files that are committed besides while the server is out of reach or stopped; with ``store`` only."""
+    """Extra files to commit while the server is unreachable or frozen. Only for ``store``."""
 
 
 @dataclass(frozen=True)
 class Plan:
-    """All that is random in a run."""
+    """The random choices of a run."""
 
     scenario: str
     mode: str
@@ -73,11 +73,11 @@ class Plan:
     ack_delay_millis: int
     blows: tuple[Blow, ...]
     choice: int
-    """Which executor dies: this modulo their number."""
+    """The index of the executor to kill, modulo the executor count."""
 
     @staticmethod
     def of(scenario: str, mode: str, seed: int) -> Plan:
-        """The plan of a seed."""
+        """Derives a plan from a seed."""
         dice = random.Random(f"{scenario}/{mode}/{seed}")
         blows = tuple(
             Blow(
@@ -98,40 +98,42 @@ class Plan:
 
 @dataclass
 class Kill:
-    """What was under way when a blow fell."""
+    """The data that was in flight at a kill."""
 
     committed: int
     """Files that Spark had committed to the table without keys."""
     frames: int | None
-    """With ``store`` frames in slots that are not known to be acknowledged. With ``ack`` those that the server had
-    taken and not acknowledged; what it had not read yet, and what it could not be asked for, is not in it. None where
-    the server does not say."""
+    """Unacknowledged frames, or None if the server does not report them.
+
+    With ``store``, these are the frames above the slots' watermarks. With ``ack``, they are the frames that the server
+    reported as received but not acknowledged, which excludes any it had not read yet.
+    """
     open_rows: int
-    """Rows of micro-batches that were begun and not committed."""
+    """Rows in started but uncommitted micro-batches."""
 
 
 @dataclass
 class Outcome:
-    """What a run found; :attr:`problem` says what went wrong besides."""
+    """The result of a run. :attr:`problem` describes any failure other than wrong rows."""
 
     scenario: str
     mode: str
     seed: int
     rows: int = 2 * ROWS
     kills: list[dict[str, Any]] = field(default_factory=list)
-    """A :class:`Kill` each."""
+    """One :class:`Kill` per entry, as a dict."""
     lost: int = 0
     altered: int = 0
     unexpected_duplicates: int = 0
     duplicates: int = 0
-    """Rows of the table without keys that are there more than once, as they may."""
+    """Permitted duplicates in the table without keys."""
     seconds: float = 0
     problem: str | None = None
     examples: list[str] = field(default_factory=list)
 
     @property
     def good(self) -> bool:
-        """Whether every promise held."""
+        """Whether all checks passed."""
         return not (self.lost or self.altered or self.unexpected_duplicates or self.problem)
 
 
@@ -142,10 +144,10 @@ def run(
     patience: float,
     package: Path | None = None,
 ) -> Outcome:
-    """Does one run against a running server, which runs again when this returns.
+    """Executes a plan against a running server and leaves the server running.
 
-    :param patience: seconds without any progress after which the run is given up
-    :param package: directory with another ``questdb_sf``, see :class:`Driver`
+    :param patience: seconds without progress before the run is aborted
+    :param package: directory with an alternative ``questdb_sf``; see :class:`Driver`
     """
     return _Run(plan, server, work, patience, package).run()
 
@@ -172,7 +174,7 @@ class _Run:
             self.source,
             {
                 "spark.master": MASTERS.get(plan.scenario, "local[2]"),
-                # Two tasks a micro-batch, although its file is small.
+                # Run two tasks per micro-batch, even though its file is small.
                 "spark.sql.files.minPartitionNum": "2",
                 "spark.sql.files.openCostInBytes": "1",
             },
@@ -221,15 +223,15 @@ class _Run:
                 self.victim.stop(self.patience)
             except (DriverEnded, TimeoutError) as error:
                 self.outcome.problem = str(error)
-        self.server.resume()  # where a blow was given up while it was stopped
+        self.server.resume()  # in case the run was aborted while the server was frozen
         self._judge()
         self.outcome.seconds = round(time.monotonic() - began, 1)
         return self.outcome
 
-    # What happens
+    # Actions
 
     def _feed(self, files: int) -> None:
-        """So many files are there from now on."""
+        """Extends the feed to ``files`` files."""
         add_files(self.source, self.fed, files, FILE_ROWS)
         self.fed = max(self.fed, files)
 
@@ -237,7 +239,7 @@ class _Run:
         self._feed(blow.after + AHEAD)
         self._await(f"{blow.after} files committed", lambda: self._committed(PLAIN) >= blow.after)
         time.sleep(blow.wait)
-        # In this order: what is written after the look at the slots belongs to no file that was committed before.
+        # Order matters: frames written after the slot scan must not belong to a file counted as committed.
         committed = self._committed(PLAIN)
         waiting = self._waiting()[PLAIN]
         if blow.cut:
@@ -248,7 +250,9 @@ class _Run:
         if blow.cut:
             time.sleep(blow.heal)
             self.reach.heal()
-            self.begun = self._begun(PLAIN)  # what was begun meanwhile may have met the cut
+            self.begun = self._begun(
+                PLAIN
+            )  # the cut may also affect batches started since the kill
         self.may_repeat.update(number for frame in waiting for number in frame)
         self.may_repeat.update(range(committed * FILE_ROWS, self.begun * FILE_ROWS))
 
@@ -257,14 +261,14 @@ class _Run:
         self._await(f"{wanted} files committed", lambda: self._committed(PLAIN) >= wanted)
 
     def _await_under_way(self, unreachable: bool) -> None:
-        """Where all is written already there is nothing to wait for; the counts will say so."""
+        """Waits until data is in flight, or until all files are written. The counts show which it was."""
 
         def look() -> bool:
             if self._all_committed():
-                self._feed(min(self.fed + 1, FILES))  # what there was went through
+                self._feed(min(self.fed + 1, FILES))  # all files so far are committed
             if self.plan.mode == "store":
                 return any(self._waiting().values())
-            # Out of reach, or stopped: what is open cannot be acknowledged.
+            # An unreachable or frozen server cannot acknowledge an open micro-batch.
             return any(self._open_rows().values()) and (unreachable or self._at_server() != 0)
 
         self._await("something is under way", lambda: look() or self._committed(PLAIN) == FILES)
@@ -301,7 +305,7 @@ class _Run:
         self.reach.heal()
 
     def _note(self, at_server: int | None) -> None:
-        """Just after a blow."""
+        """Records the in-flight data right after a kill."""
         self.begun = self._begun(PLAIN)
         found = at_server
         if self.plan.mode == "store":
@@ -309,7 +313,7 @@ class _Run:
         kill = Kill(self._committed(PLAIN), found, sum(self._open_rows().values()))
         self.outcome.kills.append(asdict(kill))
 
-    # What is there
+    # Observations
 
     def _committed(self, kind: str) -> int:
         return files_logged(self.victim.checkpoint(kind), "commits")
@@ -318,11 +322,11 @@ class _Run:
         return files_logged(self.victim.checkpoint(kind), "offsets")
 
     def _all_committed(self) -> bool:
-        """Of those that there are."""
+        """Whether both queries have committed every file fed so far."""
         return all(self._committed(kind) == self.fed for kind in (KEYED, PLAIN))
 
     def _open_rows(self) -> dict[str, int]:
-        """Of micro-batches that were begun and not committed, by kind of table."""
+        """Counts the rows in started but uncommitted micro-batches, by kind of table."""
         rows = {}
         for kind in (KEYED, PLAIN):
             committed = self._committed(kind)
@@ -330,11 +334,11 @@ class _Run:
         return rows
 
     def _at_server(self) -> int | None:
-        """Frames that the server took and did not acknowledge on connections that are open, if it says that."""
+        """Counts the unacknowledged frames on the server's open connections, if it reports them."""
         return frames_of(self.reach.rows_unacked())
 
     def _waiting(self) -> dict[str, list[list[int]]]:
-        """Ids in frames above the watermarks of the slots, a list a frame, by kind of table."""
+        """Returns the row ids of each frame above a slot's watermark, by kind of table."""
         found = unacked_ids(self.slots)
         return {kind: found.get(table, []) for kind, table in self.tables.items()}
 
@@ -353,14 +357,14 @@ class _Run:
         if progress != self.progress:
             self.progress, self.moved = progress, time.monotonic()
         if time.monotonic() - self.moved > self.patience:
-            raise TimeoutError(f"nothing went on for {self.patience:.0f} s: {what}")
+            raise TimeoutError(f"no progress for {self.patience:.0f} s: {what}")
 
     def _judge(self) -> None:
         keyed, plain = (
             Verdict.of(self.server, self.tables[kind], range(ROWS)) for kind in (KEYED, PLAIN)
         )
         if self.outcome.problem:
-            # Given up: what is not there yet is not lost.
+            # The run was aborted, so missing rows do not count as lost.
             missing = len(keyed.lost) + len(plain.lost)
             self.outcome.problem += f"; {missing} rows of both tables were not there yet"
         else:
@@ -373,7 +377,7 @@ class _Run:
             self.outcome.examples = keyed.examples() + plain.examples()
         if strange:
             self.outcome.examples.append(
-                f"{plain.table}: no reason to be there twice: {len(strange)}, first {strange[:3]}"
+                f"{plain.table}: unexpected duplicates: {len(strange)}, first {strange[:3]}"
             )
         for failed in sorted(self.slots.glob("*/.failed")):
             self.outcome.problem = (
@@ -383,5 +387,5 @@ class _Run:
 
 
 def frames_of(rows: int | None) -> int | None:
-    """How many frames so many rows are: each file is cut into tasks of whole frames, but for the last of a task."""
+    """Estimates the frame count for ``rows``. Every frame is full except the last one of a task."""
     return None if rows is None else -(-rows // FRAME_ROWS)

@@ -1,7 +1,7 @@
-"""What a kill run does to the server besides killing it, and what it may ask of it.
+"""Lets a kill run make the server unreachable and query its unacknowledged rows.
 
-The test server can be told to stay out of reach and to acknowledge late, and it says what it has not acknowledged. Any
-other server is frozen instead, acknowledges as it likes, and says nothing.
+The test server can refuse connections, delay acks and report unacknowledged rows. Other servers can do none of this, so
+they are frozen instead.
 """
 
 from __future__ import annotations
@@ -13,19 +13,19 @@ from harness.server import ServerProcess
 
 
 class Reach(Protocol):
-    """Whether the sink can reach the server, and what waits there."""
+    """Controls whether the sink can reach the server, and reports unacknowledged rows."""
 
     def cut(self) -> None:
-        """The server is out of reach from now on."""
+        """Makes the server unreachable."""
 
     def heal(self) -> None:
-        """It is within reach, as at the start of a run."""
+        """Makes the server reachable, as at the start of a run."""
 
     def rows_unacked(self) -> int | None:
-        """Rows that it took and did not acknowledge on connections that are open; None where it does not say."""
+        """Counts the received but unacknowledged rows on open connections. None if unknown."""
 
     def rows_unacked_when_killed(self) -> int | None:
-        """The same as of its last end."""
+        """Like :meth:`rows_unacked`, but at the time the server last exited."""
 
 
 class _Scripted:
@@ -64,5 +64,5 @@ class _Frozen:
 
 
 def reach(server: ServerProcess, ack_delay_millis: int) -> Reach:
-    """For the server at hand; only the test server keeps to the delay."""
+    """Returns the implementation for the selected server. Only the test server honours the delay."""
     return _Scripted(server, ack_delay_millis) if servers.scriptable() else _Frozen(server)

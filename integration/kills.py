@@ -1,10 +1,12 @@
-"""``make kills``: drivers, executors and servers are killed with SIGKILL while two queries write, and nothing is lost.
+"""``make kills``: sends SIGKILL to drivers, executors and servers mid-stream, and checks that no row is lost.
 
-Every run is some kills of one of ``driver`` (``local[2]``), ``executor`` (of ``local-cluster[2,1,1024]``), ``server``,
-with ``commit_on=ack`` or ``store``, and has a seed; see :mod:`integration.kill_run`. Finished runs are kept in
-``build/kills.json`` (``kills-source.json`` with SERVER=source) and not repeated while the code they cover is the same;
-the table says which commit they came from.
-Progress and table go to standard error, one JSON line to standard output. Exit status 0 when every promise held.
+Each run has a seed, uses ``commit_on=ack`` or ``store``, and repeatedly kills one kind of process: the ``driver``
+(``local[2]``), an ``executor`` (``local-cluster[2,1,1024]``) or the ``server``. See :mod:`integration.kill_run`.
+
+Results are cached in ``build/kills.json`` (``kills-source.json`` with SERVER=source). A passed run is skipped until the
+code it covers changes; the table shows the commit it ran on.
+
+Prints progress and the table to stderr, and one JSON line to stdout. Exits 0 if all checks pass.
 """
 
 from __future__ import annotations
@@ -52,21 +54,21 @@ def main(arguments: list[str] | None = None) -> int:
     class_archives.use_in_children()
     parser = argparse.ArgumentParser(prog="kills", description=(__doc__ or "").splitlines()[0])
     parser.add_argument(
-        "--scenario", action="append", choices=SCENARIOS, help="only this; again for more"
+        "--scenario", action="append", choices=SCENARIOS, help="run only this scenario; repeatable"
     )
-    parser.add_argument("--mode", action="append", choices=MODES, help="only this commit_on")
+    parser.add_argument("--mode", action="append", choices=MODES, help="run only this commit_on")
     parser.add_argument(
         "--runs",
         type=int,
-        help=f"runs of {KILLS} kills, of each scenario and mode (default: {RUNS})",
+        help=f"runs of {KILLS} kills per scenario and mode (default: {RUNS})",
     )
-    parser.add_argument("--seed", type=int, default=1, help="of the first run; the others follow")
+    parser.add_argument("--seed", type=int, default=1, help="first seed; later runs count up")
     parser.add_argument("--again", action="store_true", help="repeat finished runs as well")
     parser.add_argument(
         "--patience",
         type=float,
         default=120,
-        help="seconds without any progress after which a run is given up",
+        help="seconds without progress before a run is aborted",
     )
     chosen = parser.parse_args(arguments)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -85,7 +87,7 @@ def run_all(plans: list[Plan], again: bool, patience: float) -> int:
     """Runs the unfinished work and reports all results; returns the exit status."""
     book = Book(STATE)
     todo = [plan for plan in plans if again or not book.has(plan)]
-    say(f"{len(plans)} runs, {len(plans) - len(todo)} of them finished before on the same code")
+    say(f"{len(plans)} runs, {len(plans) - len(todo)} already passed on this code")
     if todo:
         KEPT.mkdir(exist_ok=True)
         with running_server(Path(tempfile.mkdtemp(prefix="server-", dir=KEPT))) as server:
@@ -105,19 +107,21 @@ def run_all(plans: list[Plan], again: bool, patience: float) -> int:
 
 @contextmanager
 def alone(lock: Path) -> Iterator[None]:
-    """Holds a lock file, so that no second program of this kind works in the same directories."""
+    """Holds a lock file, so that two instances never use the same directories."""
     lock.parent.mkdir(parents=True, exist_ok=True)
     with lock.open("w") as held:
         try:
             fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise SystemExit(f"error: {lock} is held by another run: wait for its end") from None
+            raise SystemExit(
+                f"error: {lock} is held by another run: wait for it to finish"
+            ) from None
         yield
 
 
 @contextmanager
 def running_server(folder: Path) -> Iterator[ServerProcess]:
-    """One server for all runs; its root goes at the end."""
+    """Runs one server for all runs, then deletes its root."""
     server = servers.new_server(folder / "root")
     try:
         yield server.start()
@@ -129,7 +133,7 @@ def running_server(folder: Path) -> Iterator[ServerProcess]:
 def one(
     plan: Plan, server: ServerProcess, kept: Path, patience: float, package: Path | None = None
 ) -> Outcome:
-    """One run in a directory of its own below ``kept``, which stays where the run failed."""
+    """Executes one run in its own directory under ``kept``. Keeps the directory if the run fails."""
     work = kept / f"{plan.scenario}-{plan.mode}-{plan.seed}"
     shutil.rmtree(work, ignore_errors=True)
     work.mkdir(parents=True)
@@ -145,7 +149,7 @@ def one(
 
 
 def describe(plan: Plan, outcome: Outcome) -> str:
-    """Some lines for people, more where something is wrong."""
+    """Formats a run's result, with details of any failure."""
     text = (
         f"{plan.scenario} {plan.mode} seed {plan.seed}: {len(outcome.kills)} kills, lost {outcome.lost}, "
         f"altered {outcome.altered}, unexpected duplicates {outcome.unexpected_duplicates}, "
@@ -161,14 +165,14 @@ def describe(plan: Plan, outcome: Outcome) -> str:
 
 
 def circumstances(blow: Blow) -> str:
-    """What was done to the server before the blow."""
+    """Describes the server's state before the kill."""
     if blow.cut:
         return f", server out of reach for {blow.cut:.1f} s"
     return f", server stopped for {blow.pause:.1f} s" if blow.pause else ""
 
 
 class Book:
-    """The file of finished runs. An entry counts while the code it covers is the same, and the run was good."""
+    """The cache of finished runs. An entry is reused only if the run passed and the covered code is unchanged."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -178,12 +182,12 @@ class Book:
         try:
             self._runs = json.loads(path.read_text(encoding="utf-8"))
         except FileNotFoundError:
-            pass  # the first time
+            pass  # first run
         except ValueError as error:
-            say(f"{path} is damaged, every run is done again: {error}")
+            say(f"{path} is damaged, repeating all runs: {error}")
 
     def has(self, plan: Plan) -> bool:
-        """Whether a plan was run to a good end on this code."""
+        """Whether this plan has already passed on the current code."""
         entry = self._runs.get(_key(plan.scenario, plan.mode, plan.seed))
         return entry is not None and entry["code"] == self._code and entry["good"]
 
@@ -202,7 +206,7 @@ class Book:
         beside.replace(self._path)
 
     def entry(self, plan: Plan) -> dict[str, Any]:
-        """What is known of a plan that was run."""
+        """Returns the recorded result of a plan."""
         return self._runs[_key(plan.scenario, plan.mode, plan.seed)]
 
 
@@ -211,7 +215,7 @@ def _key(scenario: str, mode: str, seed: int) -> str:
 
 
 def code() -> str:
-    """A hash of all files whose change asks for new runs."""
+    """Hashes the files whose changes invalidate cached runs."""
     digest = hashlib.sha256()
     for name in COVERED:
         path = REPOSITORY / name
@@ -226,7 +230,7 @@ def code() -> str:
 
 
 def commit() -> str:
-    """The commit of the moment, with ``+`` where the tree differs from it."""
+    """Returns the current commit, followed by ``+`` if the work tree is dirty."""
     try:
         answer = subprocess.run(
             ["git", "describe", "--always", "--dirty=+", "--abbrev=10"],
@@ -244,7 +248,7 @@ COUNTS = ("rows", "lost", "altered", "unexpected_duplicates", "duplicates")
 
 
 def table(entries: Iterable[dict[str, Any]]) -> Iterator[str]:
-    """One line a scenario and mode, with the sums, the commits and the seeds."""
+    """Yields one line per scenario and mode, with totals, seeds and commits."""
     groups: dict[tuple[str, str], list[dict[str, Any]]] = {}
     for entry in entries:
         groups.setdefault((entry["scenario"], entry["mode"]), []).append(entry)
@@ -265,18 +269,18 @@ def table(entries: Iterable[dict[str, Any]]) -> Iterator[str]:
 
 
 def frames_at_kills(entries: Iterable[dict[str, Any]]) -> list[int]:
-    """How many frames were unacknowledged, kill by kill where that is known."""
+    """Returns the unacknowledged frame count at each kill, skipping unknown counts."""
     found = (kill["frames"] for entry in entries for kill in entry["kills"])
     return [frames for frames in found if frames is not None]
 
 
 def number(count: int | None) -> str:
-    """What is not known is a dash."""
+    """Formats a count, or a dash if it is unknown."""
     return "-" if count is None else str(count)
 
 
 def sums_of(entries: list[dict[str, Any]]) -> dict[str, Any]:
-    """What is added up over runs."""
+    """Returns the totals of the given runs."""
     frames = frames_at_kills(entries)
     return {
         "kills": sum(len(entry["kills"]) for entry in entries),
@@ -291,7 +295,7 @@ def sums_of(entries: list[dict[str, Any]]) -> dict[str, Any]:
 
 
 def summary(entries: list[dict[str, Any]]) -> dict[str, Any]:
-    """The JSON line."""
+    """Returns the fields of the JSON summary."""
     return {
         "server": servers.kind(),
         "scenarios": len({(entry["scenario"], entry["mode"]) for entry in entries}),
@@ -304,7 +308,7 @@ def summary(entries: list[dict[str, Any]]) -> dict[str, Any]:
 
 
 def say(text: str) -> None:
-    """Progress for people."""
+    """Prints a progress line to stderr."""
     print(text, file=sys.stderr, flush=True)
 
 

@@ -1,4 +1,4 @@
-"""The rows that integration and kill runs write, and the verdict on a table by SQL."""
+"""Generates the rows for integration and kill runs, and verifies tables with SQL."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ STILL_SECONDS = 20
 
 
 def row(number: int) -> dict[str, Any]:
-    """Row ``number``: every column a function of the number, some of them null now and then."""
+    """Returns a row whose values, including occasional nulls, are derived from ``number``."""
     minutes, millis = divmod(number, 60_000)
     return {
         "id": number,
@@ -34,20 +34,20 @@ def row(number: int) -> dict[str, Any]:
 
 
 def make_feed(directory: Path, files: int, size: int) -> Feed:
-    """So many files, to be read in their order; file f holds the rows from f · size on."""
+    """Creates a feed of ``files`` ordered files. File f starts at row f * size."""
     feed = Feed(directory, SCHEMA)
     add_files(feed, 0, files, size)
     return feed
 
 
 def designated(questdb: QuestDb, table: str) -> str:
-    """The name of a table's designated timestamp; ours for a table that does not exist."""
+    """Returns the name of a table's designated timestamp, or ``ts`` if the table does not exist."""
     found = questdb.sql(f"SELECT designatedTimestamp FROM tables() WHERE table_name = '{table}'")
     return str(found[0][0]) if found else COLUMNS[-1]
 
 
 def distinct(questdb: QuestDb, table: str) -> int:
-    """Rows of different numbers that a table shows; 0 while it does not exist."""
+    """Counts the distinct ids in a table. Returns 0 if the table does not exist."""
     if questdb.count(table) == 0:
         return 0
     return int(questdb.sql(f"SELECT count_distinct(id) FROM '{table}'")[0][0])
@@ -60,10 +60,11 @@ def await_rows(
     moving: Callable[[], bool],
     seconds: float = 150,
 ) -> None:
-    """Until the tables show so many different rows.
+    """Waits until each table has ``rows`` distinct rows.
 
-    Returns as well when they stand still for :data:`STILL_SECONDS` and nothing is moving any more: what is missing then
-    does not come, and is for the verdict. :class:`TimeoutError` when nothing comes for so many seconds that should.
+    Also returns if the counts are unchanged and ``moving`` is false for :data:`STILL_SECONDS`. The missing rows will
+    then never arrive, and the verdict reports them. Raises :class:`TimeoutError` if rows are pending but none arrives
+    for ``seconds``.
     """
     names = list(tables)
     began = since = time.monotonic()
@@ -82,13 +83,13 @@ def await_rows(
 
 
 def add_files(feed: Feed, first: int, last: int, size: int) -> None:
-    """Files ``first`` to ``last - 1``."""
+    """Adds files ``first`` to ``last - 1`` to the feed."""
     for file in range(first, last):
         feed.add(row(number) for number in range(file * size, (file + 1) * size))
 
 
 def unacked_ids(sf_dir: Path) -> dict[str, list[list[int]]]:
-    """Ids in frames above the watermarks of the slots in a directory, by table, a list a frame."""
+    """Returns the row ids of each frame above a slot's watermark, by table."""
     found: dict[str, list[list[int]]] = {}
     for slot in sf_dir.glob("*/"):
         acked = slots.watermark(slot)
@@ -103,7 +104,7 @@ def unacked_ids(sf_dir: Path) -> dict[str, list[list[int]]]:
 
 @dataclass(frozen=True)
 class Verdict:
-    """A table against the rows that it was fed, all by SQL."""
+    """The result of comparing a table with the rows that were fed to it."""
 
     table: str
     fed: int
@@ -112,13 +113,13 @@ class Verdict:
     altered: list[list[Any]]
     """Rows that differ in a column, or were never fed."""
     repeated: list[int]
-    """Numbers of rows that are there more than once."""
+    """Ids that occur more than once."""
     surplus: int
-    """Copies of rows besides the first."""
+    """The total number of extra copies."""
 
     @staticmethod
     def of(questdb: QuestDb, table: str, fed: Iterable[int]) -> Verdict:
-        """Reads the whole table, every column; one that does not exist is empty."""
+        """Reads and compares the whole table. A missing table counts as empty."""
         wanted = set(fed)
         names = ", ".join([*COLUMNS[:-1], designated(questdb, table)])
         there = questdb.sql(f"SELECT {names} FROM '{table}'") if questdb.count(table) else []
@@ -134,7 +135,7 @@ class Verdict:
         )
 
     def examples(self) -> list[str]:
-        """What is wrong, whether or not it may be: one line a kind."""
+        """Returns one line per kind of mismatch, including permitted duplicates."""
         found: dict[str, list[Any]] = {
             "lost": self.lost,
             "altered": self.altered,

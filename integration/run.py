@@ -1,6 +1,6 @@
-"""``make integration``: all scenarios against a QuestDB in a container, a table for people, one JSON line last.
+"""``make integration``: runs all scenarios against QuestDB in a container. Prints a table, then one JSON line.
 
-``ARGS`` go to pytest: ``ARGS="-k sigkill"``. What each scenario counted is in ``build/integration.json`` as well.
+``ARGS`` are passed to pytest, e.g. ``ARGS="-k sigkill"``. The counts are also saved in ``build/integration.json``.
 """
 
 from __future__ import annotations
@@ -30,13 +30,13 @@ def main() -> int:
 
 
 def run_pytest(arguments: list[str]) -> int:
-    """Its exit status. Ends only when it has, also at an interrupt: it has containers and processes to end."""
+    """Runs pytest and returns its exit status. On interrupt, waits for it to stop its containers and processes."""
     command = [sys.executable, "-m", "pytest", "-v", "-rN", "--timeout=600", "integration"]
     process = subprocess.Popen(
         [*command, *arguments],
         cwd=REPOSITORY,
-        stdout=sys.stderr,  # progress goes where people read it; standard output has the JSON line only
-        start_new_session=True,  # an interrupt at the keyboard reaches it once, from here
+        stdout=sys.stderr,  # stdout is reserved for the JSON line
+        start_new_session=True,  # Ctrl-C reaches pytest only once, forwarded below
     )
     try:
         return process.wait()
@@ -47,7 +47,7 @@ def run_pytest(arguments: list[str]) -> int:
 
 
 def table(lines: list[dict[str, Any]]) -> Iterator[str]:
-    """One line a scenario and mode: everything in it was counted by SQL, but frames and reconnects."""
+    """Yields one line per scenario and mode. Row counts come from SQL, frame counts from the sink."""
     columns = [
         ("scenario", "scenario", -24),
         ("mode", "commit_on", -5),
@@ -68,12 +68,12 @@ def table(lines: list[dict[str, Any]]) -> Iterator[str]:
     for line in lines:
         cells = (f"{line.get(key, '-')!s:{'<' if w < 0 else '>'}{abs(w)}}" for _, key, w in columns)
         yield " ".join(cells) + ("" if line.get("passed") else "  FAILED")
-    yield "with keys: rows there, and those missing, different in any column, or there twice (differing)"
-    yield "without keys: rows there; twice: copies besides the first; may be: rows that were sent again"
+    yield "with keys: rows in the table; differing: rows that are missing, altered or duplicated"
+    yield "without keys: rows in the table; twice: duplicates; may be: duplicates that replays allow"
 
 
 def summary(lines: list[dict[str, Any]], status: int) -> dict[str, Any]:
-    """The JSON line; a scenario that failed before it could count is in ``failed`` only."""
+    """Returns the JSON summary. A scenario that failed before verification contributes no row counts."""
     return {
         "scenarios": len({line["scenario"] for line in lines}),
         "runs": len(lines),

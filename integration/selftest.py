@@ -1,10 +1,10 @@
-"""``make selftest``: proofs that cannot fail prove nothing. Plants faults in the engine and sees that the proofs fail.
+"""``make selftest``: injects faults into the engine and checks that the tests detect them.
 
-Each fault goes into a copy of one source file below ``build/selftest``; its classes take the place of the product's in
-jars of their own (kill runs, scenarios, demo, drops) or come before them on the class path (JUnit). Nothing else is
-changed. First every proof has to pass without a fault; then each has to fail with every fault that it is there for.
-Progress and table go to standard error, one JSON line to standard output. Exit status 0 only when every fault was
-caught.
+Each fault is applied to a copy of one source file under ``build/selftest``. The compiled classes replace the originals
+in copies of the jars (kill runs, scenarios, demo, drops) or precede them on the class path (JUnit). Nothing else
+changes. Every proof (test run) must first pass without a fault, then fail with each fault that lists it.
+
+Prints progress to stderr and one JSON line to stdout. Exits 0 only if every fault is caught.
 """
 
 from __future__ import annotations
@@ -37,23 +37,23 @@ WORK = REPOSITORY / "build/selftest"
 KILL_PATIENCE, DEMO_PATIENCE, SCENARIO_PATIENCE, JUNIT_PATIENCE = 120, 240, 400, 180
 DROPS_PATIENCE = 360
 END_SECONDS = 60
-"""For a proof that was not done in time, to end what it started."""
+"""How long a timed-out proof may take to clean up."""
 
 
 class NotPlanted(Exception):
-    """A fault that does not fit the code, or does not compile."""
+    """A fault no longer matches the source, or does not compile."""
 
 
 class NoVerdict(Exception):
-    """A proof that failed without having found anything wrong with the rows: that says nothing about a fault."""
+    """A proof failed without finding wrong rows, so the result is inconclusive."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="selftest", description=(__doc__ or "").splitlines()[0])
     parser.add_argument(
-        "--fault", action="append", help="only faults whose name has this text; again for more"
+        "--fault", action="append", help="only faults whose name contains this text; repeatable"
     )
-    parser.add_argument("--list", action="store_true", help="name the faults and plant none")
+    parser.add_argument("--list", action="store_true", help="list the faults and exit")
     chosen = parser.parse_args(arguments)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     faults = [f for f in FAULTS if not chosen.fault or any(text in f.name for text in chosen.fault)]
@@ -72,7 +72,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 class Selftest:
-    """The run: what it needs is started when the first proof asks for it, and ends with the stack."""
+    """One selftest run. Resources start on first use and close with the stack."""
 
     def __init__(self, stack: ExitStack) -> None:
         self._stack = stack
@@ -80,7 +80,7 @@ class Selftest:
         self._java: dict[str, Any] = {}
 
     def run(self, faults: Sequence[Fault]) -> dict[str, Any]:
-        """All baselines, then all faults."""
+        """Runs all baselines, then all faults."""
         self._java = engine_tests()
         broken = []
         for proof in baselines(faults):
@@ -121,9 +121,9 @@ class Selftest:
         return self._failure(proof, classes), time.monotonic() - began
 
     def _failure(self, proof: Proof, classes: Path | None) -> str | None:
-        """Runs a proof with faulty classes or with none, and says how it failed, None when it passed.
+        """Runs a proof with or without faulty classes. Returns a description of the failure, or None if it passed.
 
-        :raises NoVerdict: when it ended otherwise
+        :raises NoVerdict: if the result is inconclusive
         """
         if isinstance(proof, JUnit):
             return junit(proof, self._java, classes)
@@ -146,9 +146,9 @@ class Selftest:
 
 
 def plant(faults: Iterable[Fault], root: Path, classpath: str) -> Path:
-    """Compiles files with a fault in each, below ``root``; the directory of the classes.
+    """Applies one fault per file and compiles the copies under ``root``. Returns the class directory.
 
-    :raises NotPlanted: if the code has changed, so that a fault has no place in it
+    :raises NotPlanted: if a fault no longer matches the source, or does not compile
     """
     classes, sources = root / "classes", root / "src"
     classes.mkdir(parents=True)
@@ -157,7 +157,7 @@ def plant(faults: Iterable[Fault], root: Path, classpath: str) -> Path:
         text = (REPOSITORY / fault.file).read_text(encoding="utf-8")
         if text.count(fault.old) != 1:
             raise NotPlanted(
-                f"{fault.file} holds {text.count(fault.old)} times what is to be replaced"
+                f"{fault.file} contains the snippet {text.count(fault.old)} times, expected once"
             )
         faulty = text.replace(fault.old, fault.new)
         (sources / Path(fault.file).name).write_text(faulty, encoding="utf-8")
@@ -172,7 +172,7 @@ def plant(faults: Iterable[Fault], root: Path, classpath: str) -> Path:
 
 
 def wrong_rows(proof: Proof, told: Mapping[str, Any], problem: str) -> str:
-    """How many rows a proof found wrong; :class:`NoVerdict` with the problem that it had where none was."""
+    """Formats the counts of wrong rows. Raises :class:`NoVerdict` with ``problem`` if there are none."""
     counts = {name: told.get(name, 0) for name in ("lost", "altered", "unexpected_duplicates")}
     if not any(counts.values()):
         raise NoVerdict(f"{label(proof)} failed, and no row was wrong: {problem[-500:]}")
@@ -180,7 +180,7 @@ def wrong_rows(proof: Proof, told: Mapping[str, Any], problem: str) -> str:
 
 
 def baselines(faults: Sequence[Fault]) -> list[Proof]:
-    """Every proof once; JUnit classes together, in one JVM."""
+    """Returns the distinct proofs, with all JUnit classes merged to run in one JVM."""
     proofs: list[Proof] = []
     classes: list[str] = []
     for proof in (proof for fault in faults for proof in fault.proofs):
@@ -192,7 +192,7 @@ def baselines(faults: Sequence[Fault]) -> list[Proof]:
 
 
 def label(proof: Proof) -> str:
-    """A proof's name for people."""
+    """Returns a proof's display name."""
     if isinstance(proof, JUnit):
         return "JUnit " + " ".join(name.rsplit(".", 1)[1] for name in proof.classes)
     if isinstance(proof, Demo):
@@ -205,7 +205,7 @@ def label(proof: Proof) -> str:
 
 
 def build_tool(*command: str) -> subprocess.CompletedProcess[str]:
-    """Runs a program with the JDK and the helpers of the build."""
+    """Runs a command with the JDK and shell functions from tools/env.sh."""
     return subprocess.run(
         ["bash", "-c", '. tools/env.sh && "$@"', "-", *command],
         cwd=REPOSITORY,
@@ -216,7 +216,7 @@ def build_tool(*command: str) -> subprocess.CompletedProcess[str]:
 
 
 def engine_tests() -> dict[str, Any]:
-    """Compiles the engine and its tests; gives class path and JVM arguments of its tests."""
+    """Compiles the engine and its tests. Returns the tests' class path and JVM arguments."""
     made = build_tool("run_gradle", "-q", ":questdb-sf-engine:junitCommand")
     lines = [line for line in made.stdout.splitlines() if line.startswith("{")]
     if made.returncode or not lines:
@@ -225,7 +225,7 @@ def engine_tests() -> dict[str, Any]:
 
 
 def junit(proof: JUnit, java: dict[str, Any], classes: Path | None) -> str | None:
-    """Runs test classes of the engine with the faulty classes in front."""
+    """Runs engine tests with the faulty classes first on the class path."""
     path = java["classpath"] if classes is None else f"{classes}{os.pathsep}{java['classpath']}"
     temporary = WORK / "tmp"
     temporary.mkdir(exist_ok=True)
@@ -255,7 +255,7 @@ def junit(proof: JUnit, java: dict[str, Any], classes: Path | None) -> str | Non
 
 
 def variant(classes: Path) -> Path:
-    """A directory with a ``questdb_sf`` whose jars have the faulty classes, for PYTHONPATH."""
+    """Copies ``questdb_sf`` with the faulty classes in its jars. Returns the directory to put on PYTHONPATH."""
     package = classes.parent / "python"
     if package.exists():
         return package
@@ -347,7 +347,7 @@ def drops(proof: Drops, package: Path | None) -> str | None:
 def bounded(
     command: Sequence[str], folder: Path, environment: dict[str, str], seconds: float
 ) -> tuple[int | None, str]:
-    """Runs a program and all that it starts; exit status, None if it was not done in time, and what it printed."""
+    """Runs a program with a time limit. Returns its exit status (None on timeout) and its output."""
     process = subprocess.Popen(
         command,
         cwd=folder,
@@ -367,7 +367,7 @@ def bounded(
 
 
 def end(process: subprocess.Popen[str]) -> None:
-    """An interrupt, at which it ends what it has elsewhere, containers; then SIGKILL for what is left of its group."""
+    """Sends SIGINT so that the process can remove its containers, then kills the rest of its group."""
     if process.poll() is None:
         process.send_signal(signal.SIGINT)
         with contextlib.suppress(subprocess.TimeoutExpired):

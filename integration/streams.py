@@ -1,4 +1,4 @@
-"""The two streams of a scenario, which write the same rows into a table with keys and into one without."""
+"""A scenario's two streams. They write the same rows to one table with dedup keys and one without."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from harness.spark import Feed, eventually, files_logged, live_metrics, metric, 
 KEYED, PLAIN = "with_keys", "without_keys"
 FRAME_ROWS = 5
 PACE = "java_method('java.lang.Thread', 'sleep', 10L) = 'null'"
-"""Rows come one by one and not a micro-batch at once, so that frames are on their way most of the time."""
+"""Delays each row, so that frames are in flight most of the time."""
 
 
 class Streams:
-    """The two queries of a scenario and what the sink says of them."""
+    """A scenario's two queries and their sink metrics."""
 
     def __init__(self, spark: Any, source: Feed, work: Path, addr: str, commit_on: str) -> None:
         self._spark = spark
@@ -30,29 +30,29 @@ class Streams:
         }
 
     def alive(self) -> bool:
-        """Raises the error of a query that ended."""
+        """Returns True, or raises the error of a failed query."""
         for query in self.queries.values():
             if (error := query.exception()) is not None:
                 raise error
         return True
 
     def metric(self, name: str) -> int:
-        """Of both queries together."""
+        """Sums a metric over both queries."""
         return sum(metric(query, name) for query in self.queries.values())
 
     def moving(self, files: int) -> bool:
-        """Whether something is still to come of so many files; raises the error of a query that ended."""
+        """Whether any of the first ``files`` files is uncommitted or undelivered. Raises if a query failed."""
         return self.alive() and (
             any(files_logged(path, "commits") < files for path in self._checkpoints.values())
             or self.metric("undelivered_rows") > 0
         )
 
     def begun(self) -> int:
-        """Files that micro-batches of both queries were begun with."""
+        """Counts the files that both queries have started to process."""
         return min(files_logged(path, "offsets") for path in self._checkpoints.values())
 
     def await_unacked(self) -> int:
-        """Until frames wait that nobody has acknowledged, while nobody can; how many they are."""
+        """Waits for unacknowledged frames during an outage and returns their count."""
         return int(
             eventually(
                 "frames wait",
@@ -62,16 +62,16 @@ class Streams:
         )
 
     def on_their_way(self) -> int:
-        """Frames that were sent and not acknowledged."""
+        """Counts the frames in flight."""
         sent, acked = live_metrics(self._spark, "frames_sent", "frames_acked")
         return sent - acked
 
     def quiet(self) -> bool:
-        """Whether every frame that was written is acknowledged; raises the error of a query that ended."""
+        """Whether every written frame is acknowledged. Raises if a query failed."""
         return self.alive() and live_metrics(self._spark, "unacked_frames") == [0]
 
     def stop(self) -> None:
-        """Both, when everything that they took is acknowledged."""
+        """Waits until all rows are acknowledged, then stops both queries."""
         eventually(
             "nothing is undelivered", lambda: self.metric("undelivered_rows") == 0, pause=0.5
         )
@@ -80,7 +80,7 @@ class Streams:
 
 
 def sink_options(addr: str, work: Path, commit_on: str) -> dict[str, dict[str, Any]]:
-    """Of both queries, by table."""
+    """Returns the options of both queries, by table."""
     options = {
         "addr": addr,
         "timestamp": "ts",

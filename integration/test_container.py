@@ -1,7 +1,7 @@
-"""Each scenario: two queries write the same rows, into a table with keys and into one without, and something happens to
-the database in its container. Afterwards the table with keys must hold every row once, column by column as it was
-fed, and the other one every row at least once, with no more copies than frames were sent again, and none of what was
-acknowledged before.
+"""Disrupts a QuestDB container while two queries write the same rows to tables with and without dedup keys.
+
+The table with keys must end up with every row exactly once and unchanged. The other table must have every row at least
+once. Replayed frames must account for its duplicates, and no row acknowledged before the fault may be duplicated.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ from integration.streams import FRAME_ROWS, KEYED, PLAIN, Streams, sink_options
 
 FILES, SIZE = 20, 100
 FIRST = 5
-"""Files that arrive before anything happens."""
+"""Files delivered before the fault."""
 TOTAL = FILES * SIZE
 IN_FLOW_SECONDS = 1
 PAUSE_SECONDS = 30
 CUT_SECONDS = 8
-"""Longer than the sink's ``ack_timeout_millis``: connections outlive a shorter cut, and nothing is sent again."""
+"""Longer than the sink's ``ack_timeout_millis``. Connections survive a shorter cut, and nothing is replayed."""
 SMALL_FILES = {
-    # Files are allocated ahead; a full disk shows only when the next one is needed, here after some rows.
+    # Files are preallocated, so a full disk only shows when the next file is needed. Make that happen early.
     "QDB_CAIRO_WAL_SEGMENT_ROLLOVER_ROW_COUNT": "100",
     "QDB_CAIRO_WRITER_DATA_APPEND_PAGE_SIZE": "1m",
     "QDB_CAIRO_WAL_WRITER_DATA_APPEND_PAGE_SIZE": "256k",
@@ -47,15 +47,15 @@ BOTH_MODES = pytest.mark.parametrize("commit_on", ["store", "ack"])
 Line = dict[str, Any]
 
 
-# What happens: each returns the container that is there afterwards.
+# Each fault returns the container that is running afterwards.
 
 Fault = Callable[[Container, Streams, Line], Container]
 
 
 def freeze_in_flow(questdb: Container, streams: Streams) -> int:
-    """Freezes the server when frames were sent that it has not acknowledged; how many they are.
+    """Freezes the server with frames in flight and returns their count.
 
-    Between two micro-batches none is on its way: then it goes on, and is frozen again a moment later.
+    No frames are in flight between micro-batches. In that case, unfreezes the server and tries again.
     """
 
     def frozen() -> int:
@@ -72,14 +72,14 @@ def freeze_in_flow(questdb: Container, streams: Streams) -> int:
 
 
 def stop_and_start(questdb: Container, streams: Streams, line: Line) -> Container:
-    """The server is stopped in order, and started again when frames wait for it."""
+    """Stops the server cleanly and restarts it once frames are waiting."""
     questdb.stop()
     line["unacked_frames"] = streams.await_unacked()
     return questdb.start()
 
 
 def sigkill(questdb: Container, streams: Streams, line: Line) -> Container:
-    """The server freezes with frames on their way to it, and is killed; then it is started again."""
+    """Freezes the server with frames in flight, then kills and restarts it."""
     line["on_their_way"] = freeze_in_flow(questdb, streams)
     line["unacked_frames"] = streams.await_unacked()
     questdb.kill()
@@ -87,22 +87,22 @@ def sigkill(questdb: Container, streams: Streams, line: Line) -> Container:
 
 
 def pause(questdb: Container, streams: Streams, line: Line) -> Container:
-    """The server freezes for half a minute: connections stay open and nobody answers."""
+    """Freezes the server for 30 seconds. Connections stay open but get no replies."""
     line["on_their_way"] = freeze_in_flow(questdb, streams)
-    time.sleep(PAUSE_SECONDS)  # the length of the freeze is the scenario
+    time.sleep(PAUSE_SECONDS)  # a fixed duration is part of the scenario
     line["unacked_frames"] = streams.await_unacked()
     questdb.unpause()
     return questdb
 
 
 def restart(questdb: Container, _: Streams, __: Line) -> Container:
-    """The container is restarted on its volume."""
+    """Restarts the container on the same volume."""
     questdb.restart()
     return questdb
 
 
 def new_container(questdb: Container, streams: Streams, line: Line) -> Container:
-    """The container is killed and removed, and a new one gets its volume when frames wait for it."""
+    """Kills and removes the container. Starts a new one on its volume once frames are waiting."""
     questdb.kill()
     questdb.remove()
     line["unacked_frames"] = streams.await_unacked()
@@ -110,11 +110,11 @@ def new_container(questdb: Container, streams: Streams, line: Line) -> Container
 
 
 def network(questdb: Container, streams: Streams, line: Line) -> Container:
-    """The container loses its network and gets it back. What it has received by then it takes, and owes."""
+    """Disconnects and reconnects the network. The server commits the frames it has but cannot acknowledge them."""
     line["on_their_way"] = freeze_in_flow(questdb, streams)
     questdb.disconnect()
     questdb.unpause()
-    time.sleep(CUT_SECONDS)  # the length of the cut is the scenario
+    time.sleep(CUT_SECONDS)  # a fixed duration is part of the scenario
     line["unacked_frames"] = streams.await_unacked()
     questdb.connect()
     return questdb
@@ -126,7 +126,7 @@ FAULTS: list[Fault] = [stop_and_start, sigkill, pause, restart, new_container, n
 @BOTH_MODES
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda f: f.__name__)
 def test_fault(spark: Any, tmp_path: Path, line: Line, fault: Fault, commit_on: str) -> None:
-    """Something happens when a quarter of the rows has arrived and the rest begins to come."""
+    """Injects the fault after a quarter of the rows has arrived, as the rest starts to flow."""
     source = make_feed(tmp_path / "source", FIRST, SIZE)
     with Container() as questdb:
         streams = Streams(spark, source, tmp_path, questdb.addr, commit_on)
@@ -136,7 +136,7 @@ def test_fault(spark: Any, tmp_path: Path, line: Line, fault: Fault, commit_on: 
         after = fault(questdb, streams, line)
         try:
             judge(after, streams, line, range(TOTAL))
-            # Counters come with progress, a moment after the rows.
+            # Counters arrive with the progress report, shortly after the rows.
             eventually("a reconnect", lambda: streams.metric("reconnects_succeeded") >= 1)
             line["reconnects"] = streams.metric("reconnects_succeeded")
             if "on_their_way" in line:
@@ -150,8 +150,9 @@ def test_fault(spark: Any, tmp_path: Path, line: Line, fault: Fault, commit_on: 
 
 @BOTH_MODES
 def test_table_dropped(spark: Any, tmp_path: Path, line: Line, commit_on: str) -> None:
-    """A table dropped in mid-stream is there again, with its keys, and takes all that comes after. Who makes it decides
-    on the name of its timestamp: the sink, or the server for rows that were on their way.
+    """A table dropped mid-stream is recreated with its keys and receives all later rows.
+
+    Its timestamp's name depends on whether the sink recreates it, or the server does for in-flight rows.
     """
     source = make_feed(tmp_path / "source", FIRST, SIZE)
     with Container() as questdb:
@@ -186,19 +187,20 @@ def test_disk_full(spark: Any, tmp_path: Path, line: Line, commit_on: str) -> No
 
 
 def resume(questdb: Container) -> None:
-    """What an operator does about tables that a full disk suspended."""
+    """Resumes the tables that the full disk suspended, as an operator would."""
     for (table,) in questdb.sql("SELECT name FROM wal_tables() WHERE suspended"):
         questdb.sql(f"ALTER TABLE '{table}' RESUME WAL")
 
 
 def fill_disk(questdb: Container) -> None:
-    """To the last byte."""
+    """Fills the disk completely."""
     questdb.shell(f"cat /dev/zero >>{ROOT}/ballast 2>/dev/null || true")
 
 
 def disk_is_full(questdb: Container, streams: Streams) -> str:
-    """How the server shows it: a table is suspended, or frames were refused; empty while it does not. What the server
-    gave free meanwhile, segments that were applied, is filled up again.
+    """Returns the symptom of the full disk (a suspended table or refused frames), or "" if there is none yet.
+
+    Refills any space that the server has freed by deleting applied segments.
     """
     if questdb.sql("SELECT count() FROM wal_tables() WHERE suspended")[0][0]:
         return "suspended table"
@@ -210,7 +212,7 @@ def disk_is_full(questdb: Container, streams: Streams) -> str:
 
 @BOTH_MODES
 def test_spark_killed_in_outage(tmp_path: Path, line: Line, commit_on: str) -> None:
-    """The server is stopped, then Spark dies with what it holds; both come back, Spark from its checkpoints."""
+    """Stops the server, then kills Spark with undelivered rows. Both restart, Spark from its checkpoints."""
     source = make_feed(tmp_path / "source", FIRST, SIZE)
     with Container() as questdb, Driver(tmp_path / "spark", source) as driver:
         options = sink_options(questdb.addr, tmp_path, commit_on)
@@ -227,7 +229,7 @@ def test_spark_killed_in_outage(tmp_path: Path, line: Line, commit_on: str) -> N
         eventually("nothing waits in a slot", lambda: not any(unacked_ids(slots).values()))
         questdb.stop()
         add_files(source, FIRST, FILES, SIZE)
-        # With `store` commits go on, with `ack` the next micro-batch waits.
+        # With `store`, commits continue. With `ack`, the next micro-batch blocks.
         eventually(
             "more is under way",
             partial(
@@ -247,14 +249,14 @@ def test_spark_killed_in_outage(tmp_path: Path, line: Line, commit_on: str) -> N
             TOTAL,
             lambda: not logged("commits", FILES) or any(unacked_ids(slots).values()),
         )
-        # The server got none of it before. A micro-batch that was begun and not committed comes from Spark again, and
-        # what of it was in a slot from there.
+        # The server received nothing during the outage. Only an uncommitted micro-batch can arrive twice: once from the
+        # slot and once from Spark's retry.
         settle(questdb, line, range(TOTAL), committed * SIZE, (begun - committed) * SIZE)
         driver.stop(60)
 
 
 def arrived(questdb: Container, streams: Streams, rows: int) -> None:
-    """Until both tables show so many rows, and all of them are acknowledged: no reason is left to send them again."""
+    """Waits until both tables have ``rows`` rows and all are acknowledged, so that none can be replayed."""
 
     def look(table: str) -> bool:
         return streams.alive() and distinct(questdb, table) >= rows
@@ -271,7 +273,7 @@ def judge(
     fed: Iterable[int],
     meanwhile: Callable[[], None] = lambda: None,
 ) -> None:
-    """Waits for all rows; then everything is there as it was fed, and only what was replayed more than once."""
+    """Waits for all rows, then checks that they are intact and that replays account for all duplicates."""
     numbers = list(fed)
 
     def moving() -> bool:
@@ -294,10 +296,10 @@ def judge(
 
 
 def settle(questdb: Container, line: Line, fed: Iterable[int], once: int, may_repeat: int) -> None:
-    """The verdict on both tables, into the report's line, and asserted.
+    """Verifies both tables and records the counts in the report entry.
 
-    :param once: rows below this number were acknowledged before anything happened: they may not come again
-    :param may_repeat: copies that there may be of the others, in the table without keys
+    :param once: rows with a lower id were acknowledged before the fault and must not be duplicated
+    :param may_repeat: the maximum number of other duplicates in the table without keys
     """
     numbers = list(fed)
     keyed, plain = (Verdict.of(questdb, table, numbers) for table in (KEYED, PLAIN))

@@ -1,9 +1,9 @@
-"""One jar on every Spark: 100,000 rows of many types, by batch and by stream, written and read back by SQL.
+"""Tests one jar on every Spark version: writes 100,000 rows of many types by batch and stream, then verifies them.
 
-`make test-versions` runs it. Each version is the one in ``build/venvs/VERSION``, with the wheel in it. The jar must be
-the same file everywhere. What QuestDB holds afterwards is compared with what was written, value by value.
+Run it with `make test-versions`. Each version uses the wheel in ``build/venvs/VERSION``, and all must use an identical
+jar. Every value is read back over SQL and compared with the source.
 
-People read the table on standard error; standard output says ``N passed, N failed`` and ends with one JSON line.
+Prints a table to stderr. Prints ``N passed, N failed`` and then one JSON line to stdout.
 """
 
 from __future__ import annotations
@@ -44,15 +44,15 @@ FILES = 5
 LIMIT_SECONDS = 420
 UTC = datetime.timezone.utc
 START = datetime.datetime(2024, 1, 1, tzinfo=UTC)
-# 38 digits and some, so that arithmetic here is exact.
+# Well over 38 digits, to keep the arithmetic exact.
 decimal.getcontext().prec = 60
 
 
 @dataclass(frozen=True)
 class Column:
-    """A column of the source and what is in its rows.
+    """A source column and its values.
 
-    ``shown`` of a value that was written, not null, must equal ``read`` of what SQL shows.
+    For a non-null value, ``shown(written value)`` must equal ``read(SQL result)``.
     """
 
     name: str
@@ -65,23 +65,23 @@ class Column:
     has_null: bool = True
 
     def at(self, row: int) -> Any:
-        """The value of a row; every seventh is null, for each column another seventh."""
+        """Returns a row's value. Every seventh value is null, at an offset that varies by column."""
         gap = self.has_null and (row + len(self.name)) % 7 == 0
         return None if gap else self.value(row)
 
 
 def as_time(fraction: int) -> Callable[[Any], str]:
-    """How SQL shows a time with so many digits behind the second."""
+    """Returns a formatter that matches SQL output with ``fraction`` fractional digits."""
     return lambda value: value.strftime("%Y-%m-%dT%H:%M:%S.%f")[: 20 + fraction] + "Z"
 
 
 def narrow(value: float | None) -> float | None:
-    """A FLOAT as SQL shows it, with only the digits that tell it from its neighbours."""
+    """Rounds to float32, because SQL prints only enough digits to identify a FLOAT."""
     return None if value is None else float(struct.unpack("f", struct.pack("f", value))[0])
 
 
 def text(row: int) -> str:
-    """Texts of every length up to 40, not only ASCII."""
+    """Returns a string of 0 to 39 characters, including non-ASCII ones."""
     return ("aü€😀 zß" * 6)[: row % 40]
 
 
@@ -150,7 +150,7 @@ COLUMNS = [
 
 @dataclass
 class Outcome:
-    """What one version did."""
+    """The result for one Spark version."""
 
     version: str
     spark: str = ""
@@ -165,7 +165,7 @@ class Outcome:
 def main() -> int:
     """Runs the chosen versions, one after the other."""
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("versions", nargs="*", help=f"of {', '.join(VERSIONS)}; all by default")
+    parser.add_argument("versions", nargs="*", help=f"any of {', '.join(VERSIONS)}; default: all")
     parser.add_argument("--rows", type=int, default=ROWS)
     parser.add_argument("--write", help=argparse.SUPPRESS)
     chosen = parser.parse_args()
@@ -185,7 +185,7 @@ def main() -> int:
 
 
 def run(versions: list[str] | tuple[str, ...], total: int, work: Path) -> list[Outcome]:
-    """One server and one set of files for all versions; tables by version."""
+    """Runs all versions with one server and one source. Each version gets its own tables."""
     make_files(work / "source", total)
     outcomes = []
     with new_server(work / "root") as server:
@@ -203,7 +203,7 @@ def run(versions: list[str] | tuple[str, ...], total: int, work: Path) -> list[O
 
 
 def make_files(directory: Path, total: int) -> None:
-    """The source: Parquet files, which every version of Spark reads alike."""
+    """Writes the source as Parquet, which all Spark versions read the same way."""
     directory.mkdir(parents=True)
     step = -(-total // FILES)
     for number, first in enumerate(range(0, total, step)):
@@ -252,7 +252,7 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
 
 
 def write(task: dict[str, str]) -> None:
-    """In the Python of one version: the batch write and the stream; prints what was used."""
+    """Runs the batch write and the stream in one version's Python, then prints the version and jar used."""
     import pyspark
 
     from harness.spark import eventually, finish, session, write_stream
@@ -279,7 +279,7 @@ def write(task: dict[str, str]) -> None:
     )
     finish(query, LIMIT_SECONDS)
     counted = counters(query).rows_written
-    # The first frame for this table is refused once: a handler is to be told, with the rows.
+    # Refuse this table's first frame once. A handler must receive the error and its rows.
     nack = {"status": 9, "message": "not now", "table": task["refused"], "times": 1}
     script = f"http://{task['addr']}/qwp/script"
     requests.post(script, json={"nack": nack}, timeout=30).raise_for_status()
@@ -296,7 +296,7 @@ def write(task: dict[str, str]) -> None:
 
 
 def differences(server: ServerProcess, table: str, total: int) -> Iterator[str]:
-    """Every value that is not what was written, and rows that are missing or there twice."""
+    """Yields every differing value and every missing or duplicate row."""
     select = ", ".join(column.select or f'"{column.name}"' for column in COLUMNS)
     step = 20_000
     for first in range(0, total, step):
@@ -316,7 +316,7 @@ def differences(server: ServerProcess, table: str, total: int) -> Iterator[str]:
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:
-    """Table, JSON line, and the line that says passed and failed."""
+    """Prints the table, the pass and fail counts, and the JSON line."""
     jars = {outcome.jar for outcome in outcomes if outcome.jar}
     say(f"{'Spark':8} {'release':9} {'batch':>9} {'stream':>9} {'differing':>9} {'seconds':>8}")
     for outcome in outcomes:
@@ -347,7 +347,7 @@ def report(outcomes: list[Outcome], total: int, seconds: float) -> int:
 
 
 def say(line: str) -> None:
-    """Progress, for people."""
+    """Prints a progress line to stderr."""
     print(line, file=sys.stderr, flush=True)
 
 

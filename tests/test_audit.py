@@ -1,4 +1,4 @@
-"""`tools/audit.py`: what it asks about, and the status it exits with."""
+"""The queries and exit statuses of `tools/audit.py`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ Answer = Callable[[list[str]], tuple[int, Any]]
 
 
 class Osv:
-    """Answers as the test says, in the form that OSV documents."""
+    """A fake OSV that returns the test's answers in the documented format."""
 
     def __init__(self) -> None:
         self.asked: list[str] = []

@@ -1,4 +1,4 @@
-"""Commands that ask a server (check, dlq replay), doctor in an outage, and what the command line says of mistakes."""
+"""CLI commands that use a server (check, dlq replay), doctor during an outage, and usage errors."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def run(*arguments: object) -> int:
 
 
 def checked(capsys: pytest.CaptureFixture[str], *arguments: object) -> tuple[int, list[str]]:
-    """Exit status of ``check`` and each finding as one line."""
+    """Returns the exit status of ``check`` and one line per finding."""
     status = run("check", "--json", *arguments)
     report = json.loads(capsys.readouterr().out)
     return status, [f"{f['level']} {f['about']}: {f['what']}" for f in report["findings"]]
@@ -254,7 +254,7 @@ def test_a_sender_notes_an_outage_and_leaves_the_note(tmp_path: Path) -> None:
 
 
 def test_a_shell_can_complete_commands() -> None:
-    """As argcomplete's function for bash calls the command; what it says comes by descriptor 8."""
+    """Calls the command like argcomplete's bash hook does. Completions arrive on descriptor 8."""
     line = "questdb-sf slots li"
     asked = {"_ARGCOMPLETE": "1", "_ARGCOMPLETE_IFS": "\n", "COMP_LINE": line}
     done = subprocess.run(

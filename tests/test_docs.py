@@ -1,4 +1,4 @@
-"""The pages: they build without a warning, and the blocks with ``<!-- run -->`` above them do what they say."""
+"""The docs build without warnings, and the blocks marked ``<!-- run -->`` work."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ REPO = Path(__file__).resolve().parents[1]
 README = REPO / "README.md"
 PAGES = [README, *sorted((REPO / "docs").rglob("*.md"))]
 README_BLOCKS = ("make build", "pip install", "spark-shell", "<<END", "make server", "from_scala")
-"""Words of the blocks of the README that have tests of their own; `make build` is done before all tests."""
+"""Keywords of the README blocks that have dedicated tests. `make build` runs before all tests."""
 PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
-"""Not what Spark logs of tasks that `query.stop()` kills in the middle of a batch."""
+"""Does not match Spark's log of tasks that `query.stop()` kills mid-batch."""
 SUBMIT = "spark-submit --properties-file questdb-sf.conf job.py"
 JOB = """import os
 from pyspark.sql import SparkSession
@@ -58,7 +58,7 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
 
 
 def test_every_block_is_run() -> None:
-    """By following its page, or by a test of its own below."""
+    """Each block runs either with its page or in a dedicated test below."""
     on_its_own = {"README.md": len(README_BLOCKS), "docs/development.md": 1, "docs/faq.md": 1}
     for page in PAGES:
         there = ANY_BLOCK.findall(page.read_text(encoding="utf-8"))
@@ -84,7 +84,7 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
 
 
 def test_the_test_server_starts_as_the_readme_says(tmp_path: Path) -> None:
-    """And rows are read from it by JDBC as another page says."""
+    """Also reads rows from it with the documented JDBC example."""
     addr = f"localhost:{free_port()}"
     with subprocess.Popen(
         ["bash", "-eu", "-c", block(README, "make server")],
@@ -133,14 +133,14 @@ CLASSES = {path.stem for path in (REPO / "jvm").glob("*/src/*/java/**/*.java")}
 
 
 def glossary() -> list[list[str]]:
-    """Word, meaning and classes of each row of the glossary."""
+    """Returns the term, meaning and classes of each glossary row."""
     lines = (REPO / "docs/glossary.md").read_text(encoding="utf-8").splitlines()
     rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines if "|" in line]
     return rows[2:]
 
 
 def test_workflows_call_targets_that_exist() -> None:
-    """They are never run here, so at least what they call has to be there."""
+    """The workflows never run here, so at least check their make targets."""
     targets = set(re.findall(r"^([a-z-]+):", (REPO / "Makefile").read_text(), re.MULTILINE))
     for workflow in sorted((REPO / ".github/workflows").glob("*.yml")):
         text = workflow.read_text(encoding="utf-8")
@@ -183,22 +183,22 @@ def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
 
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
-    """A directory with what `make build` makes, in which the README's lines can be typed."""
+    """A directory with the output of `make build`, in which to run the README's commands."""
     (tmp_path / "build").symlink_to(REPO / "build")
     return tmp_path
 
 
 @pytest.mark.slow
 def test_the_readme_works_for_a_new_user(server: ServerProcess, checkout: Path) -> None:
-    """A fresh virtual environment, the wheel, and the script pasted into Python: no other step."""
+    """A user needs only a fresh virtual environment, the wheel, and the script pasted into Python."""
     Reader(server, checkout).run(["bash", "-eu", "-c", block(README, "pip install")])
     user = Reader(server, checkout, checkout / "questdb-sf-venv/bin/python")
     ((_, script),) = blocks(README)
-    # -i: line by line, as the prompt reads it; an error does not end it, so look for one.
+    # -i reads line by line like the prompt. It continues after an error, so check stderr.
     done = user.run(["python", "-i"], typed=script)
     assert not PYTHON_ERROR.search(done.stderr), done.stderr
     shown = [ast.literal_eval(line) for line in done.stdout.splitlines() if line.startswith("['")]
-    # Not the last five any more, where the query was stopped in the middle of a batch: its rows may come later.
+    # They may no longer be the last five: rows of a batch that was stopped midway can arrive later.
     there = server.sql("SELECT timestamp, value FROM quick_start")
     assert len(shown) == 5
     assert [row for row in shown if row not in there] == []
@@ -207,7 +207,7 @@ def test_the_readme_works_for_a_new_user(server: ServerProcess, checkout: Path) 
 
 @pytest.fixture
 def new_home(checkout: Path) -> str:
-    """Java options that give Spark another home, so that it finds no jar in this user's Ivy cache."""
+    """Java options that change Spark's home directory, to bypass the user's Ivy cache."""
     return f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={checkout}"
 
 
@@ -215,7 +215,7 @@ def new_home(checkout: Path) -> str:
 def test_packages_and_scala_work_as_the_readme_says(
     server: ServerProcess, checkout: Path, new_home: str
 ) -> None:
-    """`spark-shell` takes the jar from build/m2, and the Scala block is typed into it."""
+    """`spark-shell` loads the jar from build/m2 and runs the Scala block."""
     done = Reader(server, checkout).run(
         ["bash", "-eu", "-c", block(README, "spark-shell")],
         typed=block(README, "from_scala"),
@@ -228,7 +228,7 @@ def test_packages_and_scala_work_as_the_readme_says(
 def test_a_properties_file_works_as_the_readme_says(
     server: ServerProcess, checkout: Path, new_home: str
 ) -> None:
-    """`spark-submit` takes the jar from build/m2."""
+    """`spark-submit` loads the jar from build/m2."""
     assert SUBMIT in README.read_text(encoding="utf-8")
     (checkout / "job.py").write_text(JOB, encoding="utf-8")
     both = f"{block(README, '<<END')}\n{SUBMIT}"

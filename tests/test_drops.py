@@ -1,4 +1,4 @@
-"""A round of ``make drops`` for each event, and that its verdict finds what is wrong with rows."""
+"""Runs one round of ``make drops`` per event, and checks that the verdict detects wrong rows."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ NUMBERS = itertools.count()
 
 @pytest.fixture
 def lanes(server: ServerProcess, tmp_path: Path) -> Iterator[list[Lane]]:
-    """One lane of either mode."""
+    """One lane per mode."""
     both = [Lane(0, server.addr, None), Lane(1, server.addr, tmp_path)]
     yield both
     for lane in both:
@@ -32,7 +32,7 @@ def lanes(server: ServerProcess, tmp_path: Path) -> Iterator[list[Lane]]:
 
 
 def written(server: ServerProcess, lanes: list[Lane], event: Event) -> tuple[Plan, list[Part]]:
-    """A round on a table with keys, before it is judged."""
+    """Runs a round on a table with dedup keys, without verifying it."""
     rhythms = (Rhythm.STEADY, Rhythm.WAITING)
     plan = Plan(next(NUMBERS), event, True, SECONDS, SECONDS, rhythms, "fixed")
     return plan, drop_round.run(server, lanes, plan)

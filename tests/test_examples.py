@@ -1,4 +1,4 @@
-"""The examples, as they are in their files: only the environment says where the server is and where slots go."""
+"""Runs the examples unmodified. Environment variables supply the server address and the slot directory."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ REPO = Path(__file__).resolve().parents[1]
 EXAMPLES = REPO / "examples"
 PAGE = EXAMPLES / "README.md"
 NOT_HERE = {"README.md", "notebook.ipynb", "pipeline.py", "stream.scala", "Batch.java"}
-"""What no interpreter of ours runs: each has a test of its own below."""
+"""Files that cannot run as plain Python scripts. Each has a dedicated test below."""
 
 
 def example(
     name: str, spark: Any, server: ServerProcess, monkeypatch: pytest.MonkeyPatch
 ) -> dict[str, Any]:
-    """Runs one in the session of the tests, which it finds as it would find its own; returns its globals."""
+    """Runs an example, which picks up the tests' Spark session. Returns its globals."""
     monkeypatch.setenv("QUESTDB_ADDR", server.addr)
     ran = runpy.run_path(str(EXAMPLES / name), run_name="__main__")
     assert ran["spark"].sparkContext is spark.sparkContext
@@ -135,7 +135,7 @@ def test_dead_letters_are_replayed(
 
 
 def test_the_notebook(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
-    """In a kernel and a JVM of its own. Its file holds no outputs."""
+    """Runs in its own kernel and JVM. The committed file must have no outputs."""
     nbclient = pytest.importorskip("nbclient")
     nbformat = pytest.importorskip("nbformat")
     notebook = nbformat.read(EXAMPLES / "notebook.ipynb", as_version=4)
@@ -160,7 +160,7 @@ def test_the_notebook(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) ->
 
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
-    """A directory in which the commands of the page can be typed; what they make in `build` does not last."""
+    """A directory in which to run the page's commands, with a temporary `build` folder."""
     (tmp_path / "examples").symlink_to(EXAMPLES)
     (tmp_path / "build").mkdir()
     (tmp_path / "build/m2").symlink_to(REPO / "build/m2")
@@ -174,7 +174,7 @@ def reader(server: ServerProcess, checkout: Path) -> Reader:
 
 @pytest.fixture
 def new_home(checkout: Path) -> str:
-    """Java options that give Spark another home, so that it finds no jar in this user's Ivy cache."""
+    """Java options that change Spark's home directory, to bypass the user's Ivy cache."""
     return f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={checkout}"
 
 

@@ -1,4 +1,4 @@
-"""The faults of ``make selftest`` follow the code: each has its place in it, and compiles."""
+"""Every ``make selftest`` fault still matches the source and compiles."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from integration.selftest import plant
 from harness.reports import REPOSITORY
 
 ENGINE = REPOSITORY / "jvm/engine/build/classes/java/main"
-"""With Spark's jars, which bring Netty and slf4j, all that a file of the engine is compiled with."""
+"""Together with Spark's jars (for Netty and slf4j), the class path needed to compile an engine file."""
 
 
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.name)

@@ -1,6 +1,6 @@
-"""docs/protocol.md and docs/slot-format.md: the Python readers read every example as the page says.
+"""The Python readers decode every example in docs/protocol.md and docs/slot-format.md as documented.
 
-And what the code says of a page is there.
+Also checks that the code's references to the docs resolve.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ LINE = re.compile(r" *(\d+) {2}([0-9a-f]{2}(?: [0-9a-f]{2})*)(?: {2,}\S.*)?")
 
 
 def listing(page: str, name: str) -> bytes:
-    """The bytes of the block with ``<!-- decode: name -->`` above it; offsets on its lines have to be right."""
+    """Returns the bytes of the block marked ``<!-- decode: name -->`` and verifies its offsets."""
     (block,) = re.findall(rf"^<!-- decode: {name} -->\n```text\n(.*?)^```$", page, re.M | re.S)
     data = b""
     for line in block.splitlines():
@@ -33,7 +33,7 @@ def listing(page: str, name: str) -> bytes:
 
 
 def rows(page: str, head: str) -> Iterator[list[str]]:
-    """The cells of the table with this head, without backticks."""
+    """Yields the rows of the table with this header, without backticks."""
     (table,) = re.findall(rf"^{re.escape(head)}\n\|[-|]+\n((?:\|.*\n)+)", page, re.M)
     for line in table.splitlines():
         yield [cell.strip().strip("`") for cell in line.strip("|").split(" | ")]

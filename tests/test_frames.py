@@ -1,4 +1,4 @@
-"""The Python reading of the wire format against bytes that the released client wrote, and against damage."""
+"""Tests the Python frame decoder on the released client's bytes and on corrupted input."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The package on every Python from 3.10 to 3.13 that is found here, in a fresh environment: what needs no Spark."""
+"""Tests the package without Spark, in a fresh environment for each installed Python from 3.10 to 3.13."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ TESTS = ("test_slots.py", "test_frames.py", "test_spark_api.py")
 
 
 def candidates(minor: int) -> Iterator[Path]:
-    """Where a Python 3.minor may be; on the path, and where pyenv keeps its own."""
+    """Yields the candidates for Python 3.minor from PATH and pyenv."""
     if found := shutil.which(f"python3.{minor}"):
         yield Path(found)
     root = Path(os.environ.get("PYENV_ROOT", Path.home() / ".pyenv"))
@@ -25,13 +25,13 @@ def candidates(minor: int) -> Iterator[Path]:
 
 
 def usable(python: Path, minor: int) -> bool:
-    """Whether it is what its name says (some names only lead to a program that looks for it) and makes environments."""
+    """Whether the interpreter really is that version (it may be a shim) and can create virtual environments."""
     code = f"import sys, venv, ensurepip; sys.exit(sys.version_info[:2] != (3, {minor}))"
     return subprocess.run([python, "-c", code], capture_output=True, check=False).returncode == 0
 
 
 def others() -> dict[str, Path]:
-    """One interpreter a version, without the one that runs the tests."""
+    """Returns one interpreter per version, except the version that runs the tests."""
     found = {}
     for minor in MINORS:
         if minor != sys.version_info.minor:

@@ -1,4 +1,4 @@
-"""What messages and pages name must exist: options, commands of the command line, pages."""
+"""Every option, CLI command and page mentioned in a message or in the docs must exist."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ PAGES = [*sorted(REPO.glob("*.md")), *sorted((REPO / "docs").rglob("*.md"))]
 LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"')
 SNAKE = re.compile(r"(?<![\w./${:])[a-z][a-z0-9]*(?:_[a-z0-9]+)+(?![\w/(])")
 COMMAND = re.compile(r"questdb-sf (slots|frame|dlq|doctor|check)(?: ([a-z-]+))?")
-# Snake case that is neither option nor metric: values of options, SQL, examples, and what a command prints.
+# snake_case words that are not options or metrics: option values, SQL, examples and command output.
 OTHERS = {
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
@@ -42,7 +42,7 @@ def documented(page: str) -> set[str]:
 
 
 def texts(source: Path) -> Iterator[str]:
-    """The string literals of a file, those joined by + as one."""
+    """Yields a file's string literals, merging those joined by +."""
     code = re.sub(r"/\*.*?\*/|//[^\n]*", "", source.read_text(encoding="utf-8"), flags=re.DOTALL)
     yield from LITERAL.findall(re.sub(r'"\s*\+\s*"', "", code))
 

@@ -1,6 +1,4 @@
-"""Dashboard and alerts in ``monitoring/``: a running sink prints every metric that they name, and each alert says what
-to do.
-"""
+"""A running sink exports every metric used in ``monitoring/``, and each alert says what to do."""
 
 from __future__ import annotations
 
@@ -27,7 +25,7 @@ BATCHES, SIZE = 2, 50
 
 
 def expressions() -> list[str]:
-    """What dashboard and alerts ask of Prometheus."""
+    """Returns the Prometheus queries of the dashboard and alerts."""
     alerts = re.findall(r"^ +expr: (.+)$", ALERTS.read_text(encoding="utf-8"), re.MULTILINE)
     board = json.loads(DASHBOARD.read_text(encoding="utf-8"))
     shown = [target["expr"] for panel in board["panels"] for target in panel["targets"]]
@@ -40,7 +38,7 @@ def expressions() -> list[str]:
 
 
 def settings() -> list[str]:
-    """The lines for Spark on the page, as they are there."""
+    """Returns the page's Spark settings verbatim."""
     (block,) = re.findall(r"^```properties\n(.*?)^```$", PAGE.read_text(), re.MULTILINE | re.DOTALL)
     return [line for line in block.splitlines() if line and not line.startswith("#")]
 
@@ -71,7 +69,7 @@ spark.stop()
 def test_a_running_sink_prints_what_dashboard_and_alerts_name(
     server: ServerProcess, tmp_path: Path
 ) -> None:
-    """With the settings on the page and no others."""
+    """Uses only the documented settings."""
     command = [sys.executable, "-c", STREAM, str(tmp_path), server.addr, str(BATCHES), str(SIZE)]
     done = subprocess.run(
         [*command, *settings()],
@@ -92,7 +90,7 @@ def test_a_running_sink_prints_what_dashboard_and_alerts_name(
 
 
 def test_what_grows_is_asked_for_its_growth_and_the_rest_for_its_value() -> None:
-    """rate() of a gauge, or the value of a counter, means nothing."""
+    """The rate() of a gauge and the raw value of a counter are meaningless."""
     for expression in expressions():
         if expression.startswith("label_values"):
             continue

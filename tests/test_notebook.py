@@ -1,4 +1,4 @@
-"""A notebook, in a kernel of its own: what counters and the live table show there."""
+"""How counters and the live table render in a real notebook kernel."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_the_live_table_in_a_notebook(server: ServerProcess, tmp_path: Path) -> 
     (shown,) = outputs(notebook.cells[1], "execute_result")
     assert shown["text/html"].startswith("<div><p>questdb-sf ")
     assert "rows in" in shown["text/plain"], "the same for a terminal"
-    # One table, which was drawn over again and again: the last one is what watch() returned.
+    # One table is redrawn in place. Its final state matches the result of watch().
     (live,) = outputs(notebook.cells[2], "display_data")
     assert outputs(notebook.cells[2], "execute_result") == [], "not shown twice"
     last = int(notebook.cells[2].outputs[-1]["text"])
@@ -64,5 +64,5 @@ def test_the_live_table_in_a_notebook(server: ServerProcess, tmp_path: Path) -> 
 
 
 def outputs(cell: Any, kind: str) -> list[Any]:
-    """What a cell showed, by MIME type."""
+    """Returns a cell's outputs, each keyed by MIME type."""
     return [output["data"] for output in cell.outputs if output["output_type"] == kind]

@@ -1,4 +1,4 @@
-"""What `make build` leaves: one version, the right things in each archive, no dates in them."""
+"""The artifacts of `make build` have one version, the right contents and no timestamps."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_one_version_for_jars_wheel_and_installed_package() -> None:
 
 
 def test_the_standalone_jar_ships_the_newest_netty() -> None:
-    """Not the one of the oldest Spark, against which the engine is compiled."""
+    """The engine compiles against the oldest Spark's Netty, but must not ship it."""
     shipped = dict(re.findall(r"^(\w+)=(.*)$", PROPERTIES, re.MULTILINE))["shippedNettyVersion"]
     with zipfile.ZipFile(STANDALONE) as opened:
         versions = opened.read("META-INF/io.netty.versions.properties").decode()
@@ -78,7 +78,7 @@ def test_configure_names_the_jar_of_this_version() -> None:
 
 
 def test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time(tmp_path: Path) -> None:
-    """Twice, in directories, with file times, umasks and time zones of their own, and nothing to download from."""
+    """Builds twice offline, with different directories, file times, umasks and time zones."""
     made: list[dict[str, bytes]] = []
     for number, umask in enumerate((0o022, 0o077)):
         source = tmp_path / f"copy {number}"
@@ -129,7 +129,7 @@ def test_bundle_holds_what_spark_lacks_and_nothing_that_spark_brings() -> None:
 
 
 def test_the_bundle_counts_with_its_own_histogram_and_maps_memory_by_jna(tmp_path: Path) -> None:
-    """HdrHistogram is moved, so that a cluster may have another; every class of it, and in ours every name of it."""
+    """All HdrHistogram classes and references are relocated, because a cluster may have another version."""
     with zipfile.ZipFile(BUNDLE) as opened:
         classes = {name: opened.read(name) for name in opened.namelist() if name.endswith(".class")}
     assert "org/questdbsf/moved/HdrHistogram/ConcurrentHistogram.class" in classes
@@ -196,7 +196,7 @@ def test_each_library_has_its_licence_its_notice_and_its_place_in_the_bill(
 
 @pytest.mark.parametrize("archive", [BUNDLE, STANDALONE, TESTSERVER], ids=lambda p: p.name)
 def test_the_bill_of_materials_has_the_shape_of_cyclonedx_1_5(archive: Path) -> None:
-    """As its JSON schema has it, for the fields that are used."""
+    """The fields in use follow the CycloneDX JSON schema."""
     with zipfile.ZipFile(archive) as opened:
         (name,) = (n for n in opened.namelist() if n.endswith(".cdx.json"))
         bill = json.loads(opened.read(name))
@@ -310,7 +310,7 @@ def test_wheel_holds_the_jars_of_this_build() -> None:
 def test_sink_module_needs_no_third_party_library(tmp_path: Path) -> None:
     with zipfile.ZipFile(WHEEL) as opened:
         opened.extractall(tmp_path)
-    # -S: no site-packages; only the standard library and the unpacked wheel are there.
+    # -S disables site-packages, leaving only the standard library and the unpacked wheel.
     subprocess.run(
         [
             sys.executable,

@@ -1,6 +1,6 @@
-"""The released QuestDB client (PyPI ``questdb``) against the test server: two readings of the protocol meet here.
+"""Cross-checks the test server's protocol with the released QuestDB client (PyPI ``questdb``).
 
-Every row type that the client offers is written over WebSocket, and what arrived is read back by SQL.
+Writes every type that the client supports over WebSocket and reads it back over SQL.
 """
 
 from __future__ import annotations
@@ -37,13 +37,13 @@ def client(server: ServerProcess, **settings: Any) -> Iterator[Any]:
 
 
 def flush(sender: Any) -> None:
-    """Returns when the server acknowledged all rows; fails with the server's words."""
+    """Waits until all rows are acknowledged, or fails with the server's error."""
     sender.flush()
     assert sender.await_acked_fsn(sender.published_fsn(), ACK_MILLIS), sender.poll_error()
 
 
 def write(server: ServerProcess, table: str, values: list[Any], kind: str = "columns") -> None:
-    """One row a value, in column ``x``; a column ``n`` counts them."""
+    """Writes one row per value to column ``x``, with row numbers in ``n``."""
     with client(server) as sender:
         for n, value in enumerate(values):
             cells: dict[str, Any] = {"columns": {"n": n}}
@@ -218,7 +218,7 @@ def test_a_cut_connection_is_replayed_with_its_dictionary(start_server: Any) -> 
         flush(sender)
     counters = server.counters()
     assert counters["connections_total"] == 3
-    # The second connection's first message was the dictionary of the first one.
+    # The second connection started by resending the first one's dictionary.
     assert counters["rows_received"] == 3 + 2 + 10
     server.await_count("replayed", 15)
     shown = server.sql("SELECT DISTINCT n, s FROM replayed ORDER BY n")

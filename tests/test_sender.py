@@ -1,4 +1,4 @@
-"""The engine in this process, row by row: what arrives, by SQL; what is refused, and what its codes are."""
+"""The Python sender's row API: delivered values, refusals and error codes."""
 
 from __future__ import annotations
 
@@ -213,7 +213,7 @@ def test_a_column_given_twice_in_a_row_is_refused(
 
 
 def test_texts_arrive_as_they_are(server: ServerProcess) -> None:
-    """NUL, what needs four bytes, what looks like null: by row and by table, as text and as symbol."""
+    """NUL, four-byte characters and null lookalikes survive row and Arrow writes, as VARCHAR and SYMBOL."""
     texts = [
         "",
         "\0",
@@ -235,7 +235,7 @@ def test_texts_arrive_as_they_are(server: ServerProcess) -> None:
         assert server.await_count(name, len(texts)) == len(texts)
         assert read(server, name, "s") == texts
         assert read(server, name, "length(x)") == [len(text) for text in texts]
-        # QuestDB's JSON shows a NUL in a VARCHAR as it is, which no reader of JSON takes.
+        # QuestDB does not escape NUL in a VARCHAR, which makes its JSON invalid.
         plain = server.sql(f"SELECT x FROM {name} WHERE length(x) NOT IN (1, 3) ORDER BY timestamp")
         assert [row[0] for row in plain] == [text for text in texts if len(text) not in (1, 3)]
 

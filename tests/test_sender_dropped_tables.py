@@ -1,4 +1,4 @@
-"""The engine in this process: a table is dropped, and made again, between two frames of one connection."""
+"""The Python sender when a table is dropped and recreated between two frames of one connection."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ ROWS_OF_A_FRAME = 10
 
 
 def write(sender: Any, table: str, first: int, frames: int) -> list[int]:
-    """So many frames at once, acknowledged; the numbers in them."""
+    """Writes ``frames`` frames at once and waits for the acks. Returns the row numbers."""
     numbers = list(range(first, first + frames * ROWS_OF_A_FRAME))
     data = pa.table(
         {"x": numbers, "ts": pa.array([START + n for n in numbers], pa.timestamp("us"))}
@@ -32,7 +32,7 @@ def write(sender: Any, table: str, first: int, frames: int) -> list[int]:
 
 
 def numbers_in(server: ServerProcess, table: str) -> list[int]:
-    """What a table shows."""
+    """Returns the distinct row numbers in a table."""
     return [x for (x,) in server.sql(f"SELECT DISTINCT x FROM '{table}' ORDER BY x")]
 
 
@@ -42,10 +42,10 @@ def numbers_in(server: ServerProcess, table: str) -> list[int]:
 def test_rows_after_a_drop_are_in_the_new_table(
     server: ServerProcess, tmp_path: Path, event: str, frames: int, storage: str
 ) -> None:
-    """Servers acknowledge the first frame of a connection after the drop and throw it away.
+    """After a drop, the server acknowledges a connection's first frame but discards it.
 
-    Either the sender sees before it that the table is another one, or it does not take that acknowledgement. Where
-    others have written to the new table already, its transactions have numbers that the old one might have.
+    The sender must either detect the new table first or reject that ack. If others have already written to the new
+    table, its transaction numbers can look like those of the old one.
     """
     table = f"{event}_{frames}_{storage}"
     create = WITH_KEYS.format(table)

@@ -1,4 +1,4 @@
-"""Rows and Arrow tables that a table would change or lose are not sent: the engine looks at the table by SQL first."""
+"""The sender checks the table over SQL first, and does not send data that the table would alter or lose."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def arrow(**columns: Any) -> Write:
 
 
 def refused(server: ServerProcess, write: Write, table: str) -> str:
-    """What the sender says; nothing must have been sent."""
+    """Returns the sender's error and asserts that nothing was sent."""
     sender = open_sender(server, close_flush_timeout_millis=0)
     try:
         with pytest.raises(QuestDBSfError) as error:

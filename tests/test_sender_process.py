@@ -1,4 +1,4 @@
-"""The engine in this process: what it brings with it, what it misses, and how it ends with the interpreter."""
+"""The Python sender's embedded JVM: dependencies, missing prerequisites and interpreter exit."""
 
 from __future__ import annotations
 
@@ -302,7 +302,7 @@ def test_a_forked_child_ends_by_itself_and_the_parent_goes_on(
 
 
 def test_a_child_that_is_forked_at_a_safepoint_ends(server: ServerProcess) -> None:
-    """A thread collects Java's garbage in a loop, so most forks meet a JVM that has stopped its threads."""
+    """A thread runs Java's GC in a loop, so most forks happen while the JVM is at a safepoint."""
     out = ran(
         """
         import os, signal, sys, threading
@@ -332,7 +332,7 @@ def test_a_child_that_is_forked_at_a_safepoint_ends(server: ServerProcess) -> No
 
 
 def test_garbage_of_a_forked_child_is_collected_without_the_machine(server: ServerProcess) -> None:
-    """JPype has Java collect garbage after Python where memory from malloc has grown."""
+    """JPype triggers a Java GC after a Python GC if malloc usage has grown."""
     out = ran(
         """
         import gc, os, sys

@@ -1,4 +1,4 @@
-"""The engine in this process: Arrow columns and values that are refused, by name and row; the rest can be written."""
+"""The Python sender refuses bad Arrow columns and values by name and row. The rest can still be written."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ pd = pytest.importorskip("pandas")
         pa.array([[1]]),
         pa.array([[[1.0]]]),
         pa.array([Decimal("100")], pa.decimal128(5, -2)),
-        # Extension types whose storage is another value: 12 months, one row of four numbers, 1.
+        # Extension types whose storage differs from their value: 12 months, four flat numbers, and 1.
         pa.array(pd.arrays.PeriodArray._from_sequence([pd.Period("1971-01")], dtype="period[M]")),
         pa.FixedShapeTensorArray.from_numpy_ndarray(np.ones((1, 2, 2))),
         pa.ExtensionArray.from_storage(pa.bool8(), pa.array([1], pa.int8())),
@@ -182,7 +182,7 @@ def test_columns_that_are_not_there_or_there_twice_are_named(
             assert refused.value.code is ErrorCode.NAME_INVALID
         with pytest.raises(DataError, match="'a' and 'A' are one, given twice"):
             sender.write(twice, table="names", timestamp="ts")
-        # The time is a column as well: beside another of its name it would shift the times of later rows.
+        # The timestamp counts as a column. A second column with its name would shift later timestamps.
         with pytest.raises(DataError, match="'ts' and 'TS' are one, given twice"):
             sender.write(
                 pa.table({"a": [1], "ts": times(1), "TS": times(1)}), table="names", timestamp="ts"

@@ -1,4 +1,4 @@
-"""The engine in this process when its server is away, refuses, or goes; slots, handlers, and ends."""
+"""The Python sender during outages and refusals: slots, handlers and shutdown."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def test_an_outage_while_writing_loses_nothing(start_server: Any, tmp_path: Path
     with open_sender(running, tmp_path / "store", sender_id="outage") as sender:
         for i in range(batches):
             if i == 1:
-                # A server killed while it makes a table leaves one that takes no rows.
+                # Killing the server while it creates a table leaves that table unwritable.
                 assert sender.drain(DRAIN_SECONDS)
             if i == 10:
                 running.kill()
@@ -75,7 +75,7 @@ def test_an_outage_while_writing_loses_nothing(start_server: Any, tmp_path: Path
 
 @pytest.mark.full_disk
 def test_a_full_disk_of_the_server_loses_nothing(start_server: Any, tmp_path: Path) -> None:
-    """It refuses, in words, what it has no room for; that is sent again until there is."""
+    """The server refuses frames while its disk is full, and the sender retries until there is space."""
     running = start_server()
     running.sql(
         "CREATE TABLE full (n LONG, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY DAY WAL"
@@ -102,14 +102,14 @@ def test_a_full_disk_of_the_server_loses_nothing(start_server: Any, tmp_path: Pa
         running.free_disk()
         assert sender.drain(DRAIN_SECONDS)
         assert sender.counters().frames_dropped == 0
-    # What was acknowledged before may wait behind a table that the full disk suspended.
+    # The full disk may have suspended the table with acknowledged rows still unapplied.
     eventually("all is applied", lambda: resumed(running, "full"), pause=0.2)
     assert running.await_count("full", rows * batches, 240) == rows * batches
     assert running.sql("SELECT count_distinct(n) FROM full") == [[rows * batches]]
 
 
 def resumed(server: ServerProcess, table: str) -> bool:
-    """Whether all of a table is applied; resumes it where it is suspended, as an operator would."""
+    """Whether a table's WAL is fully applied. Resumes a suspended table, as an operator would."""
     (found,) = server.sql(
         f"SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = '{table}'"
     )

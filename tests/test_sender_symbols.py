@@ -1,4 +1,4 @@
-"""The engine in this process: any number of symbols, in every way in, in frames as large as those of few symbols."""
+"""Every write API of the Python sender handles any number of symbols without shrinking its frames."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ np = pytest.importorskip("numpy")
 
 
 def texts(start: int, rows: int) -> Any:
-    """So many distinct texts of 12 bytes."""
+    """Returns ``rows`` distinct 12-byte strings."""
     return pa.array([f"s{n:011d}" for n in range(start, start + rows)])
 
 
 def written(server: ServerProcess, table: str, rows: int) -> None:
-    """Each row has its own symbol, made from its number."""
+    """Asserts that each row has the unique symbol derived from its number."""
     assert server.await_count(table, rows, 240) == rows
     assert server.sql(
         f"SELECT count_distinct(n), count_distinct(s), min(n), max(n) FROM {table}"

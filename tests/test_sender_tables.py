@@ -1,4 +1,4 @@
-"""The engine in this process: Arrow tables and pandas frames, by SQL what went in, and what is refused of them."""
+"""The Python sender with Arrow tables and pandas DataFrames: delivered values and refusals."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def two_million(rows: int) -> Any:
                     "s": names.take(
                         pa.array(random.integers(0, 500, len(part)), mask=nulls(11)[low:high])
                     ).dictionary_encode(),
-                    # Symbols as plain texts, half of them of as many bytes as two longs have.
+                    # Symbols as plain strings. Half of them are exactly 16 bytes (two longs).
                     "p": plain.take(
                         pa.array(random.integers(0, 300, len(part)), mask=nulls(7)[low:high])
                     ),
@@ -101,7 +101,7 @@ def test_two_million_rows_equal_by_sql(server: ServerProcess, tmp_path: Path) ->
             total("l"),
             pc.sum(table["d"]).as_py(),
             total("u"),
-            # QuestDB says -1 of null.
+            # QuestDB returns -1 as the length of null.
             int(pc.sum(pc.utf8_length(table["t"])).as_py()) - table["t"].null_count,
             pc.count_distinct(table["s"].cast(pa.string())).as_py(),
             pc.count_distinct(table["t"]).as_py(),
@@ -114,7 +114,7 @@ def test_two_million_rows_equal_by_sql(server: ServerProcess, tmp_path: Path) ->
         )
         == expected
     )
-    # Each value has its rows: how many, and the sums of their numbers and of what else is in them.
+    # For each value, compare the row count and the sums of the other columns.
     for column in ("s", "p", "t"):
         sums = (
             f"SELECT {column}, count(), sum(n), sum(l), sum(d), sum(timestamp::long) FROM millions"
@@ -186,7 +186,7 @@ def test_slices_and_chunks_keep_their_rows(server: ServerProcess) -> None:
     ]
     sent = pa.concat_tables(pieces)
     assert sent["n"].num_chunks >= 4
-    # Columns that are cut in other places than their neighbours.
+    # Give the columns different chunk boundaries.
     sent = sent.set_column(0, "n", pa.chunked_array([sent["n"].combine_chunks()]))
     write(
         server,

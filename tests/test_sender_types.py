@@ -1,4 +1,4 @@
-"""Every type of Arrow to QuestDB and back by SQL, through the engine in this process."""
+"""Writes every Arrow type with the Python sender and reads it back over SQL."""
 
 from __future__ import annotations
 
@@ -307,5 +307,5 @@ def test_designated_timestamps(server: ServerProcess, unit: str) -> None:
     assert server.sql(
         f"SELECT type, designated FROM table_columns('at_{unit}') WHERE designated"
     ) == [[kind, True]]
-    # The column is called as the server calls it, not as it is called here.
+    # The column gets the server's default name, not the Arrow name.
     assert server.sql(f"SELECT count() FROM table_columns('at_{unit}')") == [[2]]

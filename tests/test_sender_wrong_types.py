@@ -1,4 +1,4 @@
-"""The engine in this process: what is of a wrong Python type is refused by name, and nothing is left out."""
+"""The Python sender refuses a value of the wrong Python type by name, and never silently omits it."""
 
 from __future__ import annotations
 

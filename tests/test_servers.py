@@ -1,4 +1,4 @@
-"""Which server tests run against, and the source that one of them is built from."""
+"""Server selection for tests, and extraction of QuestDB's source."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def git(directory: Path, *arguments: str) -> str:
 
 @pytest.fixture
 def repository(tmp_path: Path) -> Path:
-    """A repository with what the build takes and what it does not."""
+    """A repository with both needed and unneeded files."""
     made = tmp_path / "repository"
     files = {
         "pom.xml": "all",
@@ -62,7 +62,7 @@ def take(repository: Path, directory: Path) -> subprocess.CompletedProcess[str]:
 
 
 def test_the_source_of_the_server_without_what_is_missing(repository: Path, tmp_path: Path) -> None:
-    """Files, modes and links as they were committed; what the repository lacks is named."""
+    """Extracts files, modes and links as committed, and reports missing files."""
     blob = git(repository, "rev-parse", "HEAD:core/src/main/java/A.java")
     (repository / ".git/objects" / blob[:2] / blob[2:]).unlink()
     taken = tmp_path / "taken"
@@ -87,7 +87,7 @@ def test_a_part_that_is_a_submodule_is_an_error(repository: Path, tmp_path: Path
 
 def test_a_server_that_nobody_knows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SERVER", "postgres")
-    with pytest.raises(ValueError, match="SERVER=postgres: it is one of testserver, source"):
+    with pytest.raises(ValueError, match="SERVER=postgres: must be one of testserver, source"):
         new_server(tmp_path / "root")
 
 
@@ -102,7 +102,7 @@ def test_a_server_that_cannot_be_scripted_says_so(tmp_path: Path) -> None:
 def test_options_that_only_the_test_server_has(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """They are refused before anything is started."""
+    """The error comes before any process starts."""
     program = tmp_path / "questdb"
     program.write_text("#!/bin/sh\nexit 1\n", encoding="utf-8")
     monkeypatch.setenv("QUESTDB_SOURCE_BUILD", str(tmp_path))

@@ -1,4 +1,4 @@
-"""Slots read and put right without the JVM: verdicts, repair of every kind of damage, locks, and the command line."""
+"""Slot inspection and repair without the JVM: verdicts, every kind of damage, locks and the CLI."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ RECORDED = Path(__file__).parents[1] / "jvm/engine/src/test/resources/slots"
 
 
 def damage(slot: Path, segment_number: int, frame: int) -> None:
-    """Turns one byte of a frame's payload over."""
+    """Flips one byte of a frame's payload."""
     file = slot / f"sf-{segment_number:016x}.sfa"
     data = bytearray(file.read_bytes())
     data[24 + frame * FRAME_BYTES + FRAME_BYTES - 1] ^= 0xFF
@@ -142,7 +142,7 @@ def test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost(
         assert kept == list(range(kept[0], kept[0] + len(kept))) if kept else True
         if position >= 24:
             assert kept == list(range(hit * 3 + (position - 24) // FRAME_BYTES)), position
-        elif position < 8:  # another base FSN may be as good as the right one
+        elif position < 8:  # a changed base FSN can still be valid
             assert kept == (list(range(hit * 3)) if hit else list(range(3, 9))), position
         assert slots.inspect(slot).verdict != slots.REFUSED
 
@@ -243,7 +243,7 @@ def test_a_wrong_base_or_watermark_hides_no_frame(tmp_path: Path) -> None:
     slot_commands.repair(moved)
     assert (
         slots.inspect(moved).acked_fsn == 7
-    )  # which FSNs are right is not known: all is sent again
+    )  # the correct FSNs are unknown, so everything is resent
 
 
 def test_an_acknowledged_head_may_be_dropped(tmp_path: Path) -> None:
@@ -254,7 +254,7 @@ def test_an_acknowledged_head_may_be_dropped(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("acked", [-1, 4])
 def test_a_slot_that_another_client_emptied_is_not_refused(tmp_path: Path, acked: int) -> None:
-    """Others do not know ``.witness`` and leave it behind; what they know they delete."""
+    """Other clients delete the files they know, but leave ``.witness`` behind."""
     slot = make_slot(tmp_path, acked=acked, witness=(acked, 0, 8, 8))
     assert "slots repair" in str(slots.inspect(slot).reason)
     (slot / ".ack-watermark").write_bytes(struct.pack("<4sIq", b"AKW1", 0, 8))
@@ -273,7 +273,7 @@ def test_a_slot_that_another_client_emptied_is_not_refused(tmp_path: Path, acked
 def test_a_slot_that_another_client_began_anew_is_sent_whole(
     tmp_path: Path, witness: tuple[int, int, int, int], watermark: int | None
 ) -> None:
-    """The FSNs of the witness are those of other frames."""
+    """The witness's FSNs refer to different frames."""
     done = -1 if watermark is None else watermark
     long = slots.inspect(make_slot(tmp_path / "long", (0, 12), acked=watermark, witness=witness))
     assert (long.verdict, long.missing) == (slots.CLEAN, [])
@@ -294,7 +294,7 @@ def test_a_slot_that_another_client_began_anew_is_sent_whole(
 def test_a_stale_witness_hides_no_missing_front(
     tmp_path: Path, witness: tuple[int, int, int, int], watermark: int | None
 ) -> None:
-    """Its frames had the same FSNs, and are others than those that are missing."""
+    """The witness covers the same FSNs, but not the same frames as the missing ones."""
     slot = make_slot(tmp_path, (21, 3), acked=watermark, witness=witness)
     first = 0 if watermark is None else watermark + 1
     for _ in range(2):
@@ -310,7 +310,7 @@ def test_a_stale_witness_hides_no_missing_front(
 def test_a_front_that_only_the_witness_releases_is_named(
     tmp_path: Path, watermark: int | None
 ) -> None:
-    """What is there is all that the witness speaks of, so only the watermark is wrong."""
+    """Every frame that the witness records is present, so only the watermark is wrong."""
     slot = make_slot(tmp_path, (6, 3), acked=watermark, witness=(7, 6, 8, 8))
     report = slots.inspect(slot)
     assert (report.verdict, report.acked_fsn, report.published_fsn) == (slots.CLEAN, 5, 8)
@@ -321,7 +321,7 @@ def test_a_front_that_only_the_witness_releases_is_named(
 
 
 def test_a_watermark_that_a_power_cut_left_behind_softens_no_promise(tmp_path: Path) -> None:
-    """Neither file is forced when it is written, so the newer witness may survive alone."""
+    """Neither file is forced on write, so the newer witness may be the only one to survive."""
     forced = make_slot(tmp_path / "forced", (0, 3), acked=0, witness=(1, 0, 8, 8))
     another_boot(forced)
     reason = str(slots.inspect(forced).reason)
@@ -331,7 +331,7 @@ def test_a_watermark_that_a_power_cut_left_behind_softens_no_promise(tmp_path: P
     another_boot(unforced)
     told = [str(m) for m in slots.inspect(unforced).missing]
     assert told == ["frames 3 to 8 were written, not forced to disk, and are lost"]
-    (forced / f"sf-{0:016x}.sfa").unlink()  # another client sends all there is
+    (forced / f"sf-{0:016x}.sfa").unlink()  # another client drains the slot
     (forced / ".ack-watermark").unlink()
     assert "another client emptied the slot" in str(slots.inspect(forced).missing[0])
 
@@ -354,7 +354,7 @@ def test_what_a_torn_end_lacks_is_damage_unless_the_host_went_down(tmp_path: Pat
 
 
 def another_boot(slot: Path) -> None:
-    """The host went down and came up since the witness was written."""
+    """Simulates a reboot since the witness was written."""
     body = bytearray((slot / ".witness").read_bytes()[:-4])
     body[40:48] = struct.pack("<q", 1)
     (slot / ".witness").write_bytes(body + struct.pack("<I", google_crc32c.value(bytes(body))))
@@ -400,7 +400,7 @@ def test_a_directory_that_may_not_be_read_hides_no_slot() -> None:
         closed = Path(place, "backup")
         closed.mkdir(mode=0o000)
         root = os.geteuid() == 0
-        if root:  # root may read everything, nobody may not
+        if root:  # root can read any file, so switch to the user nobody
             Path(place).chmod(0o755)
             Path(place, "app-0").chmod(0o755)
             for file in Path(place, "app-0").iterdir():
@@ -469,7 +469,7 @@ def test_slots_that_this_version_does_not_send_are_not_called_sound(
 ) -> None:
     slot = make_slot(tmp_path, (0, 3))
     payload = bytearray(message(3))
-    payload[12] = 7  # its dictionary begins behind the symbols of other frames
+    payload[12] = 7  # its dictionary delta depends on other frames
     file = slot / f"sf-{0:016x}.sfa"
     covered = struct.pack("<I", len(payload)) + payload
     data = bytearray(file.read_bytes())

@@ -1,4 +1,4 @@
-"""`questdb_sf.spark` without Spark: options in the JVM's words, what configure() says, what an import brings in."""
+"""`questdb_sf.spark` without Spark: option conversion, configure() and import side effects."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ BASE: dict[str, Any] = {"addr": "h:9000", "table": "t", "timestamp": "ts"}
 
 
 class Builder:
-    """As much of SparkSession.Builder as configure() needs."""
+    """A minimal SparkSession.Builder for configure()."""
 
     def __init__(self, **options: str) -> None:
         self._options: dict[str, Any] = {
@@ -168,7 +168,7 @@ def test_each_field_is_documented_in_the_source() -> None:
     assert set(table()) == set(SinkOptions.__dataclass_fields__)
 
 
-# What is wrong, with one mistake each; the JVM's verdict on the same is compared in test_spark_handlers.
+# Invalid options with one mistake each. test_spark_handlers checks that the JVM agrees.
 WRONG: list[dict[str, str]] = [
     {"table": "t"},
     {"addr": "h"},

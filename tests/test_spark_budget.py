@@ -1,4 +1,4 @@
-"""Many queries and tables in one JVM share one budget of bytes: they wait for each other, and none fails for it."""
+"""Queries and tables in one JVM share a byte budget. They wait for each other instead of failing."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ TWO_RINGS = {"sf_max_total_bytes": "16m", "sf_max_segment_bytes": "4m", "max_lan
 
 
 def test_one_table_after_the_other(spark: Any, server: ServerProcess) -> None:
-    """Idle lanes of finished writes make room at once: a budget of two rings is enough for any number of tables."""
+    """Idle lanes release their budget immediately, so two rings are enough for any number of tables."""
     for number in range(TABLES):
         table = f"budget_{number}"
         spark.range(0, 100, 1, 2).selectExpr("id", "timestamp_micros(id) AS ts").write.format(

@@ -1,4 +1,4 @@
-"""Executors in processes of their own, that freeze, come back, or are ended by Spark while they hold rows."""
+"""Executor processes that freeze, resume or are removed by Spark while they hold rows."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SIZE = 400
 TWO_EXECUTORS = {
     "spark.master": "local-cluster[2,1,1024]",
     "spark.executor.memory": "512m",
-    # Two tasks a micro-batch, although its file is small.
+    # Run two tasks per micro-batch, even though its file is small.
     "spark.sql.files.minPartitionNum": "2",
     "spark.sql.files.openCostInBytes": "1",
 }
@@ -34,7 +34,7 @@ def fill(source: Feed, first: int, last: int) -> None:
 
 
 def unacknowledged(sf_dir: Path) -> dict[str, int]:
-    """Frames by slot; an executor that Spark ended leaves its segments, also where all of them are acknowledged."""
+    """Counts unacknowledged frames by slot. A removed executor leaves even fully acknowledged segments behind."""
     found = {}
     for slot in list_slots(sf_dir):
         if slot.published_fsn > slot.acked_fsn:
@@ -43,13 +43,13 @@ def unacknowledged(sf_dir: Path) -> dict[str, int]:
 
 
 def batches_passed(driver: Driver, number: int) -> bool:
-    """Whether more micro-batches than so many are done."""
+    """Whether more than ``number`` micro-batches have completed."""
     return len(driver.events("batch")) > number
 
 
 @contextmanager
 def frozen(pid: int) -> Iterator[None]:
-    """SIGSTOP for a process, SIGCONT in the end; it may be gone by then."""
+    """Freezes a process for the duration of the block. It may be killed in the meantime."""
     os.kill(pid, signal.SIGSTOP)
     try:
         yield
@@ -61,8 +61,9 @@ def frozen(pid: int) -> Iterator[None]:
 @pytest.mark.scripted
 @pytest.mark.parametrize("commit_on", ["ack", "store"])
 def test_executor_frozen_for_two_epochs(start_server: Any, tmp_path: Path, commit_on: str) -> None:
-    """An executor stands still in the middle of a micro-batch, Spark gives its task to the other one and goes on for
-    two epochs, then it comes back with rows that it had not sent: nothing is missing, altered, or there twice.
+    """An executor freezes mid-batch and resumes with unsent rows two epochs later.
+
+    Meanwhile Spark reruns its task on the other executor. No row may be missing, altered or duplicated.
     """
     server = start_server()
     source = Feed(tmp_path / "source", ROW)
@@ -96,7 +97,7 @@ def test_executor_frozen_for_two_epochs(start_server: Any, tmp_path: Path, commi
 
 
 def test_executors_that_dynamic_allocation_ends_hold_rows(new_server: Any, tmp_path: Path) -> None:
-    """Spark ends idle executors while their slots are full and no server is there; later ones send what they left."""
+    """Spark removes idle executors with full slots during an outage. Later executors send their rows."""
     port = free_port()
     source = Feed(tmp_path / "source", ROW)
     fill(source, 0, 3)
@@ -114,7 +115,7 @@ def test_executors_that_dynamic_allocation_ends_hold_rows(new_server: Any, tmp_p
         eventually("no executor is left", lambda: driver.executors() == [])
         assert unacknowledged(tmp_path / "slots")
         with new_server(port=port) as server:
-            # Executors that come for a micro-batch adopt; they may end again before they are through.
+            # New executors adopt the slots, but may be removed before they finish.
             for batch in range(3, 20):
                 fill(source, batch, batch + 1)
                 eventually("one more", partial(batches_passed, driver, batch))

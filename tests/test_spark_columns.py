@@ -1,4 +1,4 @@
-"""Which type a column goes as: by the live table, by its metadata, by options; and which is left out."""
+"""How the live table, metadata and options determine a column's type, and which columns are skipped."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ DEVICE = uuid.UUID("00112233-4455-6677-8899-aabbccddeeff")
 
 @pytest.mark.parametrize("zone", ["America/New_York", "Asia/Kolkata"])
 def test_the_session_zone_changes_nothing(spark: Any, server: ServerProcess, zone: str) -> None:
-    """Spark's Timestamp is an instant: spark.sql.session.timeZone has no say in what arrives."""
+    """A Spark Timestamp is an instant, so spark.sql.session.timeZone does not affect the stored value."""
     table = "zone_" + zone.split("/")[1].lower()
     before = spark.conf.get("spark.sql.session.timeZone")
     spark.conf.set("spark.sql.session.timeZone", zone)
@@ -67,7 +67,7 @@ def test_designated_timestamps(
 
 
 def test_the_live_table_decides_the_type(spark: Any, server: ServerProcess) -> None:
-    """Without an option, a column goes as the type that the table has already; new columns are added."""
+    """Without an option, a column takes its type from the table. New columns are added."""
     server.sql(
         "CREATE TABLE live (small SHORT, kind SYMBOL, at DATE, dev UUID, ts TIMESTAMP)"
         " TIMESTAMP(ts) PARTITION BY DAY WAL"
@@ -91,7 +91,7 @@ def test_the_live_table_decides_the_type(spark: Any, server: ServerProcess) -> N
 
 
 def test_types_by_column_metadata(spark: Any, server: ServerProcess) -> None:
-    """questdb.type in a column's metadata; column_types comes before it."""
+    """questdb.type in a column's metadata sets its type, unless column_types overrides it."""
     from pyspark.sql.functions import col, lit
 
     frame = spark.range(1).select(
@@ -114,7 +114,7 @@ def test_types_by_column_metadata(spark: Any, server: ServerProcess) -> None:
 def test_types_that_are_left_out(
     spark: Any, server: ServerProcess, spark_log: Callable[[], str]
 ) -> None:
-    """unsupported=skip leaves columns out, and says which."""
+    """unsupported=skip omits columns and reports which."""
     spark.range(1).selectExpr(
         "id", "map('k', 1) AS m", "null AS nothing", "timestamp_micros(id) AS ts"
     ).write.format("questdb-sf").mode("append").options(

@@ -1,4 +1,4 @@
-"""Tables that are dropped while a query writes to them: in an outage, between micro-batches, under rows on the way."""
+"""Tables dropped under a running query: during an outage, between micro-batches, and with rows in flight."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def begun(
 
 
 def ends_with_table_missing(query: Any, source: Feed, server: ServerProcess) -> None:
-    """A task that begins after the lane has ended learns of the rows before it: the feed goes on until then."""
+    """Keeps feeding until the query fails. The lane's error surfaces in a task that starts after it."""
     firsts = itertools.count(10_000, 50)
 
     def told() -> bool:
@@ -65,7 +65,7 @@ def test_table_dropped_in_an_outage(
     commit_on: str,
     on_missing_table: str,
 ) -> None:
-    """A table that is gone when the connection is back: fail says so and sends nothing, create recreates it."""
+    """The table is missing on reconnect: `fail` reports it and sends nothing, `create` recreates it."""
     server = start_server()
     source, query = begun(spark, server, tmp_path, commit_on, on_missing_table=on_missing_table)
     server.stop()
@@ -88,10 +88,10 @@ def test_table_dropped_in_an_outage(
 def test_table_dropped_between_micro_batches(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str, on_missing_table: str
 ) -> None:
-    """Connections stay open while the table goes: create recreates it before rows are sent, fail sends none."""
+    """The table is dropped under open connections: `create` recreates it before sending, `fail` sends nothing."""
     server = start_server()
     source, query = begun(spark, server, tmp_path, commit_on, on_missing_table=on_missing_table)
-    time.sleep(1)  # the pause is the scenario
+    time.sleep(1)  # the pause is part of the scenario
     server.sql("DROP TABLE t")
     source.add(rows(50, 100))
     if on_missing_table == "fail":
@@ -112,7 +112,7 @@ def test_table_dropped_between_micro_batches(
 def test_table_dropped_under_rows_on_the_way(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """The server recreates the table without keys: they are enabled, and what is sent again is there once."""
+    """The server recreates the table without keys. The sink restores them, so replayed rows appear once."""
     server = start_server()
     source, query = begun(spark, server, tmp_path, commit_on, frame_rows="10")
     total = 3000

@@ -1,4 +1,4 @@
-"""Errors, events and counters in Python, from executors in this JVM and in others; two applications at a time."""
+"""Errors, events and counters in Python, from local and remote executors of concurrent applications."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ MASTERS = ["local[2,3]", "local-cluster[2,1,1024]"]
 
 
 def test_a_call_without_the_token_reaches_no_handler() -> None:
-    """Any process of the host can call what is registered at the port that Spark calls back on."""
+    """Any local process can connect to the callback port."""
     told: list[dict[str, Any]] = []
     callback = _Callback(told.append)
     for token in ("", "guess", _Callback(told.append).token):
@@ -55,7 +55,7 @@ def test_a_call_without_the_token_reaches_no_handler() -> None:
 
 @dataclass
 class Application:
-    """A run of harness.rejections: its process, and what it said in the end."""
+    """A harness.rejections process and its final report."""
 
     process: subprocess.Popen[str]
     log: Path
@@ -98,7 +98,7 @@ def start(master: str, server: ServerProcess, work: Path, *more: str) -> Applica
 def applications(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[dict[str, Application]]:
-    """One application a master, all at the same time on this machine, each with handlers and a scripted server."""
+    """Runs one application per master concurrently, each with handlers and a scripted server."""
     work = tmp_path_factory.mktemp("applications")
     with ExitStack() as stack:
         running = {}
@@ -166,7 +166,7 @@ def check_rejections(told: dict[str, Any], local: bool) -> None:
             said = told[name]["exception"]
             assert f"scripted {name}. The frame is of rows 1 to {ROWS // 2} of this task" in said
             assert f"table '{name}'" in said
-            # Of every attempt of a task that ends the query.
+            # Every attempt of a failing task reports its error.
             assert len(errors) >= 3
 
 
@@ -256,7 +256,7 @@ def test_handlers_hear_of_starts_ends_and_row_errors(
         eventually("three events", lambda: registration.delivered >= 3)
         assert registration.failed == 0
     assert not registration.active
-    assert registration.delivered >= 3  # still to be read
+    assert registration.delivered >= 3  # still readable
     assert threading.main_thread().name not in threads
 
 
@@ -316,7 +316,7 @@ def test_rows_that_were_committed_to_a_slot_are_named_when_they_are_refused(
         source = feed(tmp_path / "feed", 2, 7)
         query = write_stream(source.stream(spark), tmp_path / "cp", options.to_options())
         query.processAllAvailable()
-        assert counters(query).undelivered_rows == 14  # committed; nobody has acknowledged them
+        assert counters(query).undelivered_rows == 14  # committed but not acknowledged
         server.script(nack={"status": 0x03, "message": "too late", "table": "late", "times": 1})
         server.kill()
         server.start()

@@ -1,4 +1,4 @@
-"""Bad input to the sink: each is an error that says what is wrong, where, and what to do; and no row is sent."""
+"""Bad input to the sink sends no rows and raises an error that says what is wrong, where, and what to do."""
 
 from __future__ import annotations
 
@@ -27,18 +27,18 @@ def error_of(
     mode: str = "append",
     **trigger: Any,
 ) -> str:
-    """What a user reads when a stream with these options fails."""
+    """Returns the error message of a stream with these options."""
     source = Feed(tmp_path / "source", schema)
     source.add(rows or [row(n, flag=True, part={"a": n}) for n in range(5)])
     frame = source.stream(spark).selectExpr(*(columns or PLAIN))
-    with pytest.raises(Exception) as caught:  # noqa: PT011: any, the words are what is tested
+    with pytest.raises(Exception) as caught:  # only the message matters
         write_stream(
             frame, tmp_path / "checkpoint", options, mode, **(trigger or {"availableNow": True})
         ).awaitTermination()
     return str(caught.value)
 
 
-# What is set besides addr, table and timestamp (None: left out), and what the error must say.
+# Options on top of addr, table and timestamp (None removes one), and the expected error fragments.
 WRONG_OPTIONS: dict[str, tuple[dict[str, str | None], list[str]]] = {
     "unknown option": ({"tabel": "x"}, ["tabel", "did you mean table"]),
     "an option with a value it does not take": (
@@ -142,7 +142,7 @@ def base(server: ServerProcess, table: str, **more: str) -> dict[str, str]:
 
 @pytest.mark.spark
 def test_unsupported_type(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """A struct: the column, its type, and three ways out."""
+    """The error for a struct names the column, its type and three remedies."""
     said = error_of(spark, base(server, "bad_type"), tmp_path, columns=[*PLAIN, "part"])
     for word in ("column 'part'", "STRUCT", "unsupported=json", "unsupported=skip", "cast"):
         assert word in said, said
@@ -150,7 +150,7 @@ def test_unsupported_type(spark: Any, server: ServerProcess, tmp_path: Path) -> 
 
 
 def test_column_name_over_127_bytes(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """Bytes of UTF-8 count, not characters."""
+    """The limit counts UTF-8 bytes, not characters."""
     long = "ü" * 64
     said = error_of(
         spark,
@@ -185,7 +185,7 @@ def test_output_modes(
     options: dict[str, str],
     words: list[str],
 ) -> None:
-    """Complete mode, and update mode without what makes it an upsert."""
+    """Refuses complete mode, and update mode without upsert keys."""
     source = Feed(tmp_path / "source", SCHEMA)
     source.add([row(n) for n in range(5)])
     frame = source.stream(spark).groupBy("name", "ts").count()
@@ -202,7 +202,7 @@ def test_output_modes(
 
 @pytest.mark.spark
 def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """mode("overwrite") needs allow_truncate, and then replaces the rows; columns are in the frame's order."""
+    """mode("overwrite") requires allow_truncate and replaces the rows. Columns keep the DataFrame's order."""
     options = base(server, "replaced")
 
     def write(first: int, mode: str, **more: str | None) -> None:
@@ -250,7 +250,7 @@ def test_other_save_modes_get_one_sentence(
 
 @pytest.mark.spark
 def test_overwrite_forgets_what_a_ttl_kept(spark: Any, server: ServerProcess) -> None:
-    """The old newest row is gone, and with it the reason to refuse rows that are older by more than the TTL."""
+    """Overwriting deletes the newest row, so the TTL no longer rules out older rows."""
     server.sql(
         "CREATE TABLE replaced_ttl (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY TTL 1 DAY WAL"
     )
@@ -278,7 +278,7 @@ def test_a_plan_says_types_and_creates_nothing(spark: Any, server: ServerProcess
     with pytest.raises(RuntimeError, match="does not exist"):
         server.sql("SELECT * FROM planned")
     server.sql(missing.create)
-    there = plan(frame, options)  # a text goes into a SYMBOL of the live table
+    there = plan(frame, options)  # a string maps to the live table's SYMBOL
     assert (there.table, there.columns[2].questdb_type) == ("there", "SYMBOL")
     with pytest.raises(QuestDBSfError, match="TABLE_MISMATCH"):
         plan(frame.selectExpr("CAST(id AS STRING) AS id", "ts"), options)
@@ -286,7 +286,7 @@ def test_a_plan_says_types_and_creates_nothing(spark: Any, server: ServerProcess
 
 @pytest.mark.spark
 def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProcess) -> None:
-    """Spark 3.5 would make a table that it could not read; a read with a schema would report an invalid source."""
+    """Otherwise Spark 3.5 creates an unreadable table, and a read with a schema reports an invalid source."""
     for statement in (
         "CREATE TABLE zombie (id LONG) USING `questdb-sf`",
         "CREATE TABLE zombie USING questdb OPTIONS (table 'x') AS SELECT 1 AS id",
@@ -299,7 +299,7 @@ def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProces
 
 
 def test_continuous_trigger(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """Refused with the triggers that work."""
+    """The error lists the supported triggers."""
     frame = spark.readStream.format("rate").load().selectExpr("value AS id", "timestamp AS ts")
     with pytest.raises(Exception, match="continuous trigger") as caught:
         write_stream(
@@ -310,7 +310,7 @@ def test_continuous_trigger(spark: Any, server: ServerProcess, tmp_path: Path) -
 
 
 def test_batch_store_without_sender_id(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """A batch write has no query id of its own that a later run would have as well."""
+    """A batch write has no query id that stays the same across runs."""
     options = base(server, "bad_batch", commit_on="store", sf_dir=str(tmp_path / "slots"))
     frame = spark.range(3).selectExpr("id", "timestamp_micros(id) AS ts")
     with pytest.raises(Exception, match="sender_id is not set"):
@@ -319,7 +319,7 @@ def test_batch_store_without_sender_id(spark: Any, server: ServerProcess, tmp_pa
 
 
 def test_the_live_table_has_another_type(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """Both types are named, and nothing is sent."""
+    """The error names both types, and nothing is sent."""
     server.sql(
         "CREATE TABLE bad_live (id LONG, name LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
     )
@@ -332,7 +332,7 @@ def test_the_live_table_has_another_type(spark: Any, server: ServerProcess, tmp_
 def test_require_dedup_on_a_table_without_keys(
     spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:
-    """Says how to give the table keys."""
+    """The error explains how to add dedup keys."""
     server.sql("CREATE TABLE bad_keys (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     options = base(server, "bad_keys", require_dedup="true")
     said = error_of(spark, options, tmp_path, columns=["id", "ts"])
@@ -341,7 +341,7 @@ def test_require_dedup_on_a_table_without_keys(
     assert server.untouched("bad_keys")
 
 
-# The one column that is wrong in row 4, its Spark type, options, and what the error must say.
+# The bad value in row 4, its Spark type, the options, and the expected error fragments.
 WRONG_VALUES: dict[str, tuple[Any, str, dict[str, str], list[str]]] = {
     "smallest long": (-(2**63), "LONG", {}, [str(-(2**63)), "null LONG", "sentinel_values=null"]),
     "smallest int": (-(2**31), "INT", {}, [str(-(2**31)), "null INT", "sentinel_values=null"]),
@@ -369,7 +369,7 @@ WRONG_VALUES: dict[str, tuple[Any, str, dict[str, str], list[str]]] = {
 def test_values_that_questdb_cannot_hold(
     spark: Any, server: ServerProcess, tmp_path: Path, case: str
 ) -> None:
-    """The error names table, column, row, batch and value; rows before it in the task are not sent either."""
+    """The error names the table, column, row, batch and value. The task's earlier rows are not sent either."""
     value, spark_type, options, words = WRONG_VALUES[case]
     table = "value_" + case.replace(" ", "_").replace(".", "_")
     good = "a" if case == "two letters" else {"BOOLEAN": True, "BYTE": 1, "INT": 1}.get(spark_type)
@@ -397,7 +397,7 @@ def test_values_that_questdb_cannot_hold(
 def test_designated_timestamps_that_questdb_refuses(
     spark: Any, server: ServerProcess, tmp_path: Path, ts: str | None, words: list[str]
 ) -> None:
-    """Null, and before 1970."""
+    """Refuses null timestamps and timestamps before 1970."""
     rows = [row(n, ts=ts) if n == 3 else row(n) for n in range(5)]
     said = error_of(spark, base(server, "bad_times"), tmp_path, rows, ["id", "ts"])
     for word in ("table 'bad_times'", "column 'ts'", "row 4 of partition 0", *words):

@@ -1,4 +1,4 @@
-"""What users get wrong is said in one sentence, without Java, and soon."""
+"""User mistakes fail fast with a one-line error and no Java stack trace."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from harness.mistake_bench import bench
 from harness.mistakes import MISTAKES, ONE_LINERS, make, summary
 
 PATIENCE_SECONDS = 60
-"""`make mistakes` wants 10; here other tests share the cores, and what waits for a server waits forever."""
+"""`make mistakes` allows 10 s, but here other tests share the CPU. A hang still exceeds this limit."""
 
 
 @pytest.mark.scripted

@@ -37,7 +37,7 @@ BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", "store"])
 
 
 def options(server: ServerProcess, tmp_path: Path, commit_on: str) -> dict[str, Any]:
-    """A table with keys, so that a row sent again is there once."""
+    """Options for a table with dedup keys, so that replayed rows appear once."""
     chosen = {
         "addr": server.addr,
         "table": "t",
@@ -66,7 +66,7 @@ def down(new_server: NewServer) -> ServerProcess:
 def test_server_down_at_the_start_store_goes_on(
     spark: Any, down: ServerProcess, tmp_path: Path
 ) -> None:
-    """commit_on=store: micro-batches go on without a server, and everything arrives when it comes up."""
+    """commit_on=store: micro-batches continue without a server, and all rows arrive once it starts."""
     source = feed(tmp_path / "source", BATCHES, SIZE)
     query = write_stream(
         source.stream(spark), tmp_path / "checkpoint", options(down, tmp_path, "store")
@@ -109,7 +109,7 @@ def test_server_down_at_the_start_ack_waits(
 def test_another_program_on_the_port_is_waited_for_if_asked(
     spark: Any, down: ServerProcess, tmp_path: Path
 ) -> None:
-    """initial_connect=wait: settings that fit no server yet are an outage, which an event reports at the start."""
+    """initial_connect=wait treats an unusable endpoint as an outage and reports it in an event at startup."""
     source = feed(tmp_path / "source", BATCHES, SIZE)
     heard: list[SinkEvent] = []
     with on_event(spark, heard.append), not_found("text/plain", b"Not Found", down.port):
@@ -136,8 +136,9 @@ def test_another_program_on_the_port_is_waited_for_if_asked(
 def test_available_now_with_the_server_down(
     spark: Any, down: ServerProcess, tmp_path: Path, commit_on: str
 ) -> None:
-    """trigger(availableNow=True): with ack it waits for the server and ends complete; with store it ends and the rows
-    arrive later, from the slots.
+    """trigger(availableNow=True) with the server down.
+
+    With ack, the query waits until all rows are delivered. With store, it ends and the slots deliver them later.
     """
     source = feed(tmp_path / "source", BATCHES, SIZE)
     query = write_stream(
@@ -160,7 +161,7 @@ def test_available_now_with_the_server_down(
 
 
 def test_batch_write_with_the_server_down(spark: Any, down: ServerProcess, tmp_path: Path) -> None:
-    """A batch write waits for the server as well, within its budget; past it, it fails and names the server."""
+    """A batch write also waits for the server. When its outage budget runs out, it fails and names the server."""
     frame = spark.createDataFrame([(1, 1.5)], "id LONG, value DOUBLE")
     write = frame.write.format("questdb-sf").mode("append").option("addr", down.addr)
     write = write.option("table", "t").option("reconnect_max_duration_millis", "1500")
@@ -175,7 +176,7 @@ def test_batch_write_with_the_server_down(spark: Any, down: ServerProcess, tmp_p
 def test_server_killed_in_mid_stream(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """SIGKILL of the server when it has received more than it acknowledged: what it did not is sent again."""
+    """After a SIGKILL of the server, the sink replays the unacknowledged rows."""
     server = start_server()
     source = feed(tmp_path / "source", 2, SIZE)
     query = write_stream(
@@ -212,8 +213,9 @@ def test_server_killed_in_mid_stream(
 def test_a_cut_connection_shows_in_progress_and_sql_tab(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """A connection that is reset with unacknowledged rows: reconnects and replays are above 0 in lastProgress and in
-    the SQL tab (REST API), and without keys every row is there at least once.
+    """A connection is reset with unacknowledged rows.
+
+    lastProgress and the SQL tab count the reconnects and replays. Without keys, every row arrives at least once.
     """
     server = start_server()
     server.script(hold_acks=True, drop_after_messages=1, drop_times=2)
@@ -226,7 +228,7 @@ def test_a_cut_connection_shows_in_progress_and_sql_tab(
     server.script(hold_acks=False)
     eventually("all micro-batches are committed", lambda: batches_done(query) == BATCHES)
     assert server.await_count("t", ROWS) >= ROWS
-    # What happened after a task was last asked is shown by the next one.
+    # Activity after a task's last report appears in the next task's metrics.
     for batch in (BATCHES, BATCHES + 1):
         source.add(rows(batch * SIZE, (batch + 1) * SIZE))
         eventually("one more micro-batch", partial(has_done, query, batch + 1))
@@ -248,7 +250,7 @@ def test_a_cut_connection_shows_in_progress_and_sql_tab(
 
 @pytest.mark.spark
 def test_batch_writes_share_one_backlog(spark: Any, new_server: NewServer, tmp_path: Path) -> None:
-    """Their lanes report to the last write only. Waiting rows count once, and not at all after the outage."""
+    """Shared lanes report only to the latest write. Undelivered rows count once, and clear after the outage."""
     server = new_server()
     options = keyed(server.addr, tmp_path / "sf", "store", sender_id="backlog")
 
@@ -256,7 +258,7 @@ def test_batch_writes_share_one_backlog(spark: Any, new_server: NewServer, tmp_p
         frame.write.format("questdb-sf").mode("append").options(**options).save()
 
     gauges = partial(live_metrics, spark, "undelivered_rows", "unacked_frames")
-    rows_before, frames_before = gauges()  # of other tests; these can only fall
+    rows_before, frames_before = gauges()  # left by other tests; these can only fall
     writer = feed(tmp_path / "in", 3, SIZE).stream(spark).writeStream.foreachBatch(write)
     query = writer.option("checkpointLocation", str(tmp_path / "cp")).start()
     query.processAllAvailable()

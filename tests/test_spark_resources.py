@@ -1,6 +1,6 @@
-"""Nothing is gained: threads, descriptors and segment files stay as they are over hundreds of micro-batches.
+"""No threads, descriptors or segment files leak over hundreds of micro-batches.
 
-Reconnects and replaced lanes are counted by the connector's own LeakTest.
+The connector's LeakTest covers reconnects and replaced lanes.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ WARM = 40
 SIZE = 20
 FIXED = 1_704_067_200_000_000
 SLACK = 3
-# A thread gained every other micro-batch is a leak; Spark's own pools grow by tens where the machine is busy.
+# One new thread per two micro-batches is a leak. Spark's own pools can grow by dozens on a busy machine.
 MANY_THREADS = (BATCHES - WARM) // 2
 
 
 class Counted:
-    """What a process of this machine holds, by kind, so that a failure says what grew."""
+    """A process's resources by kind, so that a failure shows which kind grew."""
 
     def __init__(self, pid: int) -> None:
         process = Path(f"/proc/{pid}")
@@ -35,7 +35,7 @@ class Counted:
         )
 
     def ours(self) -> list[str]:
-        """Threads of the sink."""
+        """The sink's threads."""
         return [name for name in self.threads if name.startswith("questdb-sf")]
 
 
@@ -54,7 +54,7 @@ def thread_name(task: Path) -> str:
 
 
 def grown(before: list[str], after: list[str]) -> list[str]:
-    """What is in the second list and not in the first; copies count."""
+    """Returns the multiset difference ``after - before``."""
     left = list(before)
     more = []
     for name in after:
@@ -66,9 +66,9 @@ def grown(before: list[str], after: list[str]) -> list[str]:
 
 
 def settled(pid: int, before: Counted) -> Counted | None:
-    """What the process holds, once that is no more than before, but for a few descriptors of Spark's caches.
+    """Returns the process's resources if they have not grown, apart from a few descriptors for Spark's caches.
 
-    The thread that looks for orphans is there for a moment every few seconds.
+    Poll this, because the orphan scanner's thread appears briefly every few seconds.
     """
     now = Counted(pid)
     more = len(now.descriptors) - len(before.descriptors) > SLACK or grown(
@@ -81,7 +81,7 @@ def settled(pid: int, before: Counted) -> Counted | None:
 def test_two_hundred_micro_batches(
     spark: Any, server: ServerProcess, tmp_path: Path, commit_on: str
 ) -> None:
-    """No thread and no descriptor is gained between the 40th and the 200th micro-batch; every row is there once."""
+    """No thread or descriptor leaks between micro-batches 40 and 200, and every row arrives once."""
     table = f"endless_{commit_on}"
     options = {
         "addr": server.addr,
@@ -114,7 +114,7 @@ def test_two_hundred_micro_batches(
     eventually("a warm start", lambda: done(WARM))
     before = Counted(pid)
     eventually("two hundred micro-batches", lambda: done(BATCHES), seconds=800, pause=0.2)
-    # Spark itself holds temporary files, and pipes to programs that it runs, for a moment at each micro-batch.
+    # Spark briefly holds temporary files and subprocess pipes in each micro-batch.
     after = eventually("what was held at the start", lambda: settled(pid, before))
     query.stop()
     total = metric(query, "rows_written")
@@ -122,7 +122,7 @@ def test_two_hundred_micro_batches(
     assert server.await_count(table, total) >= total
     rows, distinct = server.sql(f"SELECT count(), count_distinct(id) FROM {table}")[0]
     assert rows == distinct
-    # The stop may have met one of the two tasks of a last micro-batch, whose rows are not all there.
+    # The stop may have interrupted a task, leaving the last micro-batch incomplete.
     committed = (query.lastProgress["batchId"] + 1) * SIZE
     assert committed >= BATCHES * SIZE
     whole = server.sql(f"SELECT count(), min(id), max(id) FROM {table} WHERE id < {committed}")[0]

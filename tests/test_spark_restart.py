@@ -1,4 +1,4 @@
-"""The Spark driver dies, or starts again from its checkpoint: no row is missing, and none is there twice with keys."""
+"""The Spark driver dies or restarts from its checkpoint. No row is lost, and dedup keys prevent duplicates."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ FAMILY = "family"
 
 
 def options(addr: str, slots: Path, commit_on: str, **more: Any) -> dict[str, Any]:
-    """Frames of 100 rows, so that a micro-batch goes in parts."""
+    """Options with 100-row frames, so that a micro-batch spans several frames."""
     return keyed(addr, slots, commit_on, frame_rows="100", **more)
 
 
@@ -51,7 +51,7 @@ def frames_waiting(slots: Path) -> list[str]:
 def test_driver_killed_in_a_micro_batch(
     spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path, commit_on: str
 ) -> None:
-    """SIGKILL of the driver when part of a micro-batch is at the server, unacknowledged; restart from checkpoint."""
+    """Kills the driver with part of a micro-batch unacknowledged, then restarts from the checkpoint."""
     server = start_server()
     source = feed(tmp_path / "source", 2, 50)
     source.add(rows(100, 1300))
@@ -74,7 +74,7 @@ def test_driver_killed_in_a_micro_batch(
     assert [p["batchId"] for p in query.recentProgress if p["numInputRows"]] == [2, 3]
     assert server.await_count("t", 1350) == 1350
     assert differences(server, "t", 1350) == []
-    # The third micro-batch came again, whole.
+    # The whole third micro-batch was resent.
     assert server.counters()["tables"]["t"]["rows_received"] >= received + 1250
     if commit_on == "store":
         eventually("the slots are empty", lambda: frames_waiting(tmp_path / "slots") == [])
@@ -85,20 +85,20 @@ def test_driver_killed_in_a_micro_batch(
 def test_python_killed_with_handlers_in_use(
     spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path, commit_on: str
 ) -> None:
-    """SIGKILL of Python alone: its JVM ends by itself, though events for handlers are on their way; nothing is lost."""
+    """After a SIGKILL of Python only, the JVM exits despite pending handler events. No row is lost."""
     server = start_server()
     source = feed(tmp_path / "source", 2, 50)
     chosen = options(server.addr, tmp_path / "slots", commit_on)
     driver = start_driver(source).start({"t": chosen}, handlers=True)
     eventually("two micro-batches", lambda: len(driver.events("batch")) >= 2)
-    # From here on every frame is refused, again and again, and each time the handlers are to be told.
+    # Refuse every frame from now on, so that each retry notifies the handlers.
     server.script(nack={"status": 9, "message": "busy", "table": "t", "times": None})
     source.add(rows(100, 350))
     eventually("refusals", lambda: len(driver.events("refused")) > 1)
     assert {"started", "error"} <= {event["kind"] for event in driver.events("heard")}
     driver.kill_python()
     server.script(nack={"times": 0})
-    source.add(rows(350, 360))  # executors look for slots from their first row on
+    source.add(rows(350, 360))  # executors start scanning for slots at their first row
     finish(write_stream(source.stream(spark), driver.checkpoint("t"), chosen, availableNow=True))
     assert server.await_count("t", 360) == 360
     assert differences(server, "t", 360) == []
@@ -109,7 +109,7 @@ def test_python_killed_with_handlers_in_use(
 def test_last_entry_of_the_commit_log_lost(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """The driver dies after the sink's commit and before Spark's: the epoch comes again, and nothing is there twice."""
+    """The driver dies between the sink's commit and Spark's. The epoch reruns without duplicates."""
     server = start_server()
     source = feed(tmp_path / "source", 3, 50)
     chosen = options(server.addr, tmp_path / "slots", commit_on)
@@ -129,8 +129,9 @@ def test_last_entry_of_the_commit_log_lost(
 
 @pytest.fixture(scope="module")
 def killed_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """What a killed driver leaves behind that wrote three micro-batches of 50 rows with commit_on=store and never had a
-    server: ``slots``, and in ``addr`` the address it wanted.
+    """The directory of a killed driver that stored three 50-row micro-batches and never reached a server.
+
+    It contains ``slots``, and the target address in the file ``addr``.
     """
     work = tmp_path_factory.mktemp("killed")
     addr = f"127.0.0.1:{free_port()}"
@@ -145,7 +146,7 @@ def killed_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 @pytest.fixture
 def heir(killed_store: Path, tmp_path: Path, start_server: NewServer) -> ServerProcess:
-    """A server at the address that the killed driver wanted; the test has a copy of the slots in ``slots``."""
+    """Starts a server at the killed driver's target address and copies its slots to ``slots``."""
     shutil.copytree(killed_store / "slots", tmp_path / "slots")
     port = int((killed_store / "addr").read_text(encoding="utf-8").rsplit(":", 1)[1])
     return start_server(port=port)
@@ -155,7 +156,7 @@ def heir(killed_store: Path, tmp_path: Path, start_server: NewServer) -> ServerP
 def test_slots_of_a_killed_driver_are_adopted(
     spark: Any, heir: ServerProcess, tmp_path: Path
 ) -> None:
-    """The next run with the same sf_dir sends what a killed driver left, says so, and leaves the slots empty."""
+    """The next run with the same sf_dir drains a killed driver's slots and reports it."""
     source = Feed(tmp_path / "source", ROW)
     source.add(rows(150, 200))
     chosen = options(heir.addr, tmp_path / "slots", "store", sender_id=FAMILY)
@@ -187,7 +188,7 @@ def frames_waiting_of_others(tmp_path: Path, query: Any) -> list[str]:
 def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
     spark: Any, heir: ServerProcess, tmp_path: Path, policy: str
 ) -> None:
-    """Frames that the server refuses, and a slot that is damaged; what rows they hold only a dead process knew."""
+    """Adopts refused frames and a damaged slot. Only the dead process knew which rows they hold."""
     slots = tmp_path / "slots"
     left = {str(slots / name) for name in frames_waiting(slots)}
     damaged = shutil.copytree(sorted(left)[0], slots / f"{FAMILY}-77")
@@ -239,7 +240,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
 def test_slots_of_another_target_are_left_alone(
     spark: Any, heir: ServerProcess, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
-    """Slots that were meant for another address are not sent; they are counted, and named with what to do."""
+    """Slots for another address are not sent. They are counted and reported with a remedy."""
     source = Feed(tmp_path / "source", ROW)
     source.add(rows(150, 200))
     elsewhere = heir.addr.replace("127.0.0.1", "localhost")
@@ -258,8 +259,9 @@ def test_slots_of_another_target_are_left_alone(
 def test_an_older_value_that_is_replayed_later_wins(
     spark: Any, heir: ServerProcess, tmp_path: Path
 ) -> None:
-    """What docs/delivery.md warns of: 10 waits in a slot, 15 is written meanwhile, the replay leaves 10. Dedup keys
-    order nothing; upserts that must survive this need a version column.
+    """The hazard from docs/delivery.md: 10 waits in a slot, 15 is written, and the replay overwrites it with 10.
+
+    Dedup keys do not order writes. Upserts that must survive this need a version column.
     """
     later = spark.createDataFrame(
         [(3, "newer", 15.0)], "id LONG, name STRING, value DOUBLE"
@@ -280,7 +282,7 @@ def test_an_older_value_that_is_replayed_later_wins(
 def test_the_same_checkpoint_with_another_address(
     spark: Any, start_server: Any, tmp_path: Path
 ) -> None:
-    """A stream that goes on elsewhere: what was committed stays where it is, what follows goes to the new server."""
+    """When a stream moves to a new server, committed rows stay on the old one and later rows go to the new one."""
     old, new = start_server(root=tmp_path / "old"), start_server(root=tmp_path / "new")
     source = feed(tmp_path / "source", 2, 50)
     for server in (old, new):

@@ -1,4 +1,4 @@
-"""Credentials and TLS: wrong ones are refused before a row is sent, right ones never shown, rotated ones read."""
+"""Credentials and TLS: wrong credentials fail before any row is sent, secrets never leak, and rotation works."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_wrong_password(
     spark_log: Callable[[], str],
     way: str,
 ) -> None:
-    """Refused at the start, with host and status, and the password is in no message, log or plan."""
+    """Fails at startup with the host and status. The password appears in no message, log or plan."""
     server = secured(start_server)
     before = last_execution(spark)
     options = basic(server, password=WRONG)
@@ -97,7 +97,7 @@ def test_check_says_whether_credentials_are_accepted(
 def test_right_password_is_not_shown(
     spark: Any, start_server: Any, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
-    """A stream with a password: it is in no log, plan, progress, slot or checkpoint file."""
+    """A stream's password appears in no log, plan, progress report, slot or checkpoint."""
     server = secured(start_server)
     before = last_execution(spark)
     source = feed(tmp_path / "source", 2)
@@ -117,7 +117,7 @@ def test_right_password_is_not_shown(
 
 @pytest.mark.scripted
 def test_token_rotated_in_a_file(spark: Any, tmp_path: Path, start_server: Any) -> None:
-    """token=${file:...} is read at each connect: after a rotation the stream goes on, without a restart."""
+    """token=${file:...} is read on each connect, so the stream survives a rotation without a restart."""
     server = start_server("--token", "first-token-1")
     token = tmp_path / "token"
     token.write_text("first-token-1\n", encoding="utf-8")
@@ -131,7 +131,7 @@ def test_token_rotated_in_a_file(spark: Any, tmp_path: Path, start_server: Any) 
     server.kill()
     source.add(rows(50, 100))
     eventually("one without a server", lambda: batches_done(query) == 2)
-    # The new token comes before the server that asks for it, as a careful rotation does.
+    # Write the new token before the server requires it, as a careful rotation would.
     token.write_text("second-token-2\n", encoding="utf-8")
     server.change_arguments("--token", "second-token-2")
     server.start()
@@ -145,7 +145,7 @@ def test_token_rotated_in_a_file(spark: Any, tmp_path: Path, start_server: Any) 
 
 @pytest.fixture(scope="module")
 def certificate(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A directory with a server's key and what trusts it."""
+    """A directory with a server key and its trust roots."""
     return certificates.make(tmp_path_factory.mktemp("tls"))
 
 
@@ -160,7 +160,7 @@ def encrypted(start_server: Any, certificate: Path) -> Any:
 @pytest.mark.spark
 @pytest.mark.parametrize("roots", ["roots.pem", "roots.p12"])
 def test_tls(spark: Any, start_server: Any, certificate: Path, tmp_path: Path, roots: str) -> None:
-    """wss:: with roots of one's own, PEM or PKCS12: rows, and the table check over HTTPS, go through."""
+    """wss:: works with custom PEM or PKCS12 roots, for both the rows and the HTTPS table check."""
     server = encrypted(start_server, certificate)
     text = f"wss::addr={server.addr};tls_roots={certificate / roots};"
     text += "tls_roots_password=changeit;" if roots.endswith("p12") else ""
@@ -192,7 +192,7 @@ def test_tls_that_is_not_trusted(
     changes: dict[str, str],
     words: list[str],
 ) -> None:
-    """A certificate of an unknown root, and one for another host: no row is sent, and the reason is said."""
+    """With an untrusted certificate or a wrong host name, no row is sent and the error gives the reason."""
     server = encrypted(start_server, certificate)
     options = basic(server, password=PASSWORD, tls="on", reconnect_max_duration_millis="1000")
     if "tls_roots" in changes:

@@ -1,4 +1,4 @@
-"""Sessions: what is said where jar, plugin or handlers cannot be had, and what goes through Spark Connect."""
+"""Sessions: messages for an unavailable jar, plugin or handlers, and Spark Connect support."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ REPOSITORY = Path(__file__).resolve().parents[1]
 
 
 def ran(source: str, *arguments: str, folder: Path) -> subprocess.CompletedProcess[str]:
-    """Python of its own, which has to end well."""
+    """Runs a script in a Python subprocess, which must succeed."""
     done = subprocess.run(
         [sys.executable, "-W", "always", "-c", source, *arguments],
         check=False,

@@ -1,4 +1,4 @@
-"""Speculation: Spark runs a copy of a slow task beside it, takes what is ready first, and kills the other."""
+"""Speculation: Spark runs a second copy of a slow task, keeps the first to finish, and kills the other."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ SIZE = 4000
 BATCHES = 2
 FRAME_ROWS = 50
 HELD = SIZE - 10
-"""In the second task of the first micro-batch."""
+"""A row in the second task of the first micro-batch."""
 
 SPECULATION = {
     "spark.speculation": "true",
     "spark.speculation.interval": "100ms",
     "spark.speculation.quantile": "0.1",
     "spark.executor.memory": "512m",
-    # Two tasks a micro-batch, although its file is small.
+    # Run two tasks per micro-batch, even though its file is small.
     "spark.sql.files.minPartitionNum": "2",
     "spark.sql.files.openCostInBytes": "1",
 }
 
 
 def options(addr: str, slots: Path) -> dict[str, dict[str, Any]]:
-    """By query and table."""
+    """Returns the options by query. Each query is named after its table."""
     with_keys = keyed(addr, slots, "ack", frame_rows=str(FRAME_ROWS), table="keys")
     without = keyed(addr, slots, "store", frame_rows=str(FRAME_ROWS), table="plain")
     del without["dedup_keys"]
@@ -36,15 +36,15 @@ def options(addr: str, slots: Path) -> dict[str, dict[str, Any]]:
 
 
 def copies(server: Any, table: str) -> dict[int, int]:
-    """Rows that are there more than once, and how often."""
+    """Returns the count of each duplicated id."""
     found = server.sql(f"SELECT id, c FROM (SELECT id, count() c FROM '{table}') WHERE c > 1")
     return {row[0]: row[1] for row in found}
 
 
 def test_the_copy_of_a_slow_task_wins(start_server: Any, tmp_path: Path) -> None:
-    """A task waits forever in the middle of its rows, what it read is on the way; its copy on another host ends the
-    micro-batch. Nothing is missing or altered, rows of both are there twice only where no keys are, and the loser
-    leaves nothing in a slot.
+    """A task hangs after sending some rows, and its copy on another host completes the micro-batch.
+
+    No row is missing or altered, only the table without keys has duplicates, and the loser leaves nothing in a slot.
     """
     server = start_server()
     source = Feed(tmp_path / "source", ROW)
@@ -70,10 +70,10 @@ def test_the_copy_of_a_slow_task_wins(start_server: Any, tmp_path: Path) -> None
             assert last[table]["server_errors"] == last[table]["failed_slots"] == "0"
         assert differences(server, "keys", total) == []
         transactions = server.sql("SELECT count() FROM wal_transactions('keys')")[0][0]
-        assert transactions > total / FRAME_ROWS + HELD / FRAME_ROWS / 4  # those of the loser, too
+        assert transactions > total / FRAME_ROWS + HELD / FRAME_ROWS / 4  # includes the loser's
         assert missing(server, "plain", total) == []
         twice = eventually("rows of the loser", lambda: copies(server, "plain"))
-        # The loser's; it never came to the rows behind the one that it waits at.
+        # The duplicates come from the loser, which never got past the held row.
         assert set(twice.values()) == {2}
         assert any(number < HELD for number in twice)
         assert not any(HELD <= number < SIZE for number in twice)

@@ -1,5 +1,6 @@
-"""The SQL tab accounts for every row and frame of a write that has ended, also for what its commits have counted; batch
-writes tell what they did.
+"""The SQL tab counts every row and frame of a finished write, including those counted at commit.
+
+Batch writes also report their results.
 """
 
 from __future__ import annotations
@@ -51,7 +52,7 @@ def test_of_a_stream_that_waits_for_acknowledgements(
 
 
 def test_of_a_batch_write(spark: Any, server: ServerProcess) -> None:
-    """In the tab with names in order and the table on its node; an event and a row of history when it ends."""
+    """The tab shows the metrics in order and the table name. Completion adds an event and a history row."""
     before = last_execution(spark)
     events: list[SinkEvent] = []
     frame = spark.range(SIZE).selectExpr("id", "timestamp_millis(1704067200000 + id) ts")
@@ -88,7 +89,7 @@ def test_of_a_batch_write(spark: Any, server: ServerProcess) -> None:
 
 
 def test_of_foreach_batch(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """Its writes belong to the stream: counters in total, history by micro-batch."""
+    """foreachBatch writes count towards the stream: counters in total, history per micro-batch."""
 
     def write(frame: Any, number: int) -> None:
         for table in ("each_a", "each_b"):

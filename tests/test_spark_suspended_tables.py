@@ -1,4 +1,4 @@
-"""A table is suspended while a query writes to it, and resumed: seen in progress, counters, events and the log."""
+"""Suspending and resuming a table mid-query shows up in progress, counters, events and the log."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def test_suspended_table_shows_and_goes_when_it_is_resumed(
     events: list[SinkEvent] = []
 
     def more(batch: int, suspended: int) -> None:
-        """One micro-batch, and what is said of the table then; the connections are those of the batch before."""
+        """Runs one more micro-batch on the same connections and checks the reported table state."""
         source.add(rows(50 * batch, 50 * batch + 50))
         eventually("the micro-batch", lambda: batches_done(query) == batch + 1)
         if commit_on == "ack":  # with store a batch ends before its rows are sent
@@ -42,7 +42,7 @@ def test_suspended_table_shows_and_goes_when_it_is_resumed(
         query = write_stream(source.stream(spark), tmp_path / "checkpoint", options)
         eventually("the first micro-batch", lambda: batches_done(query) == 1)
         assert server.await_count(table, 50) == 50
-        # Rows that are being applied would make the server forget that the table is suspended.
+        # A WAL apply in progress would clear the suspension.
         eventually("all is applied", lambda: not server.sql(waits))
         server.sql(f"ALTER TABLE {table} SUSPEND WAL")
         more(1, 1)

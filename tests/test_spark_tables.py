@@ -1,4 +1,4 @@
-"""Tables in mid-stream: several by a column, upserts in update mode, and rows that are refused."""
+"""Streaming to tables: routing by column, upserts in update mode, and refused rows."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def options(server: ServerProcess, tmp_path: Path, commit_on: str, **more: str) 
 def test_many_tables_by_a_column(
     spark: Any, server: ServerProcess, tmp_path: Path, commit_on: str
 ) -> None:
-    """table_column: each row goes to the table that it names, which is made with the asked-for keys."""
+    """table_column routes each row to its table, which is created with the requested keys."""
     source = Feed(tmp_path / "source", f"{ROW}, kind STRING")
     for first in (0, 300):
         source.add([row(n, kind=f"many_{commit_on}_{n % 3}") for n in range(first, first + 300)])
@@ -62,7 +62,7 @@ def test_many_tables_by_a_column(
 
 
 def test_null_table_name(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """A row that names no table is an error with its number."""
+    """A null table name fails with the row number."""
     source = Feed(tmp_path / "source", f"{ROW}, kind STRING")
     source.add([row(0, kind="many_null"), row(1, kind=None)])
     chosen = options(server, tmp_path, "ack", table_column="kind")
@@ -75,7 +75,7 @@ def test_null_table_name(spark: Any, server: ServerProcess, tmp_path: Path) -> N
 
 @pytest.mark.spark
 def test_update_mode_is_an_upsert(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """An aggregated stream in update mode: each key is there once, with its last value."""
+    """An aggregated stream in update mode leaves one row per key, with its latest value."""
     source = feed(tmp_path / "source", 3, 50)
     counts = source.stream(spark).groupBy("name").count()
     frame = counts.selectExpr("name", "count", "timestamp_micros(1704067200000000) AS ts")
@@ -104,7 +104,7 @@ def test_update_mode_is_an_upsert(spark: Any, server: ServerProcess, tmp_path: P
 def test_update_keys_that_are_not_the_tables(
     spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:
-    """update_keys must be the table's own: both are named."""
+    """update_keys must match the table's dedup keys. The error lists both."""
     server.sql(
         "CREATE TABLE other_keys (name SYMBOL, count LONG, ts TIMESTAMP) TIMESTAMP(ts)"
         " PARTITION BY DAY WAL DEDUP UPSERT KEYS(ts)"
@@ -125,7 +125,7 @@ def test_update_keys_that_are_not_the_tables(
 def test_rows_that_cannot_be_written_go_to_files(
     spark: Any, server: ServerProcess, tmp_path: Path, commit_on: str
 ) -> None:
-    """on_row_error=dead_letter: the rest arrives, and each refused row is in a file with its reason."""
+    """on_row_error=dead_letter saves each refused row with its reason and delivers the rest."""
     source = Feed(tmp_path / "source", ROW)
     bad = {3: row(3, id=-(2**63)), 55: row(55, ts=None)}
     for first in (0, 50):
@@ -177,7 +177,7 @@ def test_rows_that_cannot_be_written_go_to_files(
 
 
 def test_too_many_rows_for_the_files(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """max_dead_letter_rows bounds what one task puts away; past it the task fails with the reason."""
+    """A task that exceeds max_dead_letter_rows fails with the reason."""
     source = Feed(tmp_path / "source", ROW)
     source.add([row(n, ts=None) for n in range(5)])
     chosen = options(
@@ -197,7 +197,7 @@ def test_too_many_rows_for_the_files(spark: Any, server: ServerProcess, tmp_path
 
 
 def one_large_row(spark: Any) -> Any:
-    """Five rows in one task; no server takes the text of the fourth."""
+    """Five rows in one task. The fourth is too large for any server."""
     return (
         spark.range(5)
         .selectExpr(
@@ -212,7 +212,7 @@ def one_large_row(spark: Any) -> Any:
 def test_a_row_larger_than_a_frame_goes_to_a_file(
     spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:
-    """As any value that cannot be written: its row of the task and its largest column are named, the rest arrives."""
+    """An oversized row is handled like any bad value. Its number and largest column are reported; the rest arrive."""
     letters = tmp_path / "letters"
     chosen = {"addr": server.addr, "table": "large", "timestamp": "ts", "create_table": "true"}
     one_large_row(spark).write.format("questdb-sf").mode("append").options(
@@ -237,7 +237,7 @@ def test_a_row_larger_than_a_frame_goes_to_a_file(
 def test_an_aborted_task_leaves_no_dead_letters(
     spark: Any, start_server: Any, tmp_path: Path
 ) -> None:
-    """The rows of the task are safe before its dead letters show: who writes them again keeps them again."""
+    """Dead letters are published only after the task's rows are safe, because a retry would save them again."""
     server = start_server()
     server.script(nack={"status": SCHEMA_MISMATCH, "message": "no", "times": 100})
     letters = tmp_path / "letters"
@@ -261,7 +261,7 @@ def test_an_aborted_task_leaves_no_dead_letters(
 def test_frames_that_the_server_refuses_go_to_files(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """on_schema_error=drop: the rest arrives, and the refused frame is in a file beside the server's words."""
+    """on_schema_error=drop saves the refused frame with the server's error and delivers the rest."""
     server = start_server()
     server.script(
         nack={
@@ -301,8 +301,9 @@ def test_frames_that_the_server_refuses_go_to_files(
 def test_the_servers_words_are_in_the_error(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """A refusal fails the query with category, table and the server's words; with store, the task at hand or the next
-    is told, and the slot is kept for an operator.
+    """A refusal fails the query with the category, the table and the server's error.
+
+    With store, the current or next task fails, and the slot is kept for an operator.
     """
     server = start_server()
     source = feed(tmp_path / "source", 1)
@@ -343,7 +344,7 @@ def test_the_servers_words_are_in_the_error(
 def test_a_server_that_cannot_write_for_a_while(
     spark: Any, start_server: Any, tmp_path: Path, commit_on: str
 ) -> None:
-    """WRITE_ERROR is tried again until it works: nothing is lost, and the state says "rejecting" meanwhile."""
+    """WRITE_ERROR is retried until it succeeds. No row is lost, and the state is "rejecting" meanwhile."""
     server = start_server()
     server.script(nack={"status": WRITE_ERROR, "message": "no space left", "after_messages": 1})
     source = feed(tmp_path / "source", 3)
@@ -365,7 +366,7 @@ def test_a_server_that_cannot_write_for_a_while(
 def test_a_half_open_connection(
     spark: Any, start_server: Any, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
-    """A server that takes nothing and says nothing: after ack_timeout_millis the connection is given up."""
+    """The sink drops the connection to an unresponsive server after ack_timeout_millis."""
     server = start_server()
     source = feed(tmp_path / "source", 1)
     chosen = options(server, tmp_path, "ack", ack_timeout_millis="1500", auth_timeout_ms="1000")
@@ -386,8 +387,9 @@ def test_a_half_open_connection(
 def test_a_cap_that_becomes_smaller(
     spark: Any, start_server: Any, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
-    """A server whose cap falls below a frame that is in the slot: the sink says so and keeps it, what follows is cut
-    smaller, and all arrive when the cap is what it was.
+    """The server's cap drops below the size of a stored frame.
+
+    The sink reports this, keeps the frame and makes later frames smaller. All rows arrive once the cap is restored.
     """
     server = start_server()
     source = Feed(tmp_path / "source", ROW)
@@ -411,7 +413,7 @@ def test_a_cap_that_becomes_smaller(
 def test_rows_older_than_the_ttl(
     spark: Any, server: ServerProcess, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
-    """What the server would acknowledge and discard is refused here, with what to do."""
+    """The sink refuses rows that the server would acknowledge and discard, and suggests a remedy."""
     server.sql(
         "CREATE TABLE aged (id LONG, name VARCHAR, value DOUBLE, ts TIMESTAMP) TIMESTAMP(ts)"
         " PARTITION BY DAY TTL 2 DAYS WAL"

@@ -1,4 +1,4 @@
-"""Every Spark type to QuestDB and back by SQL: nulls, ends of ranges, zones, and types that only options name."""
+"""Round-trips every Spark type through QuestDB: nulls, range limits, time zones, and types set by options."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ UTC = datetime.timezone.utc
 
 @dataclass
 class Case:
-    """Values of column ``x``, the type that the created column has, and how SQL shows them."""
+    """The values of column ``x``, the expected column type and the expected SQL output."""
 
     spark_type: str
     values: list[Any]
@@ -33,9 +33,9 @@ class Case:
     select: str = "x"
     read: Callable[[Any], Any] = lambda value: value
     made_by: str = "x"
-    """Makes of a value what is written; for types that pyspark makes no values of."""
+    """An expression that converts the value, for types that pyspark cannot construct."""
     since: tuple[int, int] = (3, 5)
-    """The Spark that has the type."""
+    """The first Spark version with this type."""
 
 
 def named(target: str, **more: str) -> dict[str, str]:
@@ -144,7 +144,7 @@ CASES = {
     ),
     "timestamp_ntz in a zone": Case(
         "TIMESTAMP_NTZ",
-        # The second is in the hour that comes twice: the earlier instant is taken.
+        # The second value is ambiguous because of DST. The earlier instant wins.
         [datetime.datetime(2024, 7, 1, 12), datetime.datetime(2024, 10, 27, 2, 30)],
         "TIMESTAMP",
         ["2024-07-01T10:00:00.000000Z", "2024-10-27T00:30:00.000000Z"],
@@ -331,14 +331,14 @@ CASES = {
 NEWER_TYPES = {
     "spark.sql.timeType.enabled": "true",
     "spark.sql.timestampNanosTypes.enabled": "true",
-    # Else CHAR(n) is a STRING before the sink sees it.
+    # Otherwise Spark converts CHAR(n) to STRING before the sink sees it.
     "spark.sql.preserveCharVarcharTypeInfo": "true",
 }
 
 
 @pytest.fixture
 def newer_types(spark: Any) -> Iterator[None]:
-    """Types that Spark has, but not by itself."""
+    """Enables the Spark types that are off by default."""
     for key, value in NEWER_TYPES.items():
         spark.conf.set(key, value)
     yield
@@ -347,7 +347,7 @@ def newer_types(spark: Any) -> Iterator[None]:
 
 
 def needs_spark(since: tuple[int, int]) -> None:
-    """Skips where the type is not there."""
+    """Skips the test on Spark versions before ``since``."""
     import pyspark
 
     if tuple(int(part) for part in pyspark.__version__.split(".")[:2]) < since:
@@ -358,7 +358,7 @@ def needs_spark(since: tuple[int, int]) -> None:
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.usefixtures("newer_types")
 def test_every_type_arrives(spark: Any, server: ServerProcess, name: str) -> None:
-    """The type of the column that is created, and every value."""
+    """Checks the created column's type and every value."""
     case = CASES[name]
     needs_spark(case.since)
     table = "type_" + re.sub(r"\W+", "_", name)
@@ -394,7 +394,7 @@ REFUSED: dict[str, tuple[str, tuple[int, int], str, str]] = {
 @pytest.mark.parametrize("name", REFUSED)
 @pytest.mark.usefixtures("newer_types")
 def test_types_that_are_refused(spark: Any, server: ServerProcess, name: str) -> None:
-    """By the column's name, its type and what to do, before a table is made."""
+    """The error names the column, its type and a remedy, and no table is created."""
     expression, since, kind, advice = REFUSED[name]
     needs_spark(since)
     table = "refused_" + re.sub(r"\W+", "_", name)
@@ -425,7 +425,7 @@ REFUSED_BY_ROW = {
     ),
     "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "out of range"),
 }
-"""Value, type of the column, and a part of the error."""
+"""The value, the column type and an expected error fragment."""
 
 
 @pytest.mark.parametrize("name", REFUSED_BY_ROW)
@@ -456,7 +456,7 @@ def test_times_that_the_column_cannot_hold_are_refused_by_row(
 
 @pytest.mark.usefixtures("newer_types")
 def test_a_designated_timestamp_of_nanoseconds(spark: Any, server: ServerProcess) -> None:
-    """It makes a column TIMESTAMP_NS, and goes unchanged or not at all into one of either type that is there."""
+    """Creates a TIMESTAMP_NS column. An existing column of either unit gets the exact value, or the write fails."""
     needs_spark((4, 3))
     kind = "SELECT type FROM table_columns('{}') WHERE designated"
     server.sql("CREATE TABLE fine_old (x INT, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")

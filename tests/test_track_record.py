@@ -1,4 +1,4 @@
-"""Each row of docs/track-record.md names a test, and what it names is there."""
+"""Every row of docs/track-record.md names a test that exists."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ import pytest
 
 REPO = Path(__file__).resolve().parents[1]
 NAME = re.compile(r"\b(?:test_\w+|[A-Z]\w*Test|[a-z]+[A-Z]\w*)\b(?!\.py)")
-"""Names of tests, of Java's classes and of their methods."""
+"""Matches Python test names, Java test classes and Java methods."""
 
 
 def rows() -> list[list[str]]:
-    """The cells of all rows, without the heads of the tables."""
+    """Returns the cells of every table row except the headers."""
     lines = (REPO / "docs/track-record.md").read_text(encoding="utf-8").splitlines()
     cells = [line.strip("|").split(" | ") for line in lines if line.startswith("| ")]
     return [row for row in cells if row[-1].strip() != "test"]

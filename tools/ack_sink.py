@@ -1,8 +1,8 @@
-"""A WebSocket server that reads QWP messages and acknowledges them, and does nothing else with them.
+"""A WebSocket server that acknowledges QWP messages and discards them.
 
-For benchmarks of senders: it takes what either client can send, so that the server is not what is measured. It reads
-the table of a connection's first message and names it in each acknowledgement, as servers do. It keeps nothing and
-checks nothing; tests use the test server. SQL is answered with 404.
+Sender benchmarks use it so that the server is not the bottleneck. Real acks name their tables, so every ack here names
+the table of the connection's first message. SQL requests get a 404. Nothing is stored or validated: use the test server
+for tests.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _BINARY, _CLOSE, _PING = 0x2, 0x8, 0x9
 
 
 def _handshake(connection: socket.socket) -> bool:
-    """Whether it was one; anything else is answered with 404."""
+    """Completes a WebSocket handshake. Answers any other request with 404 and returns False."""
     request = b""
     while b"\r\n\r\n" not in request:
         request += connection.recv(4096)
@@ -56,7 +56,7 @@ def _table_of(message: bytes) -> bytes:
 
 
 def _varint(message: bytes, at: int) -> tuple[int, int]:
-    """The number that begins there, and where it ends."""
+    """Decodes the varint at ``at``. Returns its value and the offset after it."""
     value = shift = 0
     while True:
         byte = message[at]
@@ -67,7 +67,7 @@ def _varint(message: bytes, at: int) -> tuple[int, int]:
 
 
 class _Reader:
-    """Frames of one connection; payloads go into one buffer, over and over."""
+    """Reads a connection's frames into one reused buffer."""
 
     def __init__(self, connection: socket.socket) -> None:
         self._connection = connection
@@ -75,7 +75,7 @@ class _Reader:
         self.table = b""
 
     def take(self, count: int) -> memoryview:
-        """So many bytes; valid until the next call."""
+        """Reads ``count`` bytes. The result is valid until the next call."""
         target = self._buffer[:count]
         done = 0
         while done < count:
@@ -86,7 +86,7 @@ class _Reader:
         return target
 
     def frame(self) -> tuple[int, int]:
-        """Opcode and length of the next frame, whose payload is read; only that of the first is unmasked."""
+        """Reads the next frame and returns its opcode and length. Only the first binary payload is unmasked."""
         first, second = self.take(2)
         size = second & 0x7F
         if size == 126:
@@ -101,7 +101,7 @@ class _Reader:
         return first & 0x0F, size
 
     def idle(self) -> bool:
-        """Whether nothing more has arrived yet."""
+        """Whether no more data is ready to read."""
         return not select.select([self._connection], [], [], 0)[0]
 
 
@@ -134,7 +134,7 @@ def _serve(connection: socket.socket) -> None:
 
 
 def main() -> None:
-    """Serves until it is killed; prints its port as one JSON line."""
+    """Prints the port as one JSON line, then serves until killed."""
     listener = socket.create_server(("127.0.0.1", 0))
     print(json.dumps({"port": listener.getsockname()[1]}), flush=True)
     while True:

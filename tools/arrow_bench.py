@@ -1,23 +1,23 @@
-"""Rows a second of ``questdb_sf.sender.Sender.write`` against the row API of the released client (PyPI ``questdb``).
+"""Compares the throughput of ``questdb_sf.sender.Sender.write`` with the released client's row API (PyPI ``questdb``).
 
-What each side does:
+Method:
 
-- Both send the same rows (symbol, long, double, string, timestamp; nulls in all but the timestamp) with the same
-  connect string, each through its log on disk in a directory of its own beside the other's, to the same server.
-  Settings are the defaults: segments of 4 MiB, ``sf_durability=memory``, which is said explicitly: the log survives the
-  process, and neither side forces its frames to the disk (the released client has no other mode).
-- Ours: one ``write`` of a ``pyarrow.Table`` of two million rows after the other. The released client's: one
-  ``row(...)`` a row, with its values as Python lists and its time objects made beforehand. Symbols and strings are
-  plain texts, not dictionary-encoded.
-- A round is first one, then the other, timed from the first row until the last is acknowledged; a round of ours has
-  eight times as many rows, as it would end too soon to be timed else. Each runs in a process of its own, which stays.
-  The rounds before those that count are for the JIT compiler of ours; the released client needs none.
-- The server is the same for both. The first reads and acknowledges, and does nothing else: a database on the same
-  processors would be what is measured. The second is the test server, QuestDB with its WAL, into a new table a round,
-  which is seen to have all rows before the next begins; there the database takes most of the time of either.
+- Both clients send the same rows (symbol, long, double, string, timestamp; nulls in all but the timestamp) to the same
+  server with the same settings. Each writes through an on-disk log in its own directory. The settings are the defaults:
+  4 MiB segments and ``sf_durability=memory``, which is set explicitly. The log survives the process, but neither client
+  calls fsync on its frames (the released client has no other mode).
+- Our client repeatedly calls ``write`` with a ``pyarrow.Table`` of two million rows. The released client calls
+  ``row(...)`` once per row, with Python lists and timestamp objects prepared in advance. Symbols and strings are not
+  dictionary-encoded.
+- A round runs the clients in turn and times each from the first row to the last ack. Our client sends eight times as
+  many rows, or it would finish too quickly to time. Each client runs in its own long-lived process. The warm-up rounds
+  are for our JIT compiler; the released client needs none.
+- The comparison runs against two servers. The first only reads and acknowledges, because a database on the same CPUs
+  would be the bottleneck. The second is the test server (QuestDB with its WAL), which dominates the time of both
+  clients. There, each round writes to a new table, and its row count is verified before the next round.
 
-Prints a table a server, then one JSON line. ``arrow_vs_released_rows`` is the median of the rounds' ratios with the
-first server, ``arrow_vs_released_rows_into_database`` that with the second.
+Prints one table per server, then one JSON line. ``arrow_vs_released_rows`` is the median ratio of the rounds against
+the first server, and ``arrow_vs_released_rows_into_database`` against the second.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ TIMES = 8
 
 
 def table(rows: int) -> Any:
-    """The rows as Arrow has them; the same in each process."""
+    """Generates the rows as an Arrow table. Every process gets the same data."""
     import numpy as np
     import pyarrow as pa
 
@@ -64,7 +64,7 @@ def table(rows: int) -> Any:
         {
             "symbol": names.take(pa.array(random.integers(0, SYMBOLS, rows), mask=nulls(11))),
             "long": pa.array(random.integers(-(2**40), 2**40, rows), mask=nulls(14)),
-            # Never together with the long: the released client leaves out rows that have a time only.
+            # Never null in the same row as the long: the released client skips rows with only a timestamp.
             "double": pa.array(random.random(rows), mask=nulls(14, 7)),
             "string": texts.take(pa.array(random.integers(0, 100_000, rows), mask=nulls(19))),
             "time": pa.array(index + 1_704_067_200_000_000, pa.timestamp("us")),
@@ -73,7 +73,7 @@ def table(rows: int) -> Any:
 
 
 def arrow_job(conf: str, rows: int) -> Callable[[str], int]:
-    """Our side: returns what one round into a table does; that returns the rows written."""
+    """Returns a function that runs one round with our sender and returns the row count."""
     from questdb_sf.sender import Sender
 
     data = table(min(rows, TABLE_ROWS))
@@ -91,7 +91,7 @@ def arrow_job(conf: str, rows: int) -> Callable[[str], int]:
 
 
 def released_job(conf: str, rows: int) -> Callable[[str], int]:
-    """The released client's row API."""
+    """Like :func:`arrow_job`, but uses the released client's row API."""
     import pyarrow as pa
     import questdb
 
@@ -123,7 +123,7 @@ JOBS = {"arrow": arrow_job, "released": released_job}
 
 
 def contend(which: str, conf: str, rows: int) -> None:
-    """A contender's process: a round for each name of a table that comes in, a line of JSON back."""
+    """Runs in a contender's process. For each table name on stdin, runs a round and prints a JSON line."""
     job = JOBS[which](conf, rows)
     print("{}", flush=True)
     for line in sys.stdin:
@@ -134,12 +134,12 @@ def contend(which: str, conf: str, rows: int) -> None:
         print(
             json.dumps({"rows": done, "seconds": seconds, "cpu_seconds": cpu_seconds}), flush=True
         )
-    # Nothing is kept, and ends need not be polite here.
+    # Nothing needs saving, so skip the clean shutdown.
     os._exit(0)
 
 
 class Contender:
-    """One process; see :func:`contend`."""
+    """A subprocess that runs :func:`contend`."""
 
     def __init__(self, which: str, conf: str, rows: int) -> None:
         self.rounds: list[dict[str, float]] = []
@@ -155,11 +155,11 @@ class Contender:
         assert self._process.stdout is not None
         line = self._process.stdout.readline()
         if not line:
-            raise SystemExit("a contender ended before its time")
+            raise SystemExit("a contender exited early")
         return dict(json.loads(line))
 
     def round(self, name: str) -> dict[str, float]:
-        """One round into a table."""
+        """Runs one round against the table ``name``."""
         assert self._process.stdin is not None
         self._process.stdin.write(name + "\n")
         self._process.stdin.flush()
@@ -167,24 +167,24 @@ class Contender:
         return self.rounds[-1]
 
     def per_second(self) -> float:
-        """Median of the rows a second of the rounds that count."""
+        """Returns the median rows per second, excluding warm-up rounds."""
         return statistics.median(r["rows"] / r["seconds"] for r in self.rounds[WARM_ROUNDS:])
 
     def cpu_nanos(self) -> float:
-        """Median of the processor time a row, over all threads."""
+        """Returns the median CPU time per row, summed over all threads."""
         return statistics.median(
             1e9 * r["cpu_seconds"] / r["rows"] for r in self.rounds[WARM_ROUNDS:]
         )
 
     def end(self) -> None:
-        """Ends it."""
+        """Kills the process."""
         self._process.kill()
         self._process.wait()
 
 
 @dataclass(frozen=True)
 class Server:
-    """Where the rows go, and what is done when a round into a table has ended."""
+    """A server address and a callback to run after each round."""
 
     addr: str
     settle: Callable[[str, float], None]
@@ -192,7 +192,7 @@ class Server:
 
 @contextmanager
 def sink() -> Iterator[Server]:
-    """The server that only acknowledges."""
+    """Runs the server that only acknowledges."""
     process = subprocess.Popen(
         [sys.executable, str(Path(__file__).with_name("ack_sink.py"))],
         stdout=subprocess.PIPE,
@@ -209,7 +209,7 @@ def sink() -> Iterator[Server]:
 
 @contextmanager
 def database(root: Path) -> Iterator[Server]:
-    """The test server."""
+    """Runs the test server."""
     with new_server(root) as server:
 
         def settle(name: str, rows: float) -> None:
@@ -222,7 +222,7 @@ def database(root: Path) -> Iterator[Server]:
 
 
 def compare(server: Server, rounds: int, rows: int, keys: str, store: Path) -> dict[str, Any]:
-    """Runs all rounds against a server and returns what was measured."""
+    """Runs all rounds against a server and returns the measurements."""
     contenders: list[Contender] = []
     try:
         for which, count in (("arrow", rows * TIMES), ("released", rows)):
@@ -262,7 +262,7 @@ def compare(server: Server, rounds: int, rows: int, keys: str, store: Path) -> d
 
 
 def measure(rounds: int, rows: int, keys: str, store: Path) -> dict[str, Any]:
-    """Both servers."""
+    """Runs the comparison against both servers."""
     print("arrow and released, to a server that only acknowledges", file=sys.stderr)
     with sink() as server:
         result = compare(server, rounds, rows, keys, store / "sink")
@@ -284,7 +284,7 @@ def measure(rounds: int, rows: int, keys: str, store: Path) -> dict[str, Any]:
 
 
 def main() -> None:
-    """See the module."""
+    """Runs the benchmark, or one contender."""
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
@@ -293,14 +293,14 @@ def main() -> None:
         "--rows",
         type=int,
         default=500_000,
-        help=f"of the released client a round; we write {TIMES} times as many",
+        help=f"rows per round for the released client; we write {TIMES} times as many",
     )
     parser.add_argument(
         "--keys",
         default="sf_durability=memory;",
-        help="keys of the connect string, for both",
+        help="connect string keys for both clients",
     )
-    parser.add_argument("--out", type=Path, help="also writes the JSON into a file")
+    parser.add_argument("--out", type=Path, help="also write the JSON to this file")
     parser.add_argument("--contender", choices=sorted(JOBS), help=argparse.SUPPRESS)
     parser.add_argument("--conf", help=argparse.SUPPRESS)
     chosen = parser.parse_args()

@@ -1,4 +1,4 @@
-"""Asks OSV for known vulnerabilities of the libraries in the jars. Exits 0: none; 1: some; 3: not checked."""
+"""Checks the bundled libraries for vulnerabilities with OSV. Exit status: 0 none found, 1 found, 3 not checked."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ TIMEOUT_SECONDS = 30
 
 
 def shipped() -> list[str]:
-    """The package URLs in the bills of materials of what is shipped, each once."""
+    """Returns the distinct package URLs in the shipped jars' bills of materials."""
     purls: set[str] = set()
     for module in JARS_IN_WHEEL:
         with zipfile.ZipFile(jar(module)) as opened:
@@ -26,7 +26,7 @@ def shipped() -> list[str]:
 
 
 def known(osv: str, purls: list[str]) -> dict[str, list[str]]:
-    """Identifiers of the vulnerabilities that OSV knows, by package URL; an answer it cannot read is an OSError."""
+    """Returns OSV's vulnerability ids by package URL. Raises OSError if the response is malformed."""
     queries = [{"package": {"purl": purl}} for purl in purls]
     request = urllib.request.Request(
         f"{osv}/v1/querybatch",
@@ -45,9 +45,9 @@ def known(osv: str, purls: list[str]) -> dict[str, list[str]]:
 
 
 def main() -> int:
-    """Asks, and says what is known."""
+    """Queries OSV and prints the findings."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--osv", default="https://api.osv.dev", help="another address of OSV")
+    parser.add_argument("--osv", default="https://api.osv.dev", help="base URL of the OSV API")
     osv: str = parser.parse_args().osv.rstrip("/")
     purls = shipped()
     try:

@@ -1,4 +1,4 @@
-"""A table of what each job costs against its floor in the same JMH run, then the same as one JSON line."""
+"""Prints each job's cost relative to its floor (baseline) in the same JMH run, as a table and as one JSON line."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Cost:
-    """One measured job: nanoseconds and allocated bytes an operation, waits for room in the run."""
+    """One job's result: nanoseconds and allocated bytes per operation, and back-pressure waits per run."""
 
     nanos: float
     error: float
@@ -38,13 +38,13 @@ def read(path: Path) -> dict[tuple[str, ...], Cost]:
 
 
 def floor_of(job: tuple[str, ...]) -> tuple[str, ...]:
-    """The floor that belongs to a job."""
+    """Returns the key of a job's baseline benchmark."""
     kind, _, *parameters = job
     return ("AppendFloorBench" if kind == "AppendBench" else kind, "floor", *parameters)
 
 
 def main(path: Path, arrow: Path, looks: Path) -> None:
-    """Prints both, what :mod:`arrow_bench` wrote, and how often lanes look at tables."""
+    """Prints the JMH results, the :mod:`arrow_bench` results and the rate of table queries."""
     costs = read(path)
     lines = []
     for job, cost in costs.items():
@@ -72,12 +72,12 @@ def main(path: Path, arrow: Path, looks: Path) -> None:
     into = rows["into_database"]
     for what, kind, ratio in (
         ("to a server that only acknowledges", rows, rows["arrow_vs_released_rows"]),
-        ("into a database here", into, rows["arrow_vs_released_rows_into_database"]),
+        ("into a local database", into, rows["arrow_vs_released_rows_into_database"]),
     ):
         print(
             f"Arrow tables {what}: {kind['arrow_rows_per_second']:,} rows/s, the released client's rows "
             f"{kind['released_rows_per_second']:,} rows/s: {ratio} times "
-            f"(processor time a row: {kind['cpu_ratio']} times)",
+            f"(CPU time per row: {kind['cpu_ratio']} times)",
             file=sys.stderr,
         )
     print(f"bar: {rows['bar']} times to the server that only acknowledges", file=sys.stderr)
@@ -86,7 +86,7 @@ def main(path: Path, arrow: Path, looks: Path) -> None:
     ]
     for load, rates in per_second.items():
         print(
-            f"looks at tables, {load}: {rates['lanes_1']} queries a second by one lane, "
+            f"table queries, {load}: {rates['lanes_1']} per second by one lane, "
             f"{rates['lanes_64']} by 64: {rates['ratio']} times",
             file=sys.stderr,
         )

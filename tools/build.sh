@@ -1,5 +1,5 @@
 #!/bin/bash
-# build.sh   jars, local Maven repository and wheel; prints one JSON line last that says where they are.
+# Builds the jars, the local Maven repository and the wheel, then prints their paths as one JSON line.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"

@@ -1,11 +1,12 @@
 #!/bin/bash
-# docker.sh up|image|source|ready|name|down   a Docker engine and images of servers, made from what is on the machine; safe to repeat.
-#   up      starts an engine where none answers, and installs one where there is none (apt)
-#   image   builds the image of the test server: a JRE made by jlink, busybox, the jar; no base image is pulled
-#   source  builds the image of the server that `make questdb` built, in the same way
-#   ready   what `make integration` runs on: the image that QUESTDB_IMAGE names, which has to be there already, or that of SERVER
+# docker.sh up|image|source|ready|name|down
+# Manages the Docker engine and builds server images from local files. Every command is idempotent.
+#   up      starts the engine if it is not running, and installs it with apt if it is missing
+#   image   builds the test server image from a jlink JRE, busybox and the jar; pulls no base image
+#   source  builds the same kind of image for the server from `make questdb`
+#   ready   prepares the image for `make integration`: QUESTDB_IMAGE, which must exist, or the image for SERVER
 #   name    prints the name of that image
-#   down    ends the containers and volumes of the tests of this checkout, and the engine if its `up` started it
+#   down    removes this checkout's test containers and volumes, and stops the engine if `up` started it
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
@@ -20,7 +21,7 @@ mkdir -p "$STATE"
 
 install() { # PACKAGE...
   [ $# -gt 0 ] || return 0
-  command -v apt-get >/dev/null || die "no apt-get here: install by hand what Debian calls: $*"
+  command -v apt-get >/dev/null || die "apt-get not found: install the equivalents of these Debian packages: $*"
   [ "$(id -u)" = 0 ] || die "not root: install $* and run this again"
   say "docker: apt-get install $*"
   { apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@"; } \
@@ -29,10 +30,10 @@ install() { # PACKAGE...
 
 answers() { docker info >/dev/null 2>&1; }
 
-# When a process began, in ticks since the machine did; nothing for one that has ended.
+# Prints a process's start time in ticks since boot, or nothing if it has exited.
 began() { awk '$3 != "Z" {print $22}' "/proc/$1/stat" 2>/dev/null || true; }
 
-# Prints the pid of the engine that `up` started while it runs. A number alone may be another process by now.
+# Prints the pid of the engine that `up` started, if it is still running. The start time guards against pid reuse.
 engine() {
   local pid since
   read -r pid since 2>/dev/null <"$STATE/dockerd.pid" || return 1
@@ -47,10 +48,10 @@ up() {
   command -v iptables >/dev/null || need+=(iptables)
   install "${need[@]}"
   answers && return 0
-  [ "$(id -u)" = 0 ] || die "no Docker engine answers this user, who is not root: start one, or open its socket (group docker)"
+  [ "$(id -u)" = 0 ] || die "cannot reach a Docker engine, and only root can start one: start it, or join the docker group"
   if ! engine >/dev/null; then
     say "docker: starting dockerd (log in $STATE/dockerd.log)"
-    # A session of its own: an interrupt at the keyboard is not meant for it.
+    # setsid keeps Ctrl-C from reaching dockerd.
     setsid nohup dockerd >"$STATE/dockerd.log" 2>&1 </dev/null &
     echo "$! $(began $!)" >"$STATE/dockerd.pid"
   fi
@@ -63,8 +64,8 @@ up() {
   die "dockerd does not answer: see $STATE/dockerd.log"
 }
 
-# The shared libraries that the JRE and the database's native code need, as the loader finds them.
-copy_libraries() { # ROOT JAR DIRECTORY-FOR-FILES-OF-THE-MOMENT
+# Copies the shared libraries that the JRE and QuestDB's native code need, as resolved by ldd.
+copy_libraries() { # ROOT JAR TEMP-DIRECTORY
   local root=$1 jar=$2 native=$3 file
   mkdir "$native"
   (cd "$native" && jar xf "$jar" io/questdb/bin/linux-x86-64)
@@ -82,10 +83,10 @@ copy_libraries() { # ROOT JAR DIRECTORY-FOR-FILES-OF-THE-MOMENT
   done
 }
 
-# An image with a JRE, a jar and busybox, of which nothing else was there before; it starts Java with the rest of the arguments.
+# Builds an image from scratch with a JRE, a jar and busybox. Its entry point runs Java with the given arguments.
 build_image() { # NAME JAR COMMAND-THAT-MAKES-A-JRE-IN-A-DIRECTORY JAVA-ARGUMENTS-AS-JSON
   local name=$1 jar=$2 jre=$3 arguments=$4 stamp root applet id
-  [ "$(uname -m)" = x86_64 ] || die "the image is made for x86_64 only: name another one by QUESTDB_IMAGE"
+  [ "$(uname -m)" = x86_64 ] || die "the image can only be built on x86_64: set QUESTDB_IMAGE to another image"
   stamp=$(cat "$jar" "$0" | sha256sum | cut -c1-64)
   if [ "$(docker image inspect -f "{{index .Config.Labels \"$LABEL\"}}" "$name" 2>/dev/null)" = "$stamp" ]; then
     return 0
@@ -104,14 +105,14 @@ build_image() { # NAME JAR COMMAND-THAT-MAKES-A-JRE-IN-A-DIRECTORY JAVA-ARGUMENT
   for applet in sh cat dd df ls rm; do ln -s busybox "$root/bin/$applet"; done
   echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
   echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
-  # The name comes last: what was cut off on the way has none.
+  # Tag last, so that an interrupted build leaves no tagged image.
   id=$(tar -C "$root" -c . | docker import \
     -c "LABEL $LABEL=$stamp" \
     -c 'ENV PATH=/bin:/opt/jre/bin QDB_TELEMETRY_ENABLED=false' -c 'EXPOSE 9000' -c 'VOLUME /var/lib/questdb' \
     -c "ENTRYPOINT [\"/opt/jre/bin/java\",\"-Xmx1g\",$arguments]" \
     -)
   docker tag "$id" "$name"
-  docker image prune -f --filter "label=$LABEL" >/dev/null # its predecessors
+  docker image prune -f --filter "label=$LABEL" >/dev/null # remove earlier builds
 }
 
 test_image() {
@@ -131,7 +132,7 @@ name() {
   case ${SERVER:-testserver} in
     testserver) echo "$TEST_IMAGE" ;;
     source) echo "$SOURCE_IMAGE" ;;
-    *) die "SERVER=$SERVER: it is one of testserver, source" ;;
+    *) die "SERVER=$SERVER: must be one of testserver, source" ;;
   esac
 }
 
@@ -142,7 +143,7 @@ ready() {
     "$TEST_IMAGE") test_image ;;
     "$SOURCE_IMAGE") source_image ;;
     *) docker image inspect "$image" >/dev/null 2>&1 ||
-      die "there is no image $image, and nothing is pulled from here: docker pull $image" ;;
+      die "image $image not found, and this script does not pull: run docker pull $image" ;;
   esac
 }
 
@@ -153,11 +154,11 @@ down() {
     docker volume ls -q --filter "label=questdb-sf-tests=$REPO" | xargs -r docker volume rm >/dev/null
   fi
   if pid=$(engine); then
-    [ -z "$(docker ps -q 2>/dev/null)" ] || die "the engine that was started here goes on: others have containers on it, see \`docker ps\`"
+    [ -z "$(docker ps -q 2>/dev/null)" ] || die "not stopping the engine, because other containers are running: see \`docker ps\`"
     say "docker: stopping the engine that was started here"
     kill -TERM "$pid"
     for _ in $(seq 200); do engine >/dev/null || break; sleep 0.1; done
-    ! engine >/dev/null || die "dockerd ($pid) does not end: see $STATE/dockerd.log"
+    ! engine >/dev/null || die "dockerd ($pid) did not stop: see $STATE/dockerd.log"
   fi
   rm -f "$STATE/dockerd.pid"
 }

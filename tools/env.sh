@@ -1,4 +1,4 @@
-# Sourced by the Makefile's scripts: where the JDK is, and quiet, repeatable clients.
+# Sourced by the Makefile's scripts. Finds the JDK and configures Gradle and pip for quiet, repeatable runs.
 REPO=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 export REPO
 
@@ -17,7 +17,7 @@ find_jdk() { # [VERSION, 17 by default]
   return 1
 }
 
-# What of a JDK a QuestDB server runs on.
+# Builds a JRE with only the modules that QuestDB needs.
 make_jre() { # JDK DIRECTORY
   "$1/bin/jlink" --strip-debug --no-header-files --no-man-pages --output "$2" \
     --add-modules java.base,java.desktop,java.logging,java.management,java.naming,java.sql,jdk.crypto.ec,jdk.management,jdk.unsupported,jdk.zipfs
@@ -28,12 +28,12 @@ if jdk=$(find_jdk); then
 fi
 unset jdk
 
-# Without JVM arguments of its own in gradle.properties Gradle needs no second JVM.
+# Set JVM arguments here: in gradle.properties they would make Gradle fork a second JVM.
 # A build is too short for the optimizing compiler to pay off.
 export GRADLE_OPTS=${GRADLE_OPTS:--Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m}
 export PIP_ROOT_USER_ACTION=ignore PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_INPUT=1
 
-# Debian's start script tells the Java version at each call. (With pipefail the status is Gradle's.)
+# Filters out the Java version that Debian's start script prints on every call. pipefail preserves Gradle's status.
 run_gradle() {
   {
     gradle --console=plain "$@" 2>&1 >&3 3>&- |

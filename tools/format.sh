@@ -1,5 +1,5 @@
 #!/bin/bash
-# format.sh   google-java-format and ruff, in place.
+# Formats the sources in place with google-java-format and ruff.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"

@@ -1,4 +1,4 @@
-"""Puts the built jars into the Python package, makes wheel and sdist, prints where everything is as one JSON line."""
+"""Copies the jars into the Python package, builds the wheel and sdist, and prints the artifact paths as JSON."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ def version() -> str:
 
 
 def jar(module: str, classifier: str = "") -> Path:
-    """Where Gradle puts the jar of a module."""
+    """Returns the path of a module's built jar."""
     return REPO / f"jvm/{module}/build/libs/questdb-sf-{module}-{version()}{classifier}.jar"
 
 
 def copy_jars() -> None:
-    """Brings the package's jars up to date; an unchanged jar keeps its file, a foreign one goes."""
+    """Updates the package's jars. Leaves unchanged jars alone and deletes unknown ones."""
     target = REPO / "python/src/questdb_sf/jars"
     target.mkdir(parents=True, exist_ok=True)
     wanted = {jar(module).name: jar(module) for module in JARS_IN_WHEEL}
@@ -38,13 +38,13 @@ def copy_jars() -> None:
     for name, source in wanted.items():
         copy = target / name
         if not copy.is_file() or copy.read_bytes() != source.read_bytes():
-            # Beside and renamed: a running Spark may have the old one open.
+            # Copy, then rename: a running Spark may have the old jar open.
             shutil.copyfile(source, copy.with_suffix(".part"))
             copy.with_suffix(".part").replace(copy)
 
 
 def make_wheel() -> Path:
-    """Wheel and sdist into build/dist, without the network; returns the wheel."""
+    """Builds the wheel and sdist offline into build/dist. Returns the wheel's path."""
     dist = REPO / "build/dist"
     shutil.rmtree(dist, ignore_errors=True)
     made = subprocess.run(
@@ -60,7 +60,7 @@ def make_wheel() -> Path:
 
 
 def main() -> None:
-    """Everything, then the JSON line."""
+    """Builds the package and prints the JSON line."""
     copy_jars()
     places = {
         "bundle": jar("bundle"),

@@ -1,4 +1,4 @@
-"""ruff (format and rules) and mypy over all Python of the repository; `--fix` applies the fixes that ruff has."""
+"""Runs ruff (format and lint) and mypy on all Python in the repository. `--fix` applies ruff's fixes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ TYPED = ["python/src" if folder == "python" else folder for folder in FOLDERS]
 
 
 def commands(fix: bool) -> dict[str, list[str]]:
-    """The checks by name, as commands to be run in the repository's root."""
+    """Returns each check's command by name. Run the commands from the repository root."""
     ruff = [sys.executable, "-m", "ruff"]
     if fix:
         return {
@@ -58,7 +58,7 @@ def commands(fix: bool) -> dict[str, list[str]]:
 
 
 def main(fix: bool) -> dict[str, bool]:
-    """Runs all of them, one failing or not; says for each whether it passed."""
+    """Runs every check, even after a failure, and returns whether each passed."""
     environment = {**os.environ, "NO_COLOR": "1"}
     return {
         name: subprocess.run(command, cwd=REPO, env=environment, check=False).returncode == 0

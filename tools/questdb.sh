@@ -1,10 +1,11 @@
 #!/bin/bash
-# questdb.sh SOURCE   builds a QuestDB server that speaks QWP, and its image, from a git repository of its source (bare or not).
-# Needs JDK 25, Maven and a nightly Rust; about ten minutes on two idle cores. Leaves in build/questdb:
-#   questdb ROOT PORT   starts it: HTTP, SQL and QWP on 127.0.0.1:PORT, everything else off; SIGTERM ends it
-#   questdb.jar, jre    the server with its native libraries, and the Java that it runs on
-#   commit, version     what it was built from
-# Does nothing where the same commit is built already. What was interrupted is in build/questdb.new and counts for nothing.
+# questdb.sh SOURCE
+# Builds a QuestDB server with QWP, and its image, from a git repository (bare or not).
+# Needs JDK 25, Maven and nightly Rust. Takes about ten minutes on two idle cores. Output in build/questdb:
+#   questdb ROOT PORT   launcher: serves only HTTP, SQL and QWP, on 127.0.0.1:PORT; stop it with SIGTERM
+#   questdb.jar, jre    the server with its native libraries, and its Java runtime
+#   commit, version     the source revision
+# Skips the build if this commit is already built. An interrupted build stays in build/questdb.new and is ignored.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
@@ -13,7 +14,7 @@ OUT=$REPO/build/questdb
 NEW=$OUT.new
 NATIVE=io/questdb/bin/linux-x86-64
 
-need() { # WHAT-FOR COMMAND...
+need() { # DESCRIPTION COMMAND...
   local what=$1
   shift
   "$@" >/dev/null 2>&1 || missing+=("$what")
@@ -41,12 +42,12 @@ build() { # COMMIT
   rm -rf "$NEW"
   mkdir -p "$source"
   .venv/bin/python tools/questdb_source.py "$SOURCE" "$1" "$source"
-  say "questdb: the server (Java), a few minutes; log in $NEW/maven.log"
+  say "questdb: building the server (Java), a few minutes; log in $NEW/maven.log"
   cd "$source"
-  # Modules that the server needs nothing of, so that they are not in the source either.
+  # The server does not need these modules, so they were not extracted.
   sed -i '/<module>benchmarks<\/module>/d; /<module>compat<\/module>/d' pom.xml
   JAVA_HOME=$jdk logged "$NEW/maven.log" mvn -q -B -Dmaven.test.skip=true -pl core -am package
-  say "questdb: its native library (Rust), a few minutes; log in $NEW/cargo.log"
+  say "questdb: building the native library (Rust), a few minutes; log in $NEW/cargo.log"
   cd core/rust/qdbr
   logged "$NEW/cargo.log" cargo +nightly build --lib --config 'profile.dev.opt-level=1'
   mkdir -p "$NEW/native/$NATIVE"
@@ -80,7 +81,7 @@ RUN
   chmod +x questdb
 }
 
-[ -n "${1:-}" ] || die "which source? make questdb SRC=<git repository of QuestDB's source>"
+[ -n "${1:-}" ] || die "usage: make questdb SRC=<git repository of QuestDB's source>"
 SOURCE=$(cd "$1" 2>/dev/null && pwd) || die "there is no directory $1"
 commit=$(git -C "$SOURCE" rev-parse HEAD 2>/dev/null) || die "$SOURCE is not a git repository"
 if [ "$(cat "$OUT/commit" 2>/dev/null)" != "$commit" ]; then

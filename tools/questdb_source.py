@@ -1,6 +1,6 @@
-"""Takes what QuestDB's server is built from out of a git repository: ``REPOSITORY COMMIT DIRECTORY``.
+"""Extracts QuestDB's server sources from a git repository. Arguments: ``REPOSITORY COMMIT DIRECTORY``.
 
-``git archive`` would do it, but refuses where any file is missing, as in a clone without the large ones.
+``git archive`` is no alternative: it fails if any file is missing, as in a clone without large files.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ LINK, PROGRAM, SUBMODULE = "120000", "100755", "160000"
 
 
 def needed(path: str) -> bool:
-    """Whether the build takes this file: one of the server's parts, or beside the POM of it or of all."""
+    """Whether the build needs this file: it is under :data:`PARTS`, or next to the root or core POM."""
     return path.startswith(PARTS) or path.rpartition("/")[0] in ("", "core")
 
 
 def main(repository: str, commit: str, directory: str) -> None:
-    """Writes the files, and names those that the repository does not have."""
+    """Extracts the files and reports any that are missing from the repository."""
     git = ["git", "-C", repository]
     tree = subprocess.run([*git, "ls-tree", "-rz", commit], capture_output=True, check=True).stdout
     missing = []
@@ -57,7 +57,7 @@ def main(repository: str, commit: str, directory: str) -> None:
 
 
 def write(path: Path, mode: str, content: bytes) -> None:
-    """One file, or link."""
+    """Writes one file or symlink."""
     path.parent.mkdir(parents=True, exist_ok=True)
     if mode == LINK:
         path.symlink_to(content.decode())

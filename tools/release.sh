@@ -1,7 +1,7 @@
 #!/bin/bash
 # release.sh [--dry-run | --publish]
-# Checks what a release needs, builds HEAD twice and compares the results. With --publish it then signs, uploads and tags;
-# without, it prints the commands. Exits 1 if something is wrong; with --publish nothing has left the machine then.
+# Checks the release prerequisites, builds HEAD twice and compares the results. --publish then signs, uploads and tags;
+# a dry run only prints those commands. If a check fails, exits 1 before anything is uploaded.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
@@ -15,15 +15,15 @@ esac
 
 version=$(sed -n 's/^version=//p' gradle.properties)
 url=$(sed -n 's/^projectUrl=//p' gradle.properties)
-modules="engine spark bundle standalone" # The test server is a fixture and stays here.
+modules="engine spark bundle standalone" # The test server is a fixture and is not published.
 work=build/release
 
 wrong=0
 todo=0
 wrong() { say "WRONG: $*"; wrong=$((wrong + 1)); }
-# What may be open while a release is tried, and must not be when it is published.
+# Records a problem that blocks publishing but not a dry run.
 todo() { say "before publishing: $*"; todo=$((todo + 1)); }
-# Runs a command that leaves the machine, or shows it.
+# Runs a publishing command, or prints it in a dry run.
 act() {
   if [ "$publish" ]; then "$@"; else say "would run: $*"; fi
 }
@@ -31,30 +31,30 @@ act() {
 check_sources() {
   [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]] || wrong "version '$version' in gradle.properties is not X.Y.Z"
   grep -q '^dynamic = \["version"\]$' python/pyproject.toml ||
-    wrong "python/pyproject.toml has a version of its own: the one place is gradle.properties"
+    wrong "python/pyproject.toml sets its own version: set it only in gradle.properties"
   grep -qE "^## \[${version//./\\.}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md ||
     wrong "CHANGELOG.md has no section '## [$version] - YYYY-MM-DD'"
   [ -z "$(sed -n '/^## \[Unreleased\]/,/^## \[[0-9]/p' CHANGELOG.md | grep -v '^## ' | tr -d '[:space:]')" ] ||
     todo "move the entries under Unreleased in CHANGELOG.md into the section of $version"
   [ -z "$(git status --porcelain --untracked-files=no)" ] ||
-    todo "commit your changes: HEAD is what is built, and these files differ from it: $(git diff --name-only HEAD | xargs)"
+    todo "commit your changes: the release builds HEAD, and these files differ from it: $(git diff --name-only HEAD | xargs)"
   ! git rev-parse -q --verify "refs/tags/v$version" >/dev/null ||
     todo "tag v$version exists already: raise version in gradle.properties"
   [[ $url != *.example* ]] || todo "set projectUrl in gradle.properties: '$url' is a placeholder"
 }
 
-# Builds a clone of HEAD in DIRECTORY, with nothing in it that git does not know.
+# Builds a clean clone of HEAD in DIRECTORY.
 build() { # DIRECTORY UMASK TIME_ZONE
   say "release: build in $1"
   rm -rf "$1"
   git clone -q . "$1"
   ln -s "$REPO/.venv" "$1/.venv"
   (umask "$2" && TZ=$3 "$1/tools/build.sh" >/dev/null) || die "the build in $1 failed"
-  # Maven's own notes on a local repository hold the time.
+  # Skip Maven's repository metadata, which contains timestamps.
   (cd "$1/build" && find m2 dist -type f ! -name 'maven-metadata*' -print0 | sort -z | xargs -0 sha256sum) >"$1.sha256"
 }
 
-# What Maven Central asks for, and the Python files of this version.
+# Checks Maven Central's requirements, and that this version's wheel and sdist exist.
 check_artifacts() { # DIRECTORY
   local module file tag
   for module in $modules; do
@@ -71,7 +71,7 @@ check_artifacts() { # DIRECTORY
   done
 }
 
-# Central's form of an upload: a ZIP of repository paths with signatures and checksums.
+# Builds Central's upload bundle: a ZIP in repository layout with signatures and checksums.
 central_bundle() { # DIRECTORY
   local module file target
   rm -rf "$work/central"
@@ -89,7 +89,7 @@ central_bundle() { # DIRECTORY
   jar --create --no-manifest --file "$work/central-$version.zip" -C "$work/central" org
 }
 
-# The token goes in by standard input, so that no list of processes shows it.
+# Passes the token on stdin to keep it out of the process list.
 upload_to_central() { # ZIP
   printf 'header = "Authorization: Bearer %s"\n' "$CENTRAL_TOKEN" |
     curl --config - --fail --silent --show-error --form "bundle=@$1" "$CENTRAL_URL?name=questdb-sf-$version&publishingType=USER_MANAGED"
@@ -106,7 +106,7 @@ mkdir -p "$work"
 build "$work/first" 022 UTC
 build "$work/second" 077 Asia/Tokyo
 if different=$(diff "$work/first.sha256" "$work/second.sha256"); then
-  say "release: $(wc -l <"$work/first.sha256") files are the same bytes in both builds"
+  say "release: $(wc -l <"$work/first.sha256") files are identical in both builds"
 else
   wrong "these files differ between two builds of the same commit: $(awk '/^</ {print $3}' <<<"$different" | xargs)"
 fi
@@ -120,7 +120,7 @@ act .venv/bin/python -m twine upload "$work/first/build/dist/questdb_sf-$version
 act git tag --sign --message "questdb-sf $version" "v$version"
 act git push origin "v$version"
 if [ "$publish" ]; then
-  say "release: $version is uploaded and tagged. Central waits for you to release the bundle on its page"
+  say "release: $version is uploaded and tagged. Now release the bundle on Central's website"
 else
   say "release: dry run of $version at $(git rev-parse --short HEAD) complete, $todo things to do before publishing; $work has the files"
 fi

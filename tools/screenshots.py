@@ -39,7 +39,7 @@ CUT_OFF = """[...document.querySelectorAll('div:not(.highlight-text) > .highligh
 
 
 def docs(page: Any) -> None:
-    """Photographs the landing page on a desktop and a phone, into ``build``, and checks the code on every page."""
+    """Saves desktop and phone screenshots of the landing page in ``build``. Checks every page for clipped code."""
     site = REPOSITORY / "build/docs"
     for width in (1280, 400):
         page.set_viewport_size({"width": width, "height": 1100})
@@ -52,7 +52,7 @@ def docs(page: Any) -> None:
 
 
 def notebook(page: Any, work: Path) -> None:
-    """Runs the example notebook and photographs the cell that watches the stream."""
+    """Runs the example notebook and captures the cell that watches the stream."""
     convert = [sys.executable, "-m", "nbconvert", "--execute", "--to=html", f"--output-dir={work}"]
     subprocess.run([*convert, REPOSITORY / "examples/notebook.ipynb"], check=True)
     page.set_viewport_size({"width": 900, "height": 1100})
@@ -62,7 +62,7 @@ def notebook(page: Any, work: Path) -> None:
 
 
 def sql_tab(page: Any, ui: str) -> None:
-    """Photographs the plan of the micro-batch that reported the reconnect."""
+    """Captures the plan of the micro-batch that reported the reconnect."""
     (application,) = requests.get(f"{ui}/api/v1/applications", timeout=60).json()
     url = f"{ui}/api/v1/applications/{application['id']}/sql?length=10000"
     batch = next(
@@ -117,7 +117,7 @@ def series(prometheus: str, expression: str, start: float) -> tuple[list[float],
 
 @contextmanager
 def running(work: Path, *command: str | Path) -> Iterator[None]:
-    """Runs a program in ``work`` for the length of the block."""
+    """Runs a program in ``work`` for the duration of the block."""
     with subprocess.Popen(command, cwd=work, start_new_session=True) as process:
         try:
             yield
@@ -150,7 +150,7 @@ def outage(page: Any, server: Any, work: Path) -> None:
 
 
 def main() -> None:
-    """Takes all pictures."""
+    """Takes all screenshots."""
     if missing := [name for name in ("chromium", "prometheus") if not shutil.which(name)]:
         raise SystemExit(f"not on the path; on Debian: apt-get install {' '.join(missing)}")
     os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
@@ -161,7 +161,7 @@ def main() -> None:
     ):
         os.environ["QUESTDB_ADDR"] = server.addr
         page = playwright.chromium.launch(executable_path=shutil.which("chromium")).new_page()
-        page.route("https://**", lambda route: route.abort())  # the notebook's page names CDNs
+        page.route("https://**", lambda route: route.abort())  # the notebook links to CDNs
         docs(page)
         notebook(page, Path(work))
         outage(page, server, Path(work))

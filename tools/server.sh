@@ -1,6 +1,7 @@
 #!/bin/bash
-# server.sh [OPTION...]   the test server in the foreground, on QUESTDB_ADDR (localhost:9000), with its data in build/server;
-#   options are those of the server, see --help
+# server.sh [OPTION...]
+# Runs the test server in the foreground on QUESTDB_ADDR (default localhost:9000), with its data in build/server.
+# Options are passed to the server; see --help.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"

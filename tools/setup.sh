@@ -1,9 +1,10 @@
 #!/bin/bash
-# setup.sh [system] [venv] [spark VERSION | wheel VERSION]...   makes what is missing, says what it does, is silent where all is there.
+# setup.sh [system] [venv] [spark VERSION | wheel VERSION]...
+# Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17, Gradle, Python's venv (apt)
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
-#   spark VERSION  build/venvs/VERSION: pyspark of that version and what the tests need; 3.5 4.0 4.1 4.2 4.3
-#   wheel VERSION  the built wheel into build/venvs/VERSION
+#   spark VERSION  build/venvs/VERSION: that pyspark version (3.5 4.0 4.1 4.2 4.3) and the test dependencies
+#   wheel VERSION  installs the built wheel into build/venvs/VERSION
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
@@ -11,7 +12,7 @@ cd "$REPO"
 apt_updated=
 apt_install() {
   local root=()
-  command -v apt-get >/dev/null || die "no apt-get here: install by hand what Debian calls: $*"
+  command -v apt-get >/dev/null || die "apt-get not found: install the equivalents of these Debian packages: $*"
   if [ "$(id -u)" != 0 ]; then
     command -v sudo >/dev/null || die "neither root nor sudo: install $* and run this again"
     root=(sudo)
@@ -24,7 +25,7 @@ apt_install() {
     >build/apt.log 2>&1 || { tail -5 build/apt.log >&2; return 1; }
 }
 
-# Prints a Python that can make virtual environments: PYTHON, or one of at least 3.11 (Spark 4.3 wants it), or 3.10.
+# Prints the path of a Python with venv support. Tries PYTHON, then 3.11 or later (for Spark 4.3), then 3.10.
 find_python() {
   local p least
   [ -z "${PYTHON:-}" ] || { command -v "$PYTHON"; return; }
@@ -40,7 +41,7 @@ find_python() {
 
 system() {
   if ! find_jdk >/dev/null; then
-    # Debian 13 has no 17 any more; 21 compiles for 17 and runs Spark 4 as well.
+    # Debian 13 no longer ships JDK 17. JDK 21 can target 17 and also runs Spark 4.
     apt_install openjdk-17-jdk-headless || apt_install openjdk-21-jdk-headless
     JAVA_HOME=$(find_jdk) || die "no JDK of at least 17 was found after the installation: set JAVA_HOME"
     export JAVA_HOME PATH="$JAVA_HOME/bin:$PATH"
@@ -50,7 +51,7 @@ system() {
   find_python >/dev/null || die "no Python of at least 3.10 with venv was found: set PYTHON to one"
 }
 
-# fresh DIR WHAT... : whether DIR was made from exactly these inputs, by this Python, in this place.
+# fresh DIR STAMP: succeeds if DIR was built from the same inputs, Python version and checkout path.
 stamp_of() { printf '%s\n' "$REPO" "$("$(find_python)" -V)" "$@" | sha256sum | cut -c1-64; }
 fresh() { [ -x "$1/bin/python" ] && [ "$(cat "$1/.made-from" 2>/dev/null)" = "$2" ]; }
 
@@ -59,7 +60,7 @@ make_venv() { # DIR STAMP PIP-ARGUMENTS...
   shift 2
   "$dir/bin/python" -c '' 2>/dev/null || { rm -rf "$dir"; "$(find_python)" -m venv "$dir"; }
   rm -f "$dir/.made-from"
-  # Most of the installed modules are never imported; compiling them took more time than the rest.
+  # Most installed modules are never imported, and compiling them took longer than the installation itself.
   "$dir/bin/python" -m pip install -q --no-compile --use-pep517 "$@"
 }
 
@@ -91,7 +92,7 @@ spark_venv() {
   echo "$stamp" >"$dir/.made-from"
 }
 
-# The wheel as it is now; of the same version as the last one, so pip has to be told to look.
+# Force the reinstall, because a rebuilt wheel has the same version as the installed one.
 install_wheel() {
   "build/venvs/$1/bin/python" -m pip install -q --no-deps --no-index --force-reinstall build/dist/*.whl
 }
@@ -103,7 +104,7 @@ while [ $# -gt 0 ]; do
     venv) main_venv ;;
     spark) shift; spark_venv "${1:?spark needs a version}" ;;
     wheel) shift; install_wheel "${1:?wheel needs a version}" ;;
-    *) die "unknown part $1: see the head of $0" ;;
+    *) die "unknown part $1: see the top of $0" ;;
   esac
   shift
 done

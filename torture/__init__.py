@@ -1,4 +1,4 @@
-"""`make torture`: slots damaged in every way that one fault can, read by the engine and by the Python package.
+"""`make torture`: applies every single-file fault to slots, then reads them with the engine and the Python package.
 
-`damage` makes the slots and their faults, `readers` reads them with both, `run` judges and counts. Reads no network.
+`damage` generates the faults, `readers` wraps the two readers, and `run` classifies the results. Needs no network.
 """

@@ -1,4 +1,4 @@
-"""Whole slots, and every single fault of a file of theirs."""
+"""Intact slots, and the faults to apply to their files."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from questdb_sf import slots
 from questdb_sf._side_files import Witness
 
 HEADER_BYTES = slots.HEADER_BYTES
-FRAME_BYTES = 1200  # three in a segment of 4096 bytes
+FRAME_BYTES = 1200  # three fit in a 4096-byte segment
 MASKS = (0x01, 0x80, 0xFF)
 HOLE_BYTES = 3 << 40
 NOBODY = 65534
 
 
 def message(number: int) -> bytes:
-    """A QWP message of one row whose text fills it up: a byte that changes is seen, wherever it lies."""
+    """Returns a one-row QWP message padded with text, so that a change to any byte is detectable."""
     text = bytes(33 + (number * 31 + i) % 90 for i in range(FRAME_BYTES - 53))
     body = (
         b"\0\0\1t\1\2\1n\5\1s\x0f\0"
@@ -35,10 +35,10 @@ def message(number: int) -> bytes:
 
 @dataclass(frozen=True)
 class Whole:
-    """A slot without a fault. ``frames`` are the CRCs of all that is in its files, ``acked`` the first so many of them.
+    """An intact slot. ``frames`` holds the CRCs of its frames, of which the first ``acked`` are acknowledged.
 
-    ``witnessed`` slots are ours: of the others a wrong watermark or a missing front cannot be told from a right one.
-    ``settled`` says that the witness knows of every frame: a file that was cut behind what it knows of looks whole.
+    ``witnessed`` slots were written by this library. In other slots, a wrong watermark or missing leading frames are
+    undetectable. ``settled`` means that the witness covers every frame; truncation beyond the witness is undetectable.
     """
 
     name: str
@@ -51,7 +51,7 @@ class Whole:
 
 @dataclass(frozen=True)
 class Fault:
-    """One fault of one file: ``apply`` makes what is there instead, at the path that it gets."""
+    """One fault in one file. ``apply`` creates the damaged version at the given path."""
 
     file: str
     what: str
@@ -61,12 +61,12 @@ class Fault:
 
 
 def crc(frame: bytes) -> str:
-    """How both readers name a frame."""
+    """Returns the checksum by which both readers identify a frame."""
     return f"{google_crc32c.value(frame):08x}"
 
 
 def whole(directory: Path, acked: int) -> Whole:
-    """Reads a slot that the engine made."""
+    """Reads a slot that the engine created."""
     files = {
         path.name: path.read_bytes()
         for path in sorted(directory.iterdir())
@@ -79,13 +79,13 @@ def whole(directory: Path, acked: int) -> Whole:
 
 
 def foreign(made: Whole) -> Whole:
-    """The same slot as another client leaves it: no witness, no target."""
+    """Returns the slot as another client would leave it, without witness or target."""
     files = {n: data for n, data in made.files.items() if n not in (slots.WITNESS, ".target")}
     return Whole(f"{made.name}-foreign", files, made.frames, made.acked, witnessed=False)
 
 
 def faults(slot: Whole) -> Iterator[Fault]:
-    """Every fault: flips of each byte, each bit of headers and side files, each length, what is no file of ours."""
+    """Yields every fault: byte flips, bit flips in headers and side files, truncations, and replaced files."""
     for name, data in slot.files.items():
         segment = name.endswith(slots.SEGMENT_SUFFIX)
         for offset in range(len(data)):
@@ -137,18 +137,18 @@ def _not_ours(name: str, data: bytes, segment: bool) -> Iterator[Fault]:
         path.write_bytes(data)
         os.chown(path, NOBODY, -1)
 
-    if os.geteuid() == 0:  # nobody else can give a file away
+    if os.geteuid() == 0:  # only root can change a file's owner
         yield Fault(name, "another user's", apply, segment)
 
 
 def after_power_cut(slot: Whole) -> Whole:
-    """The slot as a host that went down leaves it where nothing was forced: any of its frames may be missing.
+    """Returns the slot after a power cut with nothing forced, so any of its frames may be missing.
 
-    The newer witness came to the disk, the newer watermark did not.
+    The latest witness reached the disk, but the latest watermark did not.
     """
     acked, head, written, _ = struct.unpack_from("<qqqq", slot.files[slots.WITNESS], 8)
     body = bytearray(Witness(acked, head, written, -1).encode()[:-4])
-    body[40:48] = struct.pack("<q", 1)  # another boot of the host
+    body[40:48] = struct.pack("<q", 1)  # a different boot id
     witness = bytes(body) + struct.pack("<I", google_crc32c.value(bytes(body)))
     older = struct.pack("<4sIq", b"AKW1", 0, acked - 1)
     files = {**slot.files, slots.WITNESS: witness, slots.WATERMARK: older}
@@ -156,14 +156,14 @@ def after_power_cut(slot: Whole) -> Whole:
 
 
 def begun_anew(slot: Whole) -> Whole:
-    """The slot as one of another client, which emptied ours, left its witness there, and began with FSN 0 again."""
+    """Returns the slot after another client drained it, left our witness behind, and restarted at FSN 0."""
     left = Witness(500, 400, 500, 500).encode()
     files = {**slot.files, slots.WITNESS: left}
     return Whole(f"{slot.name}-restarted", files, slot.frames, slot.acked, witnessed=False)
 
 
 def stale_witness(slot: Whole) -> Whole:
-    """The slot as a crash leaves it: its witness lags behind what was written since."""
+    """Returns the slot after a crash, with a witness that lags behind the frames."""
     kept = struct.unpack_from("<qqqq", slot.files[slots.WITNESS], 8)
     lagging = Witness(kept[0], kept[1], kept[2] - 1, kept[3] - 1).encode()
     files = {**slot.files, slots.WITNESS: lagging}

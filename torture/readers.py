@@ -1,4 +1,4 @@
-"""The two readers: the engine in a JVM that reads very many slots, and the Python package in this process."""
+"""The two slot readers: the engine in a long-lived JVM, and the Python package in this process."""
 
 from __future__ import annotations
 
@@ -22,23 +22,23 @@ HUNG = "hung"
 
 @dataclass(frozen=True)
 class Reading:
-    """What a reader says: the verdict; of a slot that may be opened also how far it is, and what is to be sent."""
+    """A reader's verdict. For a usable slot, also its FSNs and the frames to send."""
 
     verdict: str
     acked: int = -1
     published: int = -1
     frames: tuple[str, ...] = ()
-    missing: str = ""  # FSNs that the slot is opened without, as "3-5,8-8"
+    missing: str = ""  # FSN ranges reported as missing, e.g. "3-5,8-8"
     why: str = ""
 
     @property
     def named(self) -> int:
-        """How many frames are missing with a word."""
+        """The number of frames reported as missing."""
         spans = (span.split("-") for span in self.missing.split(",") if span)
         return sum(int(end) - int(start) + 1 for start, end in spans)
 
     def agrees(self, other: Reading) -> bool:
-        """Whether both say the same; reasons are worded differently."""
+        """Whether two readings match, ignoring the wording of their reasons."""
         return replace(self, why="") == replace(other, why="")
 
 
@@ -70,7 +70,7 @@ class Engine:
         self._process.wait()
 
     def make(self, root: Path, name: str, acked: int, frames: Sequence[bytes]) -> None:
-        """Has the engine make a slot."""
+        """Creates a slot with the engine."""
         hexes = ",".join(frame.hex() for frame in frames)
         self.ask([f"make {root} {name} {acked} {hexes}"])
         answer = next(self.answers(1))
@@ -78,13 +78,13 @@ class Engine:
             raise RuntimeError(f"the engine made no slot: {answer}")
 
     def ask(self, lines: Sequence[str]) -> None:
-        """Gives it commands; the answers come by :meth:`answers`."""
+        """Sends commands to the reader. Fetch the results with :meth:`answers`."""
         assert self._process.stdin is not None
         self._process.stdin.write("".join(line + "\n" for line in lines).encode())
         self._process.stdin.flush()
 
     def answers(self, count: int) -> Iterator[Reading]:
-        """Reads the answers. If one does not come, restarts the reader and skips the rest."""
+        """Reads the answers. On a timeout, restarts the reader and skips the rest."""
         for _ in range(count):
             line = self._line()
             if line is None:
@@ -119,7 +119,7 @@ def _reading(line: str) -> Reading:
 
 
 def python(slot: Path) -> Reading:
-    """What the Python package says of a slot."""
+    """Reads a slot with the Python package."""
     try:
         with _alarm():
             return _python(slot)

@@ -1,9 +1,12 @@
-"""Damages slots and counts what becomes of them; progress on standard error, one JSON line last.
+"""Damages slots and counts the outcomes. Prints progress to stderr, then one JSON line.
 
-`refused`: a reader would not open it, and said why. `recovered`: all that waits is there. `torn`: the end is damaged or
-was lost in a power cut, what is before it is there. `lost_silently`: frames that wait are missing and nobody says so.
-`altered`: a frame is there that was never written, or in another order. `hung`: no answer in 30 s. `disagree`: engine
-and Python package differ.
+- `refused`: the reader refused the slot and gave a reason.
+- `recovered`: all unacknowledged frames are present.
+- `torn`: the tail is damaged or was lost in a power cut; the earlier frames are present.
+- `lost_silently`: unacknowledged frames are missing and the loss was not reported.
+- `altered`: a frame was never written, or is out of order.
+- `hung`: no answer within 30 s.
+- `disagree`: the engine and the Python package differ.
 """
 
 from __future__ import annotations
@@ -31,14 +34,14 @@ TESTS = REPOSITORY / "jvm/engine/build/classes/java/test"
 COUNTS = ("cases", "refused", "recovered", "torn", "lost_silently", "altered", "hung", "disagree")
 GRAVE = ("lost_silently", "altered", "hung", "disagree")
 BATCH = 200
-USE_EVERY = 40  # of so many cases one is opened for use as well, and read again
+USE_EVERY = 40  # every n-th case is also opened for use and read again
 SHOWN = 20
 
 Case = tuple[Whole, Fault, Path]
 
 
 def make_slots(engine: Engine, root: Path) -> list[Whole]:
-    """One segment and several, with and without a watermark; the same as a crash and as other clients leave them."""
+    """Creates slots with one or several segments, with and without a watermark, plus crashed and foreign variants."""
     shapes = {"one": (3, -1), "one-acked": (3, 0), "three": (8, -1), "three-acked": (9, 4)}
     made = []
     for name, (count, acked) in shapes.items():
@@ -55,7 +58,7 @@ def make_slots(engine: Engine, root: Path) -> list[Whole]:
 
 
 def place(slot: Whole, fault: Fault, directory: Path, originals: Path, copy: bool) -> None:
-    """Makes the damaged slot. Files without a fault are links to one copy, where nobody will change them."""
+    """Creates the damaged slot. Intact files are hard links to the originals unless ``copy`` is set."""
     directory.mkdir()
     for name in slot.files:
         if name != fault.file:
@@ -67,7 +70,7 @@ def place(slot: Whole, fault: Fault, directory: Path, originals: Path, copy: boo
 
 
 def judge(slot: Whole, fault: Fault, reading: Reading) -> str:
-    """The count that a reading belongs to."""
+    """Classifies a reading as one of the outcomes."""
     if reading.verdict == readers.HUNG:
         return "hung"
     if reading.verdict not in (slots.CLEAN, slots.TORN):
@@ -82,7 +85,7 @@ def judge(slot: Whole, fault: Fault, reading: Reading) -> str:
     begins = not got or start <= slot.acked
     known = fault.segment and fault.offset >= damage.HEADER_BYTES
     if not slot.witnessed and not known and (begins or fault.file == slots.WATERMARK):
-        return "recovered"  # of such a slot nobody can know; its front goes by the watermark
+        return "recovered"  # undetectable without a witness: only the watermark marks the start
     intact = 1 if "^" in fault.what else len(waits)
     short = len(slot.frames) - start - len(got) if got else len(waits)
     cut = not slot.witnessed and "cut" in fault.what
@@ -92,7 +95,7 @@ def judge(slot: Whole, fault: Fault, reading: Reading) -> str:
 
 
 class Torture:
-    """One run: ``each`` takes every so many-th case."""
+    """One run over every ``each``-th case."""
 
     def __init__(self, engine: Engine, work: Path, each: int) -> None:
         self.counts = Counter(dict.fromkeys(COUNTS, 0))
@@ -115,7 +118,7 @@ class Torture:
         answered: list[Reading] = []
         while placed := self._place(list(islice(todo, BATCH)), originals):
             self._engine.ask([f"look {path.parent} {path.name}" for _, _, path in placed])
-            # While the engine reads these, the ones before: what it holds would be called live.
+            # Read the previous batch meanwhile. Slots that the engine holds would be reported as live.
             mine = [readers.python(path) for _, _, path in before]
             answers = list(self._engine.answers(len(placed)))
             self._compare(before, answered, mine)
@@ -136,7 +139,7 @@ class Torture:
 
     def _compare(self, cases: list[Case], answers: list[Reading], mine: list[Reading]) -> None:
         for number, (slot, fault, _) in enumerate(cases):
-            # What was not answered follows one that hung in the engine.
+            # The engine does not answer the cases after one that hung.
             answer = answers[number] if number < len(answers) else Reading(readers.HUNG)
             outcome = judge(slot, fault, answer)
             self._count(outcome, slot, fault, answer, mine[number])
@@ -150,7 +153,7 @@ class Torture:
             print(json.dumps(self.counts), file=sys.stderr, flush=True)
 
     def _use(self, cases: list[Case], answers: list[Reading]) -> None:
-        """A slot that is opened for use and closed is as it was said to be."""
+        """Checks that opening a slot for use gives the same frames as inspecting it."""
         for (slot, fault, path), before in zip(cases, answers, strict=False):
             if before.verdict not in (slots.CLEAN, slots.TORN):
                 continue
@@ -167,7 +170,7 @@ class Torture:
 
 
 def torture(each: int, classpath: Sequence[Path] | None = None) -> dict[str, int]:
-    """Runs every so many-th case and returns the counts."""
+    """Runs every ``each``-th case and returns the counts."""
     memory = Path("/dev/shm")
     place = memory if os.access(memory, os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="torture-", dir=place) as work:
@@ -181,15 +184,15 @@ def torture(each: int, classpath: Sequence[Path] | None = None) -> dict[str, int
 
 def _arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--each", type=int, default=1, help="take every so many-th case only")
+    parser.add_argument("--each", type=int, default=1, help="run only every n-th case")
     parser.add_argument(
-        "--classpath", help="the engine and its test classes, where they are not as built"
+        "--classpath", help="class path of the engine and its tests (default: the build output)"
     )
     return parser.parse_args(arguments)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Runs it; exit status 1 where anything grave was seen."""
+    """Runs the cases. Returns 1 if any outcome is in :data:`GRAVE`."""
     options = _arguments(arguments)
     started = time.monotonic()
     where = [Path(p) for p in options.classpath.split(os.pathsep)] if options.classpath else None

@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 import org.questdbsf.fixture.RuntimeRules;
 
 /**
- * The rules of the engine's rooms. Each method is a rule and throws {@link AssertionError} where it
- * is broken; {@link RoomsTest} has them in words.
+ * The engine's room rules. Each method checks one rule and throws {@link AssertionError} on a
+ * violation. {@link RoomsTest} describes them.
  */
 final class RoomRules {
   private final String root;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.questdbsf.fixture.RuleMethods;
 
-/** Each rule of the rooms notices the classes of {@code planted} that break it. */
+/** Each room rule detects its violations in {@code planted}. */
 class RoomRulesTest {
   private static final String ROOT = "org.questdbsf.planted";
 

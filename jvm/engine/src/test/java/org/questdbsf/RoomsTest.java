@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.questdbsf.sender.Sender;
 
-/** The rooms of the engine, and what each may depend on. Prints each rule that it checks. */
+/** Checks the allowed dependencies of the engine's rooms, and prints each rule. */
 class RoomsTest {
   private static final String ROOT = "org.questdbsf";
   private static final int MOST_CLASSES = 24;

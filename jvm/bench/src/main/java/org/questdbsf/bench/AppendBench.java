@@ -17,7 +17,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * One frame into the ring: what a publishing task pays, beside the copy and CRC nobody can avoid.
+ * Measures the cost of appending one frame to the ring, for comparison with a bare copy and CRC.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -34,7 +34,7 @@ public class AppendBench {
   private byte[] frame;
   private BusyRing busy;
 
-  /** Waits for room: where there are some, the disk was measured and not the append. */
+  /** Counts back-pressure waits. If there are any, the run measured the disk, not the append. */
   @State(Scope.Thread)
   @AuxCounters(AuxCounters.Type.EVENTS)
   public static class Waits {
@@ -42,7 +42,7 @@ public class AppendBench {
     public long waits;
   }
 
-  /** Opens the ring and makes a frame of random bytes. */
+  /** Opens the ring and creates a frame of random bytes. */
   @Setup(Level.Trial)
   public void open() throws IOException, InterruptedException {
     frame = new byte[frameBytes];

@@ -22,14 +22,14 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * The floor of {@link AppendBench}: a CRC and a bulk copy into pages that are there already. A ring
- * on disk pays above it for the first touch of each page of a fresh segment.
+ * The baseline for {@link AppendBench}: a CRC and a bulk copy into resident pages. A disk ring also
+ * pays for the first touch of each page in a new segment.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class AppendFloorBench {
-  /** What a ring that is read soon goes round in. */
+  /** The working set of a ring whose consumer keeps up. */
   private static final int TARGET_BYTES = (int) (2 * BusyRing.SEGMENT_BYTES);
 
   @Param({"memory", "disk"})
@@ -43,7 +43,7 @@ public class AppendFloorBench {
   private ByteBuffer target;
   private Path file;
 
-  /** Makes the target, every page touched, and a frame of random bytes. */
+  /** Allocates the target, touches its pages and creates a frame of random bytes. */
   @Setup(Level.Trial)
   public void open() throws IOException {
     frame = new byte[frameBytes];
@@ -63,7 +63,7 @@ public class AppendFloorBench {
     target.clear();
   }
 
-  /** Removes the file; its map goes with the process. */
+  /** Deletes the file. The mapping is released when the process exits. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     if (file != null) {

@@ -15,11 +15,9 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.slot.log.SegmentRing;
 
-/**
- * A ring in memory or on disk whose consumer acknowledges everything soon, so that it never fills.
- */
+/** A memory or disk ring that never fills, because its consumer acknowledges frames promptly. */
 final class BusyRing {
-  /** Big enough that a burst of the producer waits for no new segment. */
+  /** Large enough that a producer burst never waits for a new segment. */
   static final long SEGMENT_BYTES = 16L << 20;
 
   private static final long TOTAL_BYTES = 1L << 29;

@@ -18,8 +18,8 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
 /**
- * A block of 65,536 rows (two symbols, long, two doubles, timestamp) into one message; times are
- * those of one row. The floor is one array copy of the message.
+ * Encodes a block of 65,536 rows (two symbols, long, two doubles, timestamp) into one message.
+ * Times are per row. The baseline is one array copy of the message.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -36,7 +36,7 @@ public class EncodeBench {
   private TableBlock gathered;
   private byte[] copy;
 
-  /** Fills the block that {@link #encode} reads, and makes the rows that {@link #gather} puts. */
+  /** Fills the block for {@link #encode} and generates the rows for {@link #gather}. */
   @Setup(Level.Trial)
   public void fill() {
     Random random = new Random(1);
@@ -52,7 +52,7 @@ public class EncodeBench {
     copy = new byte[encode()];
   }
 
-  /** Columns to message. */
+  /** Encodes filled columns into a message. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public int encode() {
@@ -60,7 +60,7 @@ public class EncodeBench {
     return encoder.length();
   }
 
-  /** Rows to columns to message: what a row costs a task in all. */
+  /** Fills the columns and encodes them: a task's total cost per row. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public int gather() {
@@ -70,7 +70,7 @@ public class EncodeBench {
     return encoder.length();
   }
 
-  /** The floor: the finished message copied once. */
+  /** The baseline: copies the finished message once. */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public byte[] floor() {

@@ -26,8 +26,8 @@ import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 
 /**
- * How many queries a second the lanes of a JVM make to see whether their tables are still the same:
- * one lane against 64, in one run, at a server that only counts. Prints one JSON line.
+ * Measures how many queries per second a JVM's lanes send to detect table changes. Compares one
+ * lane with 64 against a stub server and prints one JSON line.
  */
 public final class LooksBench {
   private static final int LANES = 64;
@@ -36,13 +36,13 @@ public final class LooksBench {
   private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long FRAME_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** What makes a lane look. */
+  /** The traffic pattern that triggers a lane's table queries. */
   private enum Load {
-    /** Frames are always on their way. */
+    /** Frames are always in flight. */
     BUSY,
-    /** All is acknowledged before the next frame. */
+    /** Each frame is acknowledged before the next is sent. */
     QUIET,
-    /** No acknowledgement proves by itself that its rows are in the table. */
+    /** Every ack is inconclusive and needs a query to confirm it. */
     OPEN
   }
 
@@ -103,7 +103,7 @@ public final class LooksBench {
     return check;
   }
 
-  /** Queries a second of so many lanes. */
+  /** Returns the total queries per second for the given number of lanes. */
   private double run(int lanes, Load load) throws Exception {
     List<TableCheck> checks = new ArrayList<>();
     for (int i = 0; i < lanes; i++) {
@@ -158,7 +158,7 @@ public final class LooksBench {
     serving.shutdown();
   }
 
-  /** Runs it. */
+  /** Runs the benchmark. */
   public static void main(String[] args) throws Exception {
     new LooksBench().measure(System.out);
   }

@@ -1,9 +1,10 @@
 /**
- * JMH benchmarks of the engine. Absolute numbers of one machine say little, so each measures the
- * least that the job could cost (a floor) in the same run, and {@code make bench} prints ratios.
+ * JMH benchmarks of the engine. Absolute numbers depend on the machine, so each benchmark also
+ * measures the job's minimum possible cost (its floor), and {@code make bench} prints the ratios.
  *
- * <p>Read {@link org.questdbsf.bench.AppendBench} and {@link org.questdbsf.bench.EncodeBench};
- * {@link org.questdbsf.bench.BusyRing} is what the first appends to. {@code LooksBench} counts what
- * many lanes ask a server for. Nothing here is part of the product; no Spark, no QuestDB.
+ * <p>Start with {@link org.questdbsf.bench.AppendBench}, which appends to a {@link
+ * org.questdbsf.bench.BusyRing}, and {@link org.questdbsf.bench.EncodeBench}. {@code LooksBench}
+ * counts the table queries of many lanes. This package is not part of the product and needs neither
+ * Spark nor QuestDB.
  */
 package org.questdbsf.bench;

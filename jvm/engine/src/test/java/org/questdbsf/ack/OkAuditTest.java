@@ -23,7 +23,7 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** What an OK proves, message by message; and against a model of a server that loses rows. */
+/** Tests the OK audit on individual messages and against a model of a server that loses rows. */
 class OkAuditTest {
   private static final long MILLI = 1_000_000;
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who is told that credentials go over the network in the clear. */
+/** Tests when unencrypted credentials trigger a warning. */
 class ClearCredentialsTest {
   @ParameterizedTest
   @CsvSource({

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** Goes over the table of keys: defaults, ends of ranges, words for bad values. */
+/** Tests every connect key's default, range limits and error messages. */
 class ConnectKeyTest {
   /** Keys of QuestDB's own client, under its names. */
   private static final List<String> SPEC_KEYS =

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** Each key of the table changes what a sender works with, in each preset, or is refused. */
+/** In every preset, each connect key either changes the sender's settings or is refused. */
 class KeysReachTest {
   /** A value of each key that is nobody's default. */
   private static final Map<ConnectKey, String> OTHER = new EnumMap<>(ConnectKey.class);

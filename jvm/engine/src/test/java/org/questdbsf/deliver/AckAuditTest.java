@@ -26,7 +26,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
 
-/** What a sender does with an OK that does not account for its frames. */
+/** Tests how a sender handles an OK that does not account for its frames. */
 @Timeout(180)
 class AckAuditTest {
   private final List<SenderError> told = new CopyOnWriteArrayList<>();

@@ -25,7 +25,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
 
-/** Sizes of frames and what servers take. */
+/** Tests frame sizes against server caps. */
 @Timeout(180)
 class CapsTest {
   private static final String BIG = "sf_max_segment_bytes=1m;frame_bytes=1m;sf_max_total_bytes=8m;";

@@ -23,7 +23,7 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.status.SenderState;
 
-/** What the end of a connection leads to. */
+/** Tests how a sender reacts when its connection closes. */
 @Timeout(180)
 class ClosesTest {
   private static final String TOUCHY =

@@ -31,7 +31,7 @@ import org.questdbsf.status.SenderState;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
 
-/** Getting a connection, and doing without. */
+/** Tests connecting, and running without a connection. */
 @Timeout(180)
 class ConnectingTest {
   private static Recorder accepting() {

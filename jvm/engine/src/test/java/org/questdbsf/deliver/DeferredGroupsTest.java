@@ -36,7 +36,7 @@ import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.AdmissionCheck;
 
-/** Groups of frames as other clients leave them in slots; the ring here is one in memory. */
+/** Tests the deferred groups that other clients leave in slots, using a memory ring. */
 @Timeout(180)
 class DeferredGroupsTest {
   private final SegmentRing ring =

@@ -10,7 +10,7 @@ import org.questdbsf.fixture.Senders;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.sender.Sender;
 
-/** With durable acknowledgements, what was durable in a dropped table says nothing of the next. */
+/** Durable acks for a dropped table must not count for its replacement. */
 @Timeout(300)
 class DurableAfterDropTest extends WithTestServer {
   private static final int ROWS = 5;

@@ -25,7 +25,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
 
-/** What senders do about refusals whose meaning is known. */
+/** Tests how senders handle recognized refusals. */
 @Timeout(180)
 class KnownRefusalsTest {
   private static final String NO_TABLE = "failed to create table update details for: t";

@@ -17,7 +17,7 @@ import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.sender.Sender;
 
-/** One outage for senders that take over from one another. */
+/** A sender that replaces another continues its outage clock. */
 @Timeout(180)
 class OutageClockTest {
   private static String sinceWhenNoServer(OutageClock outages) throws Exception {

@@ -23,9 +23,9 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 
 /**
- * Servers that do whatever servers may do, at random, against a model of what must hold: no row is
- * lost, only frames that the server always refuses are dropped, nothing acknowledged is sent again,
- * and the watermark never passes what the server said.
+ * Tests invariants against random but legal server behaviour. No row is lost, only permanently
+ * refused frames are dropped, no acknowledged frame is resent, and the watermark never passes the
+ * server's acks.
  */
 @Timeout(300)
 class RandomScriptTest {

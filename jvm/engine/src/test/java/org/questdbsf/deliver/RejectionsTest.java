@@ -30,7 +30,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
 
-/** What error frames lead to. One row a frame, so that numbers are FSNs. */
+/** Tests the handling of error replies. Each frame has one row, so row numbers equal FSNs. */
 @Timeout(180)
 class RejectionsTest {
   private final List<SenderError> errors = new CopyOnWriteArrayList<>();

@@ -24,7 +24,7 @@ import org.questdbsf.reject.UnansweredEnds;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.status.SenderState;
 
-/** Servers that take frames, say one thing or another, and acknowledge nothing. */
+/** Tests servers that receive frames and respond, but never acknowledge them. */
 @Timeout(180)
 class UnacknowledgedTest {
   /** PONGs, PINGs and repeated OKs are no progress. */

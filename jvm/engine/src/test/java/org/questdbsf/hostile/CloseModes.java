@@ -10,7 +10,7 @@ import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.RawServer;
 
-/** Ends of a connection. */
+/** Modes that end the connection. */
 final class CloseModes {
   /** Codes that say nothing about a frame. */
   private static final int[] PASSING = {1000, 1001, 4001};

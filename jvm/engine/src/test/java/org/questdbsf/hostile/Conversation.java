@@ -14,7 +14,7 @@ import org.questdbsf.qwp.decode.DecodedTable;
 import org.questdbsf.qwp.decode.MalformedMessageException;
 import org.questdbsf.qwp.decode.MessageDecoder;
 
-/** One connection of the server, after the client's request was read. One thread. */
+/** One server-side connection, after its request has been read. Single-threaded. */
 final class Conversation {
   static final String TABLE = "t";
   static final String NUMBER = "n";

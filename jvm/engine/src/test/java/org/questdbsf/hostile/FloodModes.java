@@ -7,7 +7,7 @@ import java.util.List;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.net.ws.TableTxn;
 
-/** As much as the client takes, as fast as it takes it, beside a message that is not answered. */
+/** Modes that flood the client while leaving a message unanswered. */
 final class FloodModes {
   private static final int TABLES = 1000;
 

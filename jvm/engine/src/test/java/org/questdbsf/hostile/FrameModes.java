@@ -8,7 +8,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.questdbsf.fixture.RawServer;
 
-/** WebSocket frames that are none, or that no client can use. */
+/** Modes that send invalid or unusable WebSocket frames. */
 final class FrameModes {
   private FrameModes() {}
 

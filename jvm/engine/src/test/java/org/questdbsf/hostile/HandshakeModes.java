@@ -9,7 +9,7 @@ import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.RawServer;
 
-/** From the request to the upgrade. */
+/** Modes that misbehave during the handshake. */
 final class HandshakeModes {
   private HandshakeModes() {}
 

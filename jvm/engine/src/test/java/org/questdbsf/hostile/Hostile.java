@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * {@code make hostile}: every mode, one after the other. Progress goes to standard error, one JSON
- * line to standard output. Exit status 0 when every mode ended as it has to and no row was lost.
- * Arguments: parts of the names of the modes to run.
+ * {@code make hostile}: runs each mode in turn. Arguments select modes by substring. Prints
+ * progress to stderr and one JSON line to stdout. Exits 0 if every mode has its expected outcome
+ * and no row is lost.
  */
 public final class Hostile {
   private Hostile() {}

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.fixture.RawServer;
 
-/** Misbehaves as its mode says until it is {@link #heal healed}; behaves from then on. */
+/** A server that misbehaves according to its mode until it is {@link #heal healed}. */
 final class HostileServer implements AutoCloseable {
   private final Mode mode;
   private final RawServer sockets;

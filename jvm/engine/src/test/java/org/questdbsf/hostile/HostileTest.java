@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The short form of {@code make hostile}: some modes of each kind. */
+/** A sample of {@code make hostile}, with a few modes of each kind. */
 @Timeout(300)
 class HostileTest {
   private static final int EVERY = 8;

@@ -5,13 +5,13 @@ import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 
 /**
- * One way to misbehave.
+ * One way for a server to misbehave.
  *
- * @param name for people; arguments of {@link Hostile} are parts of names
- * @param end how it has to end
- * @param error of a {@link End#TERMINAL} one
- * @param connection what the server does on each connection for frames
- * @param sql what it does on each request for SQL
+ * @param name display name, matched against the arguments of {@link Hostile}
+ * @param end the expected outcome
+ * @param error the expected error if the outcome is {@link End#TERMINAL}
+ * @param connection handles each QWP connection
+ * @param sql handles each SQL request
  */
 record Mode(String name, End end, ErrorCode error, Script connection, Script sql) {
   /** How the sender has to answer. */

@@ -11,7 +11,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.net.ws.TableTxn;
 
-/** Well-formed frames with replies that are wrong, or that refuse. */
+/** Modes that send wrong replies or refusals in well-formed frames. */
 final class ReplyModes {
   private static final int SCHEMA = 0x03;
   private static final int PARSE = 0x05;

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import org.questdbsf.fixture.RawServer;
 
-/** A server that takes messages and does not acknowledge them, or late, or few. */
+/** Modes that acknowledge messages late, rarely or never. */
 final class SilenceModes {
   private static final long SLOWLY_MILLIS = 50;
 

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Connections for frames that are well served, and SQL that is not. */
+/** Modes that serve QWP correctly but misbehave on SQL. */
 final class SqlModes {
   private SqlModes() {}
 

@@ -21,9 +21,9 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 
 /**
- * One mode on trial: a sender with a slot writes rows while the server misbehaves; how that ends is
- * judged, and what it costs; then the server is healed, and every row has to arrive that it has not
- * acknowledged itself.
+ * Runs one mode. A sender with a slot writes while the server misbehaves, and the trial checks the
+ * outcome and resource use. After the server is healed, every row that it has not acknowledged must
+ * arrive.
  */
 final class Trial {
   /** What a trial found. */

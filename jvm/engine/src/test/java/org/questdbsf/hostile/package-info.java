@@ -1,10 +1,10 @@
 /**
- * A server that misbehaves in many ways, and what the sender makes of it: {@code make hostile}.
+ * {@code make hostile}: tests the sender against a server that misbehaves in many ways.
  *
- * <p>Read {@link org.questdbsf.hostile.Mode} (one way to misbehave, and how it has to end), the
- * lists of modes ({@code HandshakeModes}, {@code FrameModes}, {@code CloseModes}, {@code
- * ReplyModes}, {@code SilenceModes}, {@code FloodModes}, {@code SqlModes}), then {@link
- * org.questdbsf.hostile.Trial}, which runs one against a {@code HostileServer} (a {@code
- * Conversation} a connection) and judges it. Only the public interface of the engine is used here.
+ * <p>Start with {@link org.questdbsf.hostile.Mode} (one misbehaviour and its expected outcome) and
+ * the lists of modes ({@code HandshakeModes}, {@code FrameModes}, {@code CloseModes}, {@code
+ * ReplyModes}, {@code SilenceModes}, {@code FloodModes}, {@code SqlModes}). {@link
+ * org.questdbsf.hostile.Trial} runs a mode against a {@code HostileServer}, which has one {@code
+ * Conversation} per connection. This package uses only the engine's public interface.
  */
 package org.questdbsf.hostile;

@@ -24,7 +24,7 @@ import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.QwpConnectionTest;
 import org.questdbsf.net.ws.ServerReply;
 
-/** A server or proxy that repeats what we logged in with does not get it into our texts. */
+/** Credentials echoed by a server or proxy never appear in our messages. */
 @Timeout(300)
 class ForeignTextTest {
   private static final String PASSWORD = "pä$$ w+rd/9";

@@ -29,7 +29,7 @@ import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.target.SlotTarget;
 import org.questdbsf.testserver.NackRule;
 
-/** The command on real slots and a real server. */
+/** Tests the drain command with real slots and a real server. */
 class DrainCommandTest extends WithTestServer {
   private static final int ROWS = 5;
 

@@ -32,7 +32,7 @@ import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 import org.questdbsf.testserver.NackRule;
 
-/** What becomes of a slot that cannot be sent to the end. */
+/** Tests slots that cannot be fully drained. */
 class DrainerFailuresTest extends OrphanSlots {
   @Test
   void aRejectedFrameMarksTheSlot() throws Exception {

@@ -26,7 +26,7 @@ import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 
-/** Which slots are adopted, by whom, and how that ends. */
+/** Tests which pool adopts which slots, and the outcomes. */
 class DrainerPoolTest extends OrphanSlots {
   @Test
   void adoptsItsFamilyAndLeavesTheSlotsClean() throws Exception {

@@ -16,7 +16,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.target.SlotTarget;
 
-/** Orphans that take long to be read or to be given back. */
+/** Tests orphans that are slow to read or release. */
 @Timeout(300)
 class SlowOrphansTest extends OrphanSlots {
   private final List<EngineContext> contexts = new ArrayList<>();

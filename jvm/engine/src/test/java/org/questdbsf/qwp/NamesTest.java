@@ -10,7 +10,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** Names, against what QuestDB 9.3.4's own check answered for each character in each place. */
+/** Compares name validation with QuestDB 9.3.4's results for each character in each position. */
 class NamesTest {
   private static final String CONTROLS = "\0\1\2\3\4\5\6\7\b\t\n\u000b\f\r\u000e\u000f";
   private static final String IN_TABLES = CONTROLS + "\"%'()*+,/:?\\~\u007f\ufeff";

@@ -35,13 +35,13 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
 /**
- * Messages that the released client sent, each with the rows that went in and what came out: our
- * decoder reads the same rows, and our encoder makes the same of the same rows.
+ * Tests against messages recorded from the released client. Our decoder must read the same rows,
+ * and our encoder must produce equivalent messages from them.
  *
- * <p>Our bytes differ from theirs where the format leaves a choice. Theirs writes absent INT, LONG
- * and DOUBLE cells as sentinels, ours in a bitmap; theirs puts the designated timestamp behind the
- * columns of the first row, ours behind all; theirs defers the commit of a split batch, ours never.
- * Ids of symbols, which theirs gives in another order, are given in the recorded order first.
+ * <p>The bytes differ if the format allows a choice. The released client writes null INT, LONG and
+ * DOUBLE cells as sentinels; we use a bitmap. It puts the designated timestamp after the first
+ * row's columns; we put it last. It defers the commit of a split batch; we never do. It also
+ * assigns symbol ids in a different order, so the test registers them in the recorded order first.
  */
 class RecordedFramesTest {
   /** Files in which no such choice was made: there the bytes are equal. */

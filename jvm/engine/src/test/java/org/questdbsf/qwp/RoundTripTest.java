@@ -19,7 +19,7 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 
-/** Random blocks, whole and in slices, come out of the decoder as they went in. */
+/** Random blocks, whole or sliced, survive encoding and decoding unchanged. */
 class RoundTripTest {
   private final MessageEncoder encoder = new MessageEncoder();
 

@@ -19,7 +19,7 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** Bytes worked out by hand from the description of the format, not by this encoder. */
+/** Tests against bytes derived by hand from the format description. */
 class WorkedBytesTest {
   private static final String MESSAGE_A =
       """

@@ -25,7 +25,7 @@ import org.questdbsf.fixture.Senders;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 
-/** Each {@code on_*_error} key has the effect it says, with each value and in each preset. */
+/** Each {@code on_*_error} key has its documented effect for every value and preset. */
 @Timeout(300)
 class PolicyKeysTest {
   /** Which statuses a key is about; a key that is not here fails {@link #everyKeyIsWalked}. */

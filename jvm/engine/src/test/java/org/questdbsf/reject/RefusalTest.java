@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.reject.Refusal.Hope;
 
-/** The texts are those that a server built from QuestDB's source (9.4.4-SNAPSHOT) answered. */
+/** Uses error texts recorded from QuestDB 9.4.4-SNAPSHOT, built from source. */
 class RefusalTest {
   private static Hope hope(int status, String text) {
     return Refusal.of(Category.ofStatus(status), text).hope();

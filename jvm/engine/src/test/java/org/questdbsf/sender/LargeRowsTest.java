@@ -28,7 +28,7 @@ import org.questdbsf.qwp.decode.MessageDecoder;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.reject.SenderError;
 
-/** Rows of about the size of a frame. */
+/** Tests rows that are close to the frame size. */
 @Timeout(300)
 class LargeRowsTest {
   private static final String CAP = "X-QWP-Max-Batch-Size";

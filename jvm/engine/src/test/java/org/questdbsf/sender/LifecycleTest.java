@@ -31,7 +31,7 @@ import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 
-/** Waiting, interrupts, ends, the error inbox, threads and descriptors. */
+/** Tests waiting, interrupts, shutdown, the error inbox, threads and descriptors. */
 @Timeout(300)
 class LifecycleTest {
   private static final String SMALL = "sf_max_segment_bytes=4k;sf_max_total_bytes=8k;";

@@ -31,7 +31,7 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.status.SenderState;
 
-/** More symbols than a connection's dictionary should have, or a frame can carry. */
+/** Tests more symbols than fit in a connection's dictionary or in a frame. */
 @Timeout(300)
 class ManySymbolsTest {
   private static final String CAP = "X-QWP-Max-Batch-Size";

@@ -15,7 +15,7 @@ import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** Blocks that were published only in part when the room ended. */
+/** Tests blocks that are only partly published when the ring runs out of space. */
 @Timeout(180)
 class PartTest {
   private static final String SMALL =

@@ -32,7 +32,7 @@ import org.questdbsf.qwp.decode.DecodedTable;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** Several tables of a sender that were published in part when a flush failed. */
+/** Tests a flush of several tables that fails partway. */
 @Timeout(600)
 class PartlyPublishedTest {
   private static final String CAP = "X-QWP-Max-Batch-Size";

@@ -32,7 +32,7 @@ import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 
-/** Plain rows are not sent where a table would change or lose them. */
+/** Plain rows are not sent if the table would alter or lose them. */
 @Timeout(300)
 class PlainTablesTest extends WithTestServer {
   private static final String DESIGNATED = ", ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL";

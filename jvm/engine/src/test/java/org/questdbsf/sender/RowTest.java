@@ -32,7 +32,7 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
-/** Rows one by one. */
+/** Tests the row API. */
 @Timeout(180)
 class RowTest {
   private final List<QwpMessage> messages = new CopyOnWriteArrayList<>();

@@ -10,7 +10,7 @@ import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 
-/** Rows to acknowledgements, without trouble. */
+/** Tests the happy path from rows to acks. */
 @Timeout(180)
 class SenderTest {
   @Test

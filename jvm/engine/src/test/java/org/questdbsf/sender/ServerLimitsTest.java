@@ -27,7 +27,7 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.RecoveredSymbols;
 
-/** Frames stay within what every server takes and acknowledges by name. */
+/** Frames stay small enough for every server to accept them and name their tables in the ack. */
 @Timeout(300)
 class ServerLimitsTest {
   @ParameterizedTest

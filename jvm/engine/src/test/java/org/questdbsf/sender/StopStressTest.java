@@ -38,11 +38,10 @@ import org.questdbsf.testserver.TestServer;
 import org.questdbsf.testserver.TestServerOptions;
 
 /**
- * Senders are opened, used, interrupted and closed in every way, by several threads, while the
- * server refuses, falls silent, cuts connections, and is stopped and started. Whatever happened:
- * when all of them were told to end, no thread, ring, budget, lock, descriptor or connection is
- * left. {@code -Dstop.stress.seconds} and {@code -Dstop.stress.seed} make it longer, or the same
- * again.
+ * Several threads open, use, interrupt and close senders while the server refuses frames, goes
+ * silent, cuts connections and restarts. Once all senders are closed, no thread, ring, budget,
+ * lock, descriptor or connection may remain. Use {@code -Dstop.stress.seconds} for a longer run and
+ * {@code -Dstop.stress.seed} to repeat one.
  */
 @Timeout(600)
 class StopStressTest {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.status.SenderState.Kind;
 
-/** What a sender says of itself as it connects, waits and is refused. */
+/** Tests the state that a sender reports while it connects, waits and is refused. */
 class StateTest {
   private final ManualClock clock = new ManualClock();
   private final SenderStatus status = new SenderStatus("s", clock);

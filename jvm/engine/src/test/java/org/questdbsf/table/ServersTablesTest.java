@@ -17,9 +17,9 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 
 /**
- * Tables that were not there when they were checked, and are left to the server to make. Where one
- * is dropped and made again by others, who write more to it than the old one had, only the identity
- * of the table tells that a server has thrown a frame away.
+ * Tests tables that are missing at the check and left for the server to create. Others may recreate
+ * such a table and write more to it than the old one had. Only the table's identity then reveals
+ * that the server discarded a frame.
  */
 @Timeout(600)
 class ServersTablesTest extends WithTestServer {

@@ -22,8 +22,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Which refusals of SQL are final; the texts are those that a server built from QuestDB's source
- * (9.4.4-SNAPSHOT) answered.
+ * Tests which SQL errors are terminal, using texts recorded from QuestDB 9.4.4-SNAPSHOT, built from
+ * source.
  */
 class SqlErrorsTest {
   private static final String NOTHING_FOUND =

@@ -29,7 +29,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.QwpType;
 
-/** Against a real QuestDB, embedded. */
+/** Tests the table check against a real, embedded QuestDB. */
 class TableCheckTest {
   private static final List<String> NONE = List.of();
 

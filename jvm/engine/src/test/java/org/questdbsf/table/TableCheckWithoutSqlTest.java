@@ -27,7 +27,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
-/** Against a server whose /exec answers with a status. */
+/** Tests the table check against a server whose /exec returns an error status. */
 class TableCheckWithoutSqlTest {
   private final AtomicInteger requests = new AtomicInteger();
 

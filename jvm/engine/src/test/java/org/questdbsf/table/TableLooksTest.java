@@ -32,7 +32,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
-/** What the lanes of a JVM cost a server that is asked about its tables. */
+/** Tests the load that the table queries of a JVM's lanes put on a server. */
 @Timeout(300)
 class TableLooksTest {
   private static final int LANES = 64;

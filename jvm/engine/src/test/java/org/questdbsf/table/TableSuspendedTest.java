@@ -20,7 +20,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 
-/** A table is suspended and resumed under a live connection: rows are acknowledged all the time. */
+/** A table is suspended and resumed under a live connection. Acks continue throughout. */
 @Timeout(300)
 class TableSuspendedTest extends WithTestServer {
   private final List<String> told = new CopyOnWriteArrayList<>();

@@ -24,7 +24,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** Which column takes which wire type, against what a server was seen to do with each pair. */
+/** Compares the wire types that each column accepts with a real server's recorded behaviour. */
 class TableTypesTest {
   private static final Set<QwpType> TEXTS = EnumSet.of(QwpType.VARCHAR, QwpType.SYMBOL);
   private static final Set<QwpType> DECIMALS =

@@ -15,7 +15,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.QwpType;
 
-/** Tables of so many columns that a statement with all of them is too long for a request. */
+/** Tests tables with too many columns to list in one request. */
 class WideTableTest extends WithTestServer {
   private Endpoint endpoint;
   private SqlOverHttp sql;

@@ -9,7 +9,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
 
-/** Checks that something fails with our exception, and what its message says. */
+/** Asserts that an action throws our exception with the expected message. */
 public final class Errors {
   private Errors() {}
 

@@ -45,7 +45,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 
-/** Pools without Spark; their server is away for good. */
+/** Tests lane pools without Spark, against a server that is permanently down. */
 @Timeout(300)
 class LanePoolTest {
   private static final StructType SCHEMA = StructType.fromDDL("name string, ts timestamp");

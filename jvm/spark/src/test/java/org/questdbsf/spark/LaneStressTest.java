@@ -30,8 +30,8 @@ import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.testserver.CutRule;
 
 /**
- * Tasks write, commit, abort and are interrupted at random while the way to the server is cut. When
- * it is there again all rows drain, idle lanes end, and no thread of a lane is left.
+ * Tasks write, commit, abort and are interrupted at random while the network is cut. Once it is
+ * back, all rows drain, idle lanes close and no lane thread remains.
  */
 @Timeout(600)
 class LaneStressTest {

@@ -28,7 +28,7 @@ import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.TestServer;
 
-/** Threads and descriptors stay what they are. */
+/** No threads or descriptors leak. */
 class LeakTest {
   private static final TestServer SERVER = TestSpark.SERVER;
   private static final StructType SCHEMA = StructType.fromDDL("id bigint, ts timestamp");

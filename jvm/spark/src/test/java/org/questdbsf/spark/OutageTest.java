@@ -38,7 +38,7 @@ import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.NackRule;
 import org.questdbsf.testserver.TestServer;
 
-/** The server away, cut off, slow or refusing while a query runs. */
+/** Tests a running query while the server is down, unreachable, slow or refusing frames. */
 class OutageTest {
   private static final SparkSession SPARK = TestSpark.SESSION;
   private static final TestServer SERVER = TestSpark.SERVER;

@@ -30,9 +30,8 @@ import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.status.SenderState;
 
 /**
- * The Java classes that programs may rely on from release to release: {@code docs/api.txt}. All
- * other public classes are public for other rooms only and may change at any time, and so may
- * members that name such a class.
+ * The stable Java API, as listed in {@code docs/api.txt}. Other classes are public only for use by
+ * other rooms. They may change at any time, as may members that refer to them.
  */
 final class PublicApi {
   private static final List<Class<?>> CLASSES =

@@ -9,8 +9,8 @@ import org.questdbsf.spark.report.JsonObject;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
- * The tables of options and metrics for Python: {@code _tables.json}, which the checks there read,
- * and the fields of {@code SinkOptions}. Written with the reference pages.
+ * Generates the option and metric tables for Python: {@code _tables.json}, used for validation, and
+ * the fields of {@code SinkOptions}. Runs together with the reference pages.
  */
 final class PythonTables {
   private static final String DIRECTORY = "python/src/questdb_sf/spark/";

@@ -16,9 +16,9 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.SqlState;
 
 /**
- * Makes the tables for Python ({@link PythonTables}) and the pages {@code options.md}, {@code
- * metrics.md} and {@code errors.md} from the tables in code, and {@code api.txt} ({@link
- * PublicApi}): {@code make reference}. A test fails when they are not what this would write.
+ * {@code make reference}: generates {@code options.md}, {@code metrics.md}, {@code errors.md},
+ * {@code api.txt} ({@link PublicApi}) and the Python tables ({@link PythonTables}) from the code. A
+ * test fails if they are out of date.
  */
 public final class ReferencePages {
   private static final String NOTE =

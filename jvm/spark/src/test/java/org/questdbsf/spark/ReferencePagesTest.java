@@ -15,7 +15,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfMetric;
 
-/** The pages say what the code says. */
+/** The generated pages match the code. */
 class ReferencePagesTest {
   /** This directory, or one above it, is the repository's. */
   private static Path repository() {

@@ -16,7 +16,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.testserver.TestServer;
 import org.questdbsf.testserver.TestServerOptions;
 
-/** Bad input: each an error before any row is sent, that says what, where and what to do. */
+/** Bad input fails before any row is sent. The error says what is wrong, where, and what to do. */
 class RefusalTest {
   private static final SparkSession SPARK = TestSpark.SESSION;
   private static final TestServer SERVER = TestSpark.SERVER;

@@ -11,9 +11,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * A port before a server that can be taken down and put up again, and whose connections can be cut.
- */
+/** A TCP proxy that tests can stop and restart, and whose connections they can cut. */
 final class Relay implements AutoCloseable {
   private final int target;
   private final int port;

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
-/** The rooms of the sink, and what each may depend on. Prints each rule that it checks. */
+/** Checks the allowed dependencies of the sink's rooms, and prints each rule. */
 class RoomsTest {
   private static final String TOP = "org.questdbsf.spark";
   private static final int MOST_CLASSES = 24;

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** One jar serves Scala 2.12 and 2.13 only while no class refers to Scala's library. */
+/** No class may refer to the Scala library, so that one jar works on Scala 2.12 and 2.13. */
 class ScalaFreeTest {
   @Test
   void noClassRefersToScala() throws Exception {

@@ -19,9 +19,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.testserver.TestServer;
 
-/**
- * Rows whose schema is not the table's, or no longer: each arrives as it is, or an error says so.
- */
+/** Rows whose schema differs from the table's either arrive unchanged or cause an error. */
 class SchemaDriftTest {
   private static final TestServer SERVER = TestSpark.SERVER;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.questdbsf.fixture.RuleMethods;
 
-/** Each rule of the sink's rooms notices the classes of {@code plantedsink} that break it. */
+/** Each of the sink's room rules detects its violations in {@code plantedsink}. */
 class SinkRulesTest {
   private static final String TOP = "org.questdbsf.plantedsink";
 

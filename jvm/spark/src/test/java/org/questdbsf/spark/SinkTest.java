@@ -26,7 +26,7 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.testserver.NackRule;
 import org.questdbsf.testserver.TestServer;
 
-/** Rows out of Spark into a real QuestDB, and rows that do not get there. */
+/** Tests successful and failing writes from Spark to a real QuestDB. */
 class SinkTest {
   private static final SparkSession SPARK = TestSpark.SESSION;
   private static final TestServer SERVER = TestSpark.SERVER;

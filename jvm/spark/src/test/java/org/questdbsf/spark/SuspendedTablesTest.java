@@ -24,7 +24,7 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 
-/** How lanes and executors that see suspended tables are counted. */
+/** Tests how suspended tables are counted across lanes and executors. */
 @Timeout(300)
 class SuspendedTablesTest {
   private static final SfMetric GAUGE = SfMetric.SUSPENDED_TABLES;

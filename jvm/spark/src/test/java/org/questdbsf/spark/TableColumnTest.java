@@ -9,7 +9,7 @@ import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
 import org.junit.jupiter.api.Test;
 
-/** What a task keeps of the rows of many tables. */
+/** Tests how a task buffers rows for many tables. */
 class TableColumnTest {
   private static final int TABLES = 40;
 

@@ -16,9 +16,7 @@ import org.apache.spark.sql.streaming.Trigger;
 import org.questdbsf.testserver.TestServer;
 import org.questdbsf.testserver.TestServerOptions;
 
-/**
- * One local session and one server for all tests of a JVM: two task slots, three attempts a task.
- */
+/** The session and server that a JVM's tests share: two task slots, three attempts per task. */
 public final class TestSpark {
   /**
    * Far above what anything here takes, also beside pytest on two cores: only what hangs gets

@@ -5,9 +5,9 @@ import io.questdb.cairo.arr.DirectArray;
 import org.questdbsf.qwp.decode.DecodedColumn;
 
 /**
- * Arrays into DOUBLE arrays, which are the only ones that the server makes. Those of doubles need
- * the column's dimensions. Those of longs are stored bit by bit, whatever their dimensions: a fault
- * of the server that is kept, so that a client that sends them is seen to lose their values.
+ * Writes to DOUBLE array columns, the only array type that the server creates. Double arrays must
+ * match the column's dimensions. Long arrays are stored as raw bits, whatever their dimensions.
+ * This reproduces a bug in the real server, so that tests catch a client that sends them.
  */
 final class ArrayCells {
   private ArrayCells() {}

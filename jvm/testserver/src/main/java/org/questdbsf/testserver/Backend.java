@@ -21,9 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection to the real server that belongs to one client connection. Requests and responses
- * go through piece by piece, never faster than the other side takes them. On the client's event
- * loop.
+ * Proxies one client connection to the real server. Streams requests and responses in chunks, with
+ * back-pressure in both directions. Runs on the client's event loop.
  */
 final class Backend extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(Backend.class);
@@ -57,7 +56,7 @@ final class Backend extends ChannelInboundHandlerAdapter {
             .connect("127.0.0.1", port);
   }
 
-  /** Passes on a piece of a request; asks the client for the next one when it is sent. */
+  /** Forwards a request chunk and reads the next one once it is sent. */
   void send(HttpObject piece) {
     if (piece instanceof HttpRequest request) {
       head = request.method().equals(HttpMethod.HEAD);
@@ -86,7 +85,7 @@ final class Backend extends ChannelInboundHandlerAdapter {
         });
   }
 
-  /** The client is gone, or speaks WebSocket from now on. */
+  /** Called when the client disconnects or upgrades to WebSocket. */
   void close() {
     released = true;
     connected.addListener(done -> channel().close());

@@ -13,7 +13,7 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.qwp.decode.DecodedTable;
 import org.questdbsf.testserver.CellWriter.ValueRefusedException;
 
-/** One table block into one WAL writer, without committing it. */
+/** Writes one table block to a WAL writer without committing. */
 final class BlockWriter {
   private static final int MAX_NAME_UNITS = 127;
 
@@ -30,10 +30,10 @@ final class BlockWriter {
   }
 
   /**
-   * Adds the columns that the table lacks and appends the rows. Without rows it does nothing.
+   * Adds any missing columns and appends the rows. Does nothing for an empty block.
    *
-   * @throws RefusedException if a type or a value does not fit; rows before it are in the writer,
-   *     and are the caller's to roll back
+   * @throws RefusedException if a type or value does not fit; the caller must roll back the rows
+   *     already appended
    */
   static void write(DecodedTable block, WalWriter writer) throws RefusedException {
     if (block.rows() == 0) {
@@ -74,7 +74,7 @@ final class BlockWriter {
     try {
       writer.addColumn(column.name(), type, AllowAllSecurityContext.INSTANCE);
     } catch (CairoException e) {
-      // Another connection may have added it between the look and the change.
+      // Another connection may have added the column since the check.
       if (writer.getMetadata().getColumnIndexQuiet(column.name()) < 0) {
         throw e;
       }

@@ -2,12 +2,12 @@ package org.questdbsf.testserver;
 
 import io.questdb.cairo.TableWriter;
 
-/** Puts the values of one wire column into one column of the table. */
+/** Writes the values of one wire column to one table column. */
 interface CellWriter {
-  /** Puts the value of this row of the message, which is not null. */
+  /** Writes the given row's value, which must not be null. */
   void put(TableWriter.Row into, int row) throws ValueRefusedException;
 
-  /** A value that the column cannot hold: SCHEMA_MISMATCH, with this message. */
+  /** The column cannot hold a value. Reported as SCHEMA_MISMATCH with this message. */
   final class ValueRefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -7,22 +7,21 @@ import io.questdb.std.str.Utf8String;
 import org.questdbsf.qwp.decode.DecodedColumn;
 
 /**
- * Which wire types a column of the table takes, and how: as a real server does, which is recorded
- * in {@code conformance/matrix.tsv}.
+ * Selects the conversion from a wire type to a column type. Mirrors the real server, as recorded in
+ * {@code conformance/matrix.tsv}.
  *
- * <p>Much of it changes a value without a word: integers are taken as points in time, LONG is
- * rounded into DOUBLE, points in time lose their microseconds in text, texts are parsed as numbers,
- * CHAR takes the first character of a text. What a client must not let happen, it has to refuse
- * itself.
+ * <p>Many conversions silently change the value: integers become timestamps, LONG is rounded to
+ * DOUBLE, timestamps lose their microseconds as text, strings are parsed as numbers, and CHAR keeps
+ * only the first character. Only the client can prevent this.
  */
 final class CellWriters {
   private CellWriters() {}
 
   /**
-   * The writer for values of a wire column into a column of the table.
+   * Returns the writer for a wire column and its target column.
    *
-   * @param array scratch for array values, open until the last put
-   * @throws RefusedException if the types do not fit
+   * @param array scratch space for array values; must stay open until the last put
+   * @throws RefusedException if the types are incompatible
    */
   static CellWriter of(DecodedColumn values, Target target, DirectArray array)
       throws RefusedException {
@@ -64,7 +63,7 @@ final class CellWriters {
     };
   }
 
-  /** Columns of text refuse bytes; columns of numbers and times parse them as text. */
+  /** Text columns refuse BINARY. Numeric and time columns parse it as text. */
   private static CellWriter binary(DecodedColumn values, Target target) {
     return switch (target.tag()) {
       case ColumnType.STRING, ColumnType.VARCHAR, ColumnType.SYMBOL, ColumnType.CHAR -> null;
@@ -77,7 +76,7 @@ final class CellWriters {
     return (row, i) -> row.putBin(target.index(), new Bytes(values.getBytes(i)));
   }
 
-  /** VARCHAR gets one byte of the character, which is not UTF-8 unless the character is ASCII. */
+  /** VARCHAR gets only the character's low byte, which corrupts anything but ASCII. */
   private static CellWriter character(DecodedColumn values, Target target) {
     int column = target.index();
     return switch (target.tag()) {
@@ -126,8 +125,7 @@ final class CellWriters {
   }
 
   /**
-   * Bytes of a BINARY value. By address and length, the engine would turn an empty value into a
-   * null.
+   * Wraps a BINARY value. QuestDB's address-and-length overload would store an empty value as null.
    */
   private record Bytes(byte[] bytes) implements BinarySequence {
     @Override

@@ -1,10 +1,10 @@
 package org.questdbsf.testserver;
 
 /**
- * What a client sent, as one WebSocket frame.
+ * One WebSocket frame from a client.
  *
- * @param payload unmasked; empty for {@link Kind#TOO_BIG} and {@link Kind#BROKEN}, of which nothing
- *     but the header was read
+ * @param payload the unmasked payload; empty for {@link Kind#TOO_BIG} and {@link Kind#BROKEN}, for
+ *     which only the header is read
  */
 record ClientFrame(Kind kind, byte[] payload) {
   private static final byte[] NOTHING = {};
@@ -12,17 +12,17 @@ record ClientFrame(Kind kind, byte[] payload) {
   enum Kind {
     MESSAGE(false),
     TEXT(true),
-    /** Part of a message in several frames. */
+    /** Part of a fragmented message. */
     FRAGMENT(true),
     PING(false),
     PONG(false),
     CLOSE(true),
     /** A header that announces more than the cap. */
     TOO_BIG(true),
-    /** No frame of the WebSocket protocol. */
+    /** Not a valid WebSocket frame. */
     BROKEN(true);
 
-    /** Whether nothing that comes behind it counts. */
+    /** Whether all later input is ignored. */
     final boolean last;
 
     Kind(boolean last) {
@@ -34,7 +34,7 @@ record ClientFrame(Kind kind, byte[] payload) {
     return new ClientFrame(kind, NOTHING);
   }
 
-  /** The code that a CLOSE is answered with: its own, unless that may not be on the wire. */
+  /** Returns the code for the reply to a CLOSE: the client's code, unless that is not allowed. */
   int answerTo() {
     if (payload.length < 2) {
       return 1000;

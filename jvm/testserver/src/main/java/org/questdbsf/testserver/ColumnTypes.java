@@ -3,17 +3,17 @@ package org.questdbsf.testserver;
 import io.questdb.cairo.ColumnType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 
-/** Wire types and QuestDB's: which column a wire column makes. */
+/** Maps wire types to the QuestDB types of auto-created columns. */
 final class ColumnTypes {
-  /** The column cannot be made yet: nothing says how many dimensions its arrays have. */
+  /** The column cannot be created yet, because its array dimensions are unknown. */
   static final int UNKNOWN = ColumnType.UNDEFINED;
 
   private ColumnTypes() {}
 
   /**
-   * Type of the column that is added for values of this wire column.
+   * Returns the type of the column to create for this wire column.
    *
-   * @throws RefusedException if there is none
+   * @throws RefusedException if no column type fits
    */
   static int columnTypeFor(DecodedColumn column) throws RefusedException {
     return switch (column.type()) {
@@ -47,9 +47,9 @@ final class ColumnTypes {
   }
 
   /**
-   * Dimensions of the arrays of the column, 0 if all are null.
+   * Returns the number of dimensions of the column's arrays, or 0 if all are null.
    *
-   * @throws RefusedException if one has others than the first
+   * @throws RefusedException if the number differs between rows
    */
   static int dimensions(DecodedColumn column) throws RefusedException {
     int first = 0;
@@ -66,7 +66,7 @@ final class ColumnTypes {
     return first;
   }
 
-  /** The type of an array column for the arrays of this wire column. */
+  /** Returns the SQL type name for this wire column's arrays. */
   static String arrayName(DecodedColumn column) throws RefusedException {
     return "DOUBLE" + "[]".repeat(dimensions(column));
   }
@@ -76,9 +76,7 @@ final class ColumnTypes {
     return dimensions == 0 ? UNKNOWN : ColumnType.encodeArrayType(ColumnType.DOUBLE, dimensions);
   }
 
-  /**
-   * Stricter than the real server, which makes a column that shows other numbers than were sent.
-   */
+  /** Stricter than the real server, which creates the column and then returns wrong values. */
   private static int decimalType(int precision, DecodedColumn column) throws RefusedException {
     if (column.scale() > precision) {
       throw new RefusedException(

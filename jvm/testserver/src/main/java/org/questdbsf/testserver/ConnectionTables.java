@@ -10,16 +10,15 @@ import java.util.function.ObjLongConsumer;
 import org.questdbsf.qwp.decode.DecodedTable;
 
 /**
- * The tables that one connection has written to, each with a writer that stays open until the
- * connection ends. One thread at a time.
+ * The tables that one connection has written to. Each writer stays open until the connection ends.
+ * Not thread-safe.
  *
- * <p>This is what makes the server lose rows. A writer outlives its table: rows for a table that
- * was dropped go into the old writer, whose commit comes to nothing without an error, and only then
- * is the writer forgotten. Columns that were dropped or renamed are still there for it until its
- * next commit.
+ * <p>These cached writers are why the server loses rows. After a DROP, rows still go to the old
+ * writer. Its next commit silently discards them, and only then is the writer evicted. A writer
+ * also keeps seeing dropped or renamed columns until its next commit.
  */
 final class ConnectionTables implements AutoCloseable {
-  /** Tables of a connection, if nothing else is asked for. */
+  /** The default limit of tables per connection. */
   static final int MAX_TABLES = 10_000;
 
   private final CairoEngine engine;
@@ -31,7 +30,7 @@ final class ConnectionTables implements AutoCloseable {
     this.maxTables = maxTables;
   }
 
-  /** The table of a block, made if it is not there. */
+  /** Returns the block's table, creating it if needed. */
   OpenTable of(DecodedTable block) throws RefusedException {
     String key = block.name().toLowerCase(Locale.ROOT);
     OpenTable table = open.get(key);
@@ -47,11 +46,11 @@ final class ConnectionTables implements AutoCloseable {
   }
 
   /**
-   * Commits the rows of all tables, one table after the other; if a later one fails, the earlier
-   * ones keep their rows. Rows of a table that was dropped are gone, and nobody is told.
+   * Commits each table in turn. If one fails, earlier commits stand. Rows for a dropped table are
+   * silently discarded.
    *
-   * @param committed told each table that got rows, as the table spells its name, and the
-   *     sequencer's number of the transaction
+   * @param committed receives each committed table's canonical name and sequencer transaction
+   *     number
    */
   void commit(ObjLongConsumer<String> committed) {
     for (Iterator<OpenTable> tables = open.values().iterator(); tables.hasNext(); ) {
@@ -72,7 +71,7 @@ final class ConnectionTables implements AutoCloseable {
     }
   }
 
-  /** Forgets the rows that are not committed, and the writers. */
+  /** Discards uncommitted rows and closes the writers. */
   @Override
   public void close() {
     open.values().forEach(OpenTable::close);

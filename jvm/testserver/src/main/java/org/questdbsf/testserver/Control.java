@@ -5,7 +5,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import java.util.Map;
 
-/** {@code GET /qwp/counters} and {@code POST /qwp/script}. */
+/** Handles {@code GET /qwp/counters} and {@code POST /qwp/script}. */
 final class Control {
   private Control() {}
 

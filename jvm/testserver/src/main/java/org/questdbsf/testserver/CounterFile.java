@@ -11,13 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Five counters in a file of the database root, written with one call after every commit and before
- * every acknowledgement.
+ * Persists five counters in the database root, with a single write after every commit and before
+ * every ack.
  *
- * <p>What was written is the kernel's, so a SIGKILL of the process loses nothing; like the engine's
- * own commits it is not forced, so a power cut may. A process that is killed between a commit and
- * the write has counted at most one message a connection too few, never one too many. A write that
- * fails is made up for by the next one that does not.
+ * <p>The file survives SIGKILL. Like QuestDB's own commits it is not forced, so it may not survive
+ * a power cut. A kill between the commit and the write undercounts by at most one message per
+ * connection, and never overcounts. After a failed write, the next successful one catches up.
  */
 final class CounterFile implements AutoCloseable {
   static final String NAME = "qwp-counters.bin";
@@ -78,7 +77,7 @@ final class CounterFile implements AutoCloseable {
     tables.acked(tally);
   }
 
-  /** A connection ended: what it had not acknowledged is no longer owed to anyone. */
+  /** Removes a closed connection's rows from the unacknowledged count. */
   synchronized void abandoned(long rows) {
     if (rows != 0 && !stopping) {
       rowsUnacked -= rows;
@@ -91,7 +90,7 @@ final class CounterFile implements AutoCloseable {
     return tables.rows();
   }
 
-  /** Puts the durable counters into those of the process. */
+  /** Combines the durable counters with this process's counters. */
   synchronized Counters complete(Counters process) {
     return new Counters(
         process.connections(),
@@ -107,7 +106,7 @@ final class CounterFile implements AutoCloseable {
         process.upgradesRefused());
   }
 
-  /** From now on a connection's end leaves the unacknowledged rows as they are, for the record. */
+  /** Keeps the unacknowledged count when connections close, so the next start can report it. */
   synchronized void stopping() {
     stopping = true;
   }
@@ -123,7 +122,7 @@ final class CounterFile implements AutoCloseable {
     try {
       file.write(buffer, 0);
     } catch (IOException e) {
-      // On a full disk it is the engine that refuses rows, in words; the next write catches up.
+      // On a full disk, let QuestDB report the error. The next write catches up.
       LOG.warn("counters: the file is behind: {}", e.toString());
     }
   }

@@ -4,25 +4,24 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What the server counted, at one moment.
+ * A snapshot of the server's counters.
  *
- * <p>Those marked durable are kept in the database root with each commit, survive a SIGKILL of the
- * process, and go on from there at the next start on the same root. A message counts as received
- * when it was decoded and its rows were committed, replays included; as acknowledged just before
- * the OK that covers it is written to the socket.
+ * <p>Durable counters are saved in the database root with each commit. They survive SIGKILL and
+ * continue after a restart on the same root. A message, replayed or not, counts as received once
+ * its rows are committed. It counts as acknowledged just before its OK is written to the socket.
  *
  * @param connections WebSocket connections open now
- * @param connectionsTotal WebSocket connections ever opened by this process
+ * @param connectionsTotal WebSocket connections accepted by this process
  * @param messagesReceived durable
  * @param rowsReceived durable
  * @param messagesAcked durable
  * @param rowsAcked durable
- * @param rowsUnacked rows received but not acknowledged on the connections open now
- * @param rowsUnackedAtLastStop {@code rowsUnacked} at the moment when the process that used this
- *     root before ended, in whichever way; 0 for a fresh root
+ * @param rowsUnacked rows received but not acknowledged on open connections
+ * @param rowsUnackedAtLastStop {@code rowsUnacked} when the previous process on this root stopped
+ *     or was killed; 0 for a new root
  * @param nacks error replies sent by this process
  * @param pings PING frames received by this process
- * @param upgradesRefused upgrades answered with another status than 101 by this process
+ * @param upgradesRefused upgrades that this process answered with a status other than 101
  */
 public record Counters(
     long connections,

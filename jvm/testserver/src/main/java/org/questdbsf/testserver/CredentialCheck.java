@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** Which Authorization headers are let in. */
+/** Validates Authorization headers. */
 final class CredentialCheck {
   private final List<byte[]> accepted = new ArrayList<>();
 
@@ -21,7 +21,7 @@ final class CredentialCheck {
     }
   }
 
-  /** Whether a request with this header value, or none (null), may go on. */
+  /** Whether this header value is accepted. Pass null for a missing header. */
   boolean admits(String authorization) {
     if (accepted.isEmpty()) {
       return true;

@@ -1,14 +1,13 @@
 package org.questdbsf.testserver;
 
 /**
- * Ends a connection right after it committed its n-th message: what was acknowledged before stays
- * so, the rest stays unacknowledged.
+ * Ends a connection right after it commits its n-th message, without acknowledging anything more.
  *
- * @param code WebSocket close code to send, or 0 to drop the TCP connection without a word (RST)
+ * @param code WebSocket close code, or 0 to reset the TCP connection
  * @param reason text of the close frame, or null
- * @param afterMessages n, counted per connection, dictionary and commit messages too; 0: right
- *     after the upgrade, and connections that are open already at once
- * @param times how many connections are ended; null: every one
+ * @param afterMessages n, counted per connection and including dictionary and commit messages; 0
+ *     ends open connections immediately and new ones right after the upgrade
+ * @param times how many connections to end, or null for all
  */
 public record CutRule(int code, String reason, long afterMessages, Integer times) {
 

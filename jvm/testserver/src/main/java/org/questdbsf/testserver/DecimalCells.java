@@ -12,8 +12,8 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.testserver.CellWriter.ValueRefusedException;
 
 /**
- * Numbers into DECIMAL columns: exactly, or refused by value. An infinity becomes NULL. Decimals go
- * into text too.
+ * Writes numbers to DECIMAL columns, and decimals to text columns. Refuses values that do not fit
+ * exactly. Infinity becomes NULL.
  */
 final class DecimalCells {
   private DecimalCells() {}
@@ -48,8 +48,8 @@ final class DecimalCells {
   }
 
   /**
-   * Puts the number that a text of ASCII characters is. "NaN" is one, a null, of which a column of
-   * up to 32 bits keeps the lowest: a zero.
+   * Parses ASCII text and writes the number. "NaN" parses as null, but a column of up to 32 bits
+   * keeps only the null's low bits, which are zero.
    */
   static void parse(TableWriter.Row row, Target target, CharSequence text) throws NumericException {
     Decimal256 parsed = new Decimal256();

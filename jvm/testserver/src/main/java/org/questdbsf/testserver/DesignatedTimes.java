@@ -10,11 +10,11 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.testserver.CellWriter.ValueRefusedException;
 
 /**
- * The designated timestamps of a block's rows: the column without a name, or one with the name of
- * the table's designated timestamp.
+ * Supplies a block's designated timestamps, from the unnamed column or from a column named like the
+ * table's designated timestamp.
  *
- * <p>Both together harm the table, as on the real server: each is appended to the one column that
- * is there, so that this message's times and those of later ones move.
+ * <p>Sending both corrupts the table, as on the real server. Both are appended to the same column,
+ * which shifts the timestamps of this message and later ones.
  */
 final class DesignatedTimes {
   private final WalWriter writer;
@@ -45,7 +45,7 @@ final class DesignatedTimes {
     }
   }
 
-  /** The time of a row: by the last column that has it, or else the server's. */
+  /** Returns a row's value in the last timestamp column, or the server's time if it has none. */
   long at(int row) throws RefusedException, ValueRefusedException {
     if (sent.isEmpty()) {
       return now;
@@ -61,7 +61,7 @@ final class DesignatedTimes {
     return now;
   }
 
-  /** Appends the values of all columns but the last, which are in the way of all that follow. */
+  /** Appends all timestamp columns but the last, which shifts every later value. */
   void appendSurplus() throws ValueRefusedException {
     for (DecodedColumn times : sent.subList(0, Math.max(0, sent.size() - 1))) {
       TableWriter.Row anywhere = writer.newRowDeferTimestamp();
@@ -71,7 +71,7 @@ final class DesignatedTimes {
     }
   }
 
-  /** Timestamps in the unit of the column; of other types the bits as they are. */
+  /** Converts a timestamp to the column's unit. Returns the raw bits of other types. */
   private long value(DecodedColumn times, int row) throws ValueRefusedException {
     return switch (times.type()) {
       case TIMESTAMP, TIMESTAMP_NANOS -> TimeCells.convert(times.getLong(row), times.type(), nanos);

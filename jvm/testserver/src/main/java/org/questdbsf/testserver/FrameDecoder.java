@@ -9,9 +9,9 @@ import java.util.function.IntSupplier;
 import org.questdbsf.testserver.ClientFrame.Kind;
 
 /**
- * Bytes of a client to frames, as the real server takes them: a length need not be in its shortest
- * form, one above the cap is refused before the payload comes, and what is not WebSocket ends the
- * connection without a word. After CLOSE and after a refusal everything is read and forgotten.
+ * Decodes WebSocket frames like the real server. Accepts non-minimal lengths and refuses an
+ * oversized frame before its payload arrives. Invalid framing ends the connection without a close
+ * frame. Input after a CLOSE or a refusal is discarded.
  */
 final class FrameDecoder extends ByteToMessageDecoder implements WebSocketFrameDecoder {
   private static final int CONTINUATION = 0;
@@ -42,7 +42,7 @@ final class FrameDecoder extends ByteToMessageDecoder implements WebSocketFrameD
     }
   }
 
-  /** The next frame, or null while it is not there. */
+  /** Returns the next frame, or null if it is incomplete. */
   private ClientFrame next(ByteBuf in) {
     if (in.readableBytes() < 2) {
       return null;

@@ -16,9 +16,9 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetSocketAddress;
 
-/** One listening port. TLS, if any, ends here; then {@link HttpGate}. */
+/** One listening port. Terminates TLS, if enabled, and passes requests to {@link HttpGate}. */
 final class Front implements AutoCloseable {
-  /** SQL comes in the request line. */
+  /** Large, because the request line carries the SQL. */
   static final int MAX_LINE_BYTES = 1 << 20;
 
   static final int MAX_HEADER_BYTES = 64 << 10;
@@ -32,7 +32,7 @@ final class Front implements AutoCloseable {
     this.connections = connections;
   }
 
-  /** Listens; {@link IllegalStateException} if the port is taken. */
+  /** Starts listening. Throws {@link IllegalStateException} if the port is in use. */
   static Front listen(String host, int port, EventLoopGroup loops, PortContext context) {
     ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     ChannelFuture bound =
@@ -42,7 +42,7 @@ final class Front implements AutoCloseable {
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, 256)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            // HttpGate asks for one piece after the other; QwpHandler turns it on.
+            // HttpGate reads on demand. QwpHandler turns auto-read on.
             .childOption(ChannelOption.AUTO_READ, false)
             .childHandler(
                 new ChannelInitializer<SocketChannel>() {
@@ -71,7 +71,7 @@ final class Front implements AutoCloseable {
     return ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
-  /** Stops listening and ends all connections. */
+  /** Stops listening and closes all connections. */
   @Override
   public void close() {
     listener.close().awaitUninterruptibly();

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every request of a connection that speaks HTTP: checks its credentials, then upgrades it, answers
- * it (control) or passes it on to the real server. One request at a time: the next is read when the
- * answer to the one before has been sent, and its body as fast as the real server takes it.
+ * Authenticates each HTTP request, then upgrades it, handles it as a control request, or forwards
+ * it to the real server. Reads the next request only after sending the response, and reads a body
+ * only as fast as the real server accepts it.
  */
 final class HttpGate extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(HttpGate.class);
@@ -39,7 +39,7 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
     UPGRADE,
     CONTROL,
     BACKEND,
-    /** Already answered; the rest of the request is read and forgotten. */
+    /** Already answered. The rest of the request is discarded. */
     ANSWERED
   }
 
@@ -78,7 +78,7 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
     ctx.close();
   }
 
-  /** Decides by the head of a request; asks for its body unless the answer is final. */
+  /** Routes a request by its headers. Reads the body unless the request is refused. */
   private void begin(ChannelHandlerContext ctx, HttpRequest head) {
     request = head;
     if (head.decoderResult().isFailure()) {
@@ -160,7 +160,7 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
             TimeUnit.MILLISECONDS);
   }
 
-  /** Runs the action at once, or, while the script is silent, when it no longer is. */
+  /** Runs the action as soon as the script is not silent. */
   private void whenHeard(ChannelHandlerContext ctx, Runnable action) {
     if (!ctx.channel().isActive()) {
       return;
@@ -176,7 +176,7 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
   private void answer(ChannelHandlerContext ctx, FullHttpResponse response) {
     target = Target.ANSWERED;
     releaseBody();
-    // A refused request may have a body that nobody wants to read: the connection ends with it.
+    // Close after a refusal, because the request may have an unread body.
     boolean keep = response.status().code() == 200 && HttpUtil.isKeepAlive(request);
     HttpUtil.setKeepAlive(response, keep);
     ctx.writeAndFlush(response)

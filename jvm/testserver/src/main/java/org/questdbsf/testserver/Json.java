@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.questdbsf.net.sql.JsonReader;
 
-/** JSON to and from Map, List, String, Long, Double, Boolean and null. Strict. */
+/** Strictly converts JSON to and from Map, List, String, Long, Double, Boolean and null. */
 final class Json {
   private Json() {}
 

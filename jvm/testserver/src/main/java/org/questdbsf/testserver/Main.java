@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 
-/** The test server as a program; {@code --help} lists the options. */
+/** The test server's command line. {@code --help} lists the options. */
 public final class Main {
   private static final String HELP =
       """
@@ -18,17 +18,17 @@ public final class Main {
 
       usage: java -jar questdb-sf-testserver-VERSION-all.jar --root DIR [options]
 
-        --root DIR            database root, made if missing; state survives a restart on it
-        --port N              first port to listen on (default 0: a free one)
-        --ports N             how many ports, each with a script of its own (default 1); they
-                              follow the first one, or are free ones where that is 0
+        --root DIR            database root, created if missing; its data survives restarts
+        --port N              first port to listen on (default 0: any free port)
+        --ports N             number of ports, each with its own script (default 1); they
+                              count up from --port, or are any free ports if that is 0
         --host H              address to listen on (default 127.0.0.1)
-        --ack-delay-millis N  every acknowledgement leaves this much later (default 0)
-        --user U --password P ask for basic authentication
-        --token T             ask for a bearer token
-        --tls-cert FILE --tls-key FILE           speak TLS: PEM certificate chain, PKCS#8 key
-        --tls-keystore FILE --tls-password P     speak TLS: PKCS#12 file
-        --help                this text
+        --ack-delay-millis N  delay every acknowledgement by N ms (default 0)
+        --user U --password P require basic authentication
+        --token T             require a bearer token
+        --tls-cert FILE --tls-key FILE           enable TLS: PEM certificate chain, PKCS#8 key
+        --tls-keystore FILE --tls-password P     enable TLS: PKCS#12 file
+        --help                show this help
 
       Prints {"ready": true, "port": N, "ports": [..], "http": N, "pg": N} when ready.
       SIGTERM and SIGINT stop it cleanly. On every port: GET /qwp/counters, POST /qwp/script.
@@ -63,7 +63,7 @@ public final class Main {
     }
   }
 
-  /** Starts the server and waits for a signal. Exit status 2: wrong options, 1: cannot start. */
+  /** Starts the server and waits for a signal. Exits 2 for invalid options, 1 if startup fails. */
   public static void main(String[] args) throws InterruptedException {
     if (List.of(args).contains("--help")) {
       System.out.print(HELP);
@@ -81,7 +81,7 @@ public final class Main {
       System.exit(2);
       return;
     }
-    // The engine greets on standard output, which belongs to the ready line.
+    // QuestDB prints a banner, but stdout is reserved for the ready line.
     PrintStream out = System.out;
     System.setOut(System.err);
     TestServer server;

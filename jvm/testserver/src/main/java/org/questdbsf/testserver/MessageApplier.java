@@ -6,8 +6,8 @@ import org.questdbsf.qwp.decode.DecodedTable;
 import org.questdbsf.qwp.decode.QwpMessage;
 
 /**
- * Messages of one connection into WAL tables, one commit a table and message; rows of deferred ones
- * wait for the next message that is not. One thread at a time.
+ * Applies one connection's messages to WAL tables, with one commit per table and message. Deferred
+ * rows commit with the next non-deferred message. Not thread-safe.
  */
 final class MessageApplier implements AutoCloseable {
   private final ConnectionTables tables;
@@ -17,10 +17,10 @@ final class MessageApplier implements AutoCloseable {
   }
 
   /**
-   * Appends the rows and, unless the message is deferred, commits all that is pending.
+   * Appends the rows and, unless the message is deferred, commits all pending rows.
    *
-   * @param committed told what was committed, also if a later table fails
-   * @throws RefusedException if anything does not fit; all that was pending is rolled back
+   * @param committed called for each committed table, even if a later table fails
+   * @throws RefusedException if the message is refused; all pending rows are rolled back
    */
   void apply(QwpMessage message, ObjLongConsumer<String> committed) throws RefusedException {
     try {
@@ -34,7 +34,7 @@ final class MessageApplier implements AutoCloseable {
     }
   }
 
-  /** Forgets all rows that are not committed. */
+  /** Discards uncommitted rows. */
   @Override
   public void close() {
     tables.close();
@@ -64,7 +64,7 @@ final class MessageApplier implements AutoCloseable {
     }
   }
 
-  /** The engine's exceptions are reused by their thread: what they say has to be copied at once. */
+  /** Copies the message immediately, because QuestDB reuses one exception per thread. */
   private static RefusedException refusal(CairoException e) {
     int status = RefusedException.WRITE_ERROR;
     if (e.isAuthorizationError()) {

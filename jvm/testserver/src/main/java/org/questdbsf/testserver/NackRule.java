@@ -4,11 +4,11 @@ package org.questdbsf.testserver;
  * Refuses messages with an error reply, without applying them.
  *
  * @param status status byte, for example 0x03 SCHEMA_MISMATCH, 0x09 WRITE_ERROR
- * @param message the server's words, at most 1024 bytes are sent
- * @param table only messages with rows for this table; null: all
- * @param afterMessages how many (matching) messages are let through first, counted over all
- *     connections of the port since the rule was set
- * @param times how many messages are refused; null: all that follow
+ * @param message the error text, truncated to 1024 bytes
+ * @param table match only messages for this table, or null for all
+ * @param afterMessages how many matching messages to accept first, counted across the port's
+ *     connections since the rule was set
+ * @param times how many messages to refuse, or null for no limit
  */
 public record NackRule(
     int status, String message, String table, long afterMessages, Integer times) {

@@ -10,12 +10,12 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.qwp.decode.DecodedTable;
 
 /**
- * The table that the first block of a name makes: its columns in their order, partitioned by day,
- * WAL, no keys. The column without a name is the designated timestamp and is called {@code
- * timestamp}; where there is none, one comes last.
+ * The structure of an auto-created table: the first block's columns in order, partitioned by day,
+ * with WAL and without dedup keys. The unnamed column becomes the designated timestamp and is named
+ * {@code timestamp}. If the block has none, one is appended.
  *
- * <p>As on the real server nobody looks whether a name is there twice. A column that is called
- * {@code timestamp} makes a table whose metadata cannot be read.
+ * <p>Like the real server, this does not check for duplicate names. Another column named {@code
+ * timestamp} produces a table with unreadable metadata.
  */
 final class NewTable implements TableStructure {
   private static final String TIMESTAMP = "timestamp";
@@ -35,7 +35,7 @@ final class NewTable implements TableStructure {
     this.configuration = configuration;
   }
 
-  /** The table for a block; columns whose type is not known yet are left out. */
+  /** Derives the structure from a block, omitting columns whose type is still unknown. */
   static NewTable of(DecodedTable block, CairoConfiguration configuration) throws RefusedException {
     List<Column> columns = new ArrayList<>();
     int timestamp = -1;

@@ -7,10 +7,10 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.testserver.CellWriter.ValueRefusedException;
 
 /**
- * Booleans, integers and floating-point values: into numbers, points in time and text.
+ * Writes booleans, integers and floating-point values to numeric, time and text columns.
  *
- * <p>An integer column takes what it holds exactly and refuses the rest by value; FLOAT and DOUBLE
- * take everything and round; DATE and TIMESTAMP take an integer as their own count of units.
+ * <p>Integer columns refuse values that they cannot hold exactly. FLOAT and DOUBLE round. DATE and
+ * TIMESTAMP interpret an integer in their own unit.
  */
 final class NumberCells {
   private NumberCells() {}
@@ -65,7 +65,7 @@ final class NumberCells {
     };
   }
 
-  /** Into any column of numbers or points in time; INT and LONG take their own null as a value. */
+  /** Writes to any numeric or time column. INT and LONG accept their null sentinel as a value. */
   static void putInteger(TableWriter.Row row, Target target, long value)
       throws ValueRefusedException {
     int column = target.index();

@@ -7,12 +7,12 @@ import org.questdbsf.qwp.decode.DecodedTable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A table as one connection sees it: through a WAL writer that was opened once. */
+/** One connection's cached WAL writer for a table. */
 final class OpenTable implements AutoCloseable {
-  /** So many rows are committed at once, whatever the message says, and not acknowledged. */
+  /** Reaching this many rows forces a commit, without an ack, even for deferred messages. */
   static final int MAX_UNCOMMITTED_ROWS = 1_000_000;
 
-  /** The engine keeps the number of a writer's last transaction to itself. */
+  /** QuestDB has no public accessor for a writer's last transaction number. */
   private static final VarHandle LAST_TXN = lastTxnField();
 
   private static final Logger LOG = LoggerFactory.getLogger(OpenTable.class);
@@ -33,7 +33,7 @@ final class OpenTable implements AutoCloseable {
     }
   }
 
-  /** As the table spells it. */
+  /** The table's canonical name. */
   String name() {
     return writer.getTableToken().getTableName();
   }
@@ -59,13 +59,13 @@ final class OpenTable implements AutoCloseable {
     return (long) LAST_TXN.get(writer);
   }
 
-  /** Gives the writer back to the engine, which rolls it back. */
+  /** Returns the writer to QuestDB, which rolls back its uncommitted rows. */
   @Override
   public void close() {
     try {
       writer.close();
     } catch (RuntimeException e) {
-      // What made the connection give it back is what the client has to hear.
+      // Do not mask the original error, which the client must receive.
       LOG.warn("the writer of table {} cannot be given back", name(), e);
     }
   }

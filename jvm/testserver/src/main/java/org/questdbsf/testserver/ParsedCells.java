@@ -15,13 +15,13 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.testserver.CellWriter.ValueRefusedException;
 
 /**
- * VARCHAR and BINARY into columns that hold no text: the value is parsed, and refused where that
- * fails. CHAR takes the first character, GEOHASH as many as it has room for.
+ * Parses VARCHAR and BINARY values for non-text columns, and refuses those that do not parse. CHAR
+ * keeps the first character, and GEOHASH keeps as many as fit.
  */
 final class ParsedCells {
   private ParsedCells() {}
 
-  /** The writer, or null for a column that takes no text. */
+  /** Returns the writer, or null if the column does not accept text. */
   static CellWriter of(DecodedColumn values, Target target) {
     String called = called(target);
     if (called == null) {
@@ -39,7 +39,7 @@ final class ParsedCells {
     };
   }
 
-  /** What the server says that it could not parse. */
+  /** The type name that the real server uses in its parse error. */
   private static String called(Target target) {
     return switch (target.tag()) {
       case ColumnType.BOOLEAN -> "boolean";
@@ -101,14 +101,14 @@ final class ParsedCells {
     };
   }
 
-  /** Without what is finer than a microsecond, also where the column has nanoseconds. */
+  /** Parses to microsecond precision, even for a nanosecond column. */
   private static long timestamp(CharSequence text, Target target)
       throws NumericException, ValueRefusedException {
     long micros = MicrosFormatUtils.parseTimestamp(text);
     return ColumnType.isTimestampNano(target.type()) ? TimeCells.microsToNanos(micros) : micros;
   }
 
-  /** CHAR's null where there is no character, or one of two units. */
+  /** Returns the first character, or CHAR's null if it is missing or a surrogate. */
   private static char firstUnit(String text) {
     return text.isEmpty() || Character.isSurrogate(text.charAt(0)) ? 0 : text.charAt(0);
   }

@@ -6,14 +6,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * What the handlers of one port share.
+ * State shared by the handlers of one port.
  *
- * @param script the port's own
- * @param counters the port's own
- * @param total what {@code GET /qwp/counters} shows
- * @param credentials checked at every request
+ * @param script this port's script
+ * @param counters this port's counters
+ * @param total supplies the response to {@code GET /qwp/counters}
+ * @param credentials checked on every request
  * @param tls null for plain text
- * @param httpPort where the real server listens on 127.0.0.1
+ * @param httpPort the real server's port on 127.0.0.1
  * @param engine the database
  * @param executor runs sessions
  */

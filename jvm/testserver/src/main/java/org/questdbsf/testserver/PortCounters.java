@@ -3,7 +3,7 @@ package org.questdbsf.testserver;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What one port counted since this process began; rows and messages go to the file as well. */
+/** One port's counters since process start. Row and message counts also go to the file. */
 final class PortCounters {
   final AtomicLong connections = new AtomicLong();
   final AtomicLong connectionsTotal = new AtomicLong();
@@ -22,7 +22,7 @@ final class PortCounters {
     this.file = file;
   }
 
-  /** Messages that were committed. */
+  /** Counts committed messages. */
   void received(Tally tally) {
     messagesReceived.addAndGet(tally.messages());
     rowsReceived.addAndGet(tally.rows());
@@ -30,7 +30,7 @@ final class PortCounters {
     file.received(tally);
   }
 
-  /** Messages whose acknowledgement is about to be written. */
+  /** Counts messages whose ack is about to be written. */
   void acked(Tally tally) {
     messagesAcked.addAndGet(tally.messages());
     rowsAcked.addAndGet(tally.rows());
@@ -38,7 +38,7 @@ final class PortCounters {
     file.acked(tally);
   }
 
-  /** Rows of a connection that ended before they were acknowledged. */
+  /** Removes a closed connection's rows from the unacknowledged count. */
   void abandoned(long rows) {
     rowsUnacked.addAndGet(-rows);
     file.abandoned(rows);
@@ -59,7 +59,7 @@ final class PortCounters {
         upgradesRefused.get());
   }
 
-  /** All ports together, with what is durable from the file. */
+  /** Sums all ports and takes the durable counters from the file. */
   static Counters total(CounterFile file, List<PortCounters> ports) {
     PortCounters sum = new PortCounters(file);
     for (PortCounters port : ports) {

@@ -10,12 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The real QuestDB in this JVM: HTTP and PostgreSQL on free ports of 127.0.0.1, nothing else. */
+/** The embedded QuestDB. Serves only HTTP and PostgreSQL, on free ports of 127.0.0.1. */
 final class QuestDb implements AutoCloseable {
-  /**
-   * A start should cost a second, not five, and leave nothing on standard output, which belongs to
-   * the ready line.
-   */
+  /** Cuts startup from five seconds to one and keeps stdout free for the ready line. */
   private static final Map<String, String> SETTINGS =
       Map.ofEntries(
           Map.entry("QDB_HTTP_BIND_TO", "127.0.0.1:0"),
@@ -33,10 +30,10 @@ final class QuestDb implements AutoCloseable {
           Map.entry("QDB_EXPORT_WORKER_COUNT", "0"),
           Map.entry("QDB_VIEW_COMPILER_WORKER_COUNT", "0"),
           Map.entry("QDB_WAL_APPLY_WORKER_COUNT", "1"),
-          // An idle WalWriter holds about 15 descriptors (see WriterPool for the other bound).
+          // An idle WalWriter holds about 15 descriptors.
           Map.entry("QDB_CAIRO_WAL_INACTIVE_WRITER_TTL", "10000"),
           Map.entry("QDB_CAIRO_IDLE_CHECK_INTERVAL", "5000"),
-          // After a kill in the middle of a column's addition, queries wait until it is repaired.
+          // After a kill during ADD COLUMN, queries must wait until the table is repaired.
           Map.entry("QDB_CAIRO_SPIN_LOCK_TIMEOUT", "30000"));
 
   private static final String LOG_CONF =
@@ -53,7 +50,7 @@ final class QuestDb implements AutoCloseable {
     this.server = server;
   }
 
-  /** Starts on this root, or throws {@link IllegalStateException} with what the engine said. */
+  /** Starts QuestDB on this root. Throws {@link IllegalStateException} if that fails. */
   static QuestDb start(Path root) {
     try {
       Files.createDirectories(root.resolve("conf"));
@@ -64,11 +61,11 @@ final class QuestDb implements AutoCloseable {
     } catch (IOException e) {
       throw new IllegalStateException("cannot write in the database root " + root, e);
     }
-    // The engine's log is one per JVM and reads its settings from the first root that it sees.
+    // QuestDB has one logger per JVM, configured from the first root that it sees.
     LogFactory.configureRootDir(root.toString());
     Map<String, String> env = new HashMap<>(System.getenv());
     env.putAll(SETTINGS);
-    // By default an idle worker spins after each job, which takes the cores from the tests.
+    // By default an idle worker spins after each job, which starves the tests of CPU.
     for (String pool : List.of("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH")) {
       env.put("QDB_" + pool + "_WORKER_YIELD_THRESHOLD", "1");
       env.put("QDB_" + pool + "_WORKER_NAP_THRESHOLD", "2");

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * WebSocket frames of one connection, in and out. A message is one unfragmented binary frame
- * (docs/protocol.md, "Messages and frames"); anything else ends the connection with the close code
- * for it. Replies go through a queue, so that a scripted delay never sleeps on the event loop.
+ * Reads and writes one connection's WebSocket frames. A message must be one unfragmented binary
+ * frame (docs/protocol.md, "Messages and frames"); any other data closes the connection with the
+ * matching code. Replies are queued, so a scripted delay never blocks the event loop.
  */
 final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implements SessionOutput {
   private static final Logger LOG = LoggerFactory.getLogger(QwpHandler.class);
@@ -43,7 +43,7 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
   private boolean peerClosed;
   private volatile boolean sessionReads = true;
 
-  /** A frame to send, when, whether it is the last, and what it acknowledges. */
+  /** A queued frame, its due time, whether it ends the connection, and the rows it acknowledges. */
   private record Waiting(long dueNanos, Object frame, boolean last, Tally acked) {}
 
   QwpHandler(Script script, PortCounters counters, Function<SessionOutput, Session> sessions) {
@@ -105,7 +105,7 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
     ctx.fireChannelReadComplete();
   }
 
-  /** Nothing was read for too long. A connection that the script does not listen to stays. */
+  /** Closes an idle connection, unless the script is silent. */
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
     if (event instanceof IdleStateEvent && !script.isSilent()) {
@@ -164,7 +164,7 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
         .execute(
             () -> {
               context.channel().config().setOption(ChannelOption.SO_LINGER, 0);
-              // From the head: neither TLS nor WebSocket says a word.
+              // Close from the pipeline's head, so that neither TLS nor WebSocket sends a close.
               context.pipeline().firstContext().close();
             });
   }
@@ -175,7 +175,7 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
     context.channel().config().setAutoRead(on && !script.isSilent());
   }
 
-  /** A control frame holds 125 bytes, two of them the code. */
+  /** Truncates the reason to fit a control frame: 125 bytes, including two for the code. */
   private static String shortened(String reason) {
     return reason == null || ByteBufUtil.utf8Bytes(reason) <= MAX_REASON_BYTES
         ? reason
@@ -194,7 +194,7 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
     }
     long now = System.nanoTime();
     long due = now + TimeUnit.MILLISECONDS.toNanos(script.ackDelayMillis());
-    // Never before the reply in front of it, also when the delay has become shorter.
+    // Keep replies in order even if the delay was shortened.
     lastDueNanos = replies.isEmpty() ? due : Math.max(due, lastDueNanos);
     replies.add(new Waiting(lastDueNanos, frame, last, acked));
     if (lastDueNanos <= now) {
@@ -226,8 +226,8 @@ final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implemen
   }
 
   /**
-   * Nothing is sent any more. What the client sends is read for a while, because closing before it
-   * has ended would reset the connection, and take the last replies with it.
+   * Sends the last frame and keeps reading for a while. Closing while the client is still sending
+   * would reset the connection and discard the last replies.
    */
   private void sendLast(Object frame) {
     closing = true;

@@ -1,6 +1,6 @@
 package org.questdbsf.testserver;
 
-/** A message that is answered with an error reply: its status and the server's words. */
+/** Carries the status and text of the error reply to a refused message. */
 final class RefusedException extends Exception {
   static final int SCHEMA_MISMATCH = 0x03;
   static final int PARSE_ERROR = 0x05;

@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** Server to client messages, little-endian (docs/protocol.md, "Replies"). */
+/** Encodes the server's replies, little-endian (docs/protocol.md, "Replies"). */
 final class Replies {
   private static final byte OK = 0x00;
   private static final byte DURABLE_ACK = 0x02;
@@ -25,7 +25,7 @@ final class Replies {
     return putTables(out, tables);
   }
 
-  /** The text is cut to 1024 bytes, at a character. */
+  /** Encodes an error reply. Truncates the text to 1024 bytes at a character boundary. */
   static byte[] error(int status, long sequence, String text) {
     String cut = text;
     byte[] utf8 = cut.getBytes(StandardCharsets.UTF_8);

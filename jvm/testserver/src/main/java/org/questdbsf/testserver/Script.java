@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.questdbsf.qwp.decode.QwpMessage;
 
 /**
- * What one port does other than a healthy server. Every method takes effect at once, also on
- * connections that are open, and may be called by any thread.
+ * Controls how one port deviates from a healthy server. Unless noted otherwise, changes apply
+ * immediately, including to open connections. Thread-safe.
  *
- * <p>Without a script the server acknowledges as servers do: cumulatively, every 8 messages, at the
- * end of what it has received, on PING and before it closes.
+ * <p>By default the port sends cumulative acks like a real server: every 8 messages, when it runs
+ * out of input, on PING, and before it closes.
  */
 public final class Script {
   /** Batch cap of a server with the documented receive buffer of 2 MiB. */
@@ -44,14 +44,12 @@ public final class Script {
 
   Script() {}
 
-  /** Every acknowledgement and error reply leaves this much later, in order. */
+  /** Delays every ack and error reply, preserving their order. */
   public Script ackDelayMillis(long millis) {
     return change(() -> ackDelayMillis = millis);
   }
 
-  /**
-   * Acknowledges only every n-th message, on PING and before close; 0: the healthy server's habit.
-   */
+  /** Acknowledges only every n-th message, on PING and before close. 0 restores the default. */
   public Script ackEvery(int messages) {
     return change(() -> ackEvery = messages);
   }
@@ -61,30 +59,30 @@ public final class Script {
     return change(() -> holdAcks = hold);
   }
 
-  /** Refuses messages; null: no longer. */
+  /** Refuses messages. Null removes the rule. */
   public Script nack(NackRule rule) {
     return change(() -> nack = rule == null ? null : new Refusal(rule));
   }
 
-  /** Ends connections with a close frame; null: no longer. */
+  /** Ends connections with a close frame. Null removes the rule. */
   public Script close(CutRule rule) {
     return change(() -> close = rule == null ? null : new Cut(rule));
   }
 
-  /** Resets connections; null: no longer. */
+  /** Resets connections. Null removes the rule. */
   public Script drop(CutRule rule) {
     return change(() -> drop = rule == null ? null : new Cut(rule));
   }
 
   /**
-   * Answers upgrades with this status and these headers; 0: accepts them again. With 421 the role
-   * is sent as well, unless the headers name one.
+   * Refuses upgrades with this status and these headers. 0 accepts them again. A 421 also carries
+   * the role, unless the headers override it.
    */
   public Script refuse(int status, Map<String, String> headers) {
     return refuse(status, headers, null);
   }
 
-  /** As {@link #refuse(int, Map)}, for so many upgrades only (null: all). */
+  /** Like {@link #refuse(int, Map)}, but only for {@code times} upgrades (null for all). */
   public Script refuse(int status, Map<String, String> headers, Integer times) {
     return change(
         () -> {
@@ -94,14 +92,14 @@ public final class Script {
         });
   }
 
-  /** Value of X-QuestDB-Role on 101 and 421; null: the header is not sent. */
+  /** Sets X-QuestDB-Role on 101 and 421 responses. Null omits the header. */
   public Script role(String newRole) {
     return change(() -> role = newRole);
   }
 
   /**
-   * Largest message taken, in bytes; larger ones end the connection with close code 1009. It is
-   * advertised at upgrades. 0: the default cap, not advertised.
+   * Sets and advertises the maximum message size. A larger message closes the connection with code
+   * 1009. 0 uses the default cap without advertising it.
    */
   public Script maxBatchBytes(int bytes) {
     return change(
@@ -111,7 +109,7 @@ public final class Script {
         });
   }
 
-  /** Grants durable acknowledgements at upgrades that ask for them (default: ignored, as OSS). */
+  /** Grants requests for durable acks. By default they are ignored, as in open-source QuestDB. */
   public Script grantDurableAcks(boolean grant) {
     return change(() -> grantDurableAcks = grant);
   }
@@ -122,49 +120,49 @@ public final class Script {
   }
 
   /**
-   * Half-open: connections stay, but nothing is read from them and nothing is sent, no answer to
-   * upgrades, PING or close either.
+   * Simulates half-open connections. They stay open, but the server reads nothing and sends
+   * nothing, not even replies to upgrades, PING or CLOSE.
    */
   public Script silent(boolean quiet) {
     return change(() -> silent = quiet);
   }
 
-  /** Upgrades are answered this much later. */
+  /** Delays the response to upgrades. */
   public Script upgradeDelayMillis(long millis) {
     return change(() -> upgradeDelayMillis = millis);
   }
 
   /**
-   * Answers every request that would go to the real server ({@code /exec} and so on) with this
-   * status instead; 0: passes them on again. For servers whose SQL cannot be reached.
+   * Simulates unreachable SQL: answers proxied requests, such as {@code /exec}, with this status. 0
+   * forwards them again.
    */
   public Script httpStatus(int status) {
     return change(() -> httpStatus = status);
   }
 
   /**
-   * Connections that are opened from now on end without a word when nothing was read from them for
-   * so long (default: 5 minutes, as servers do); 0: never.
+   * Sets the idle time after which new connections are closed without a close frame. The default is
+   * 5 minutes, as on a real server. 0 disables the timeout.
    */
   public Script idleTimeoutMillis(long millis) {
     return change(() -> idleTimeoutMillis = millis);
   }
 
-  /** Connections that are opened from now on may write to so many tables (default: 10,000). */
+  /** Limits how many tables each new connection may write to (default: 10,000). */
   public Script maxTables(int tables) {
     return change(() -> maxTables = tables);
   }
 
-  /** A healthy server again. */
+  /** Restores the behaviour of a healthy server. */
   public Script reset() {
     return change(this::resetAll);
   }
 
   /**
-   * Applies a JSON object: names as the setters in snake_case, absent and null ones unchanged.
+   * Applies a JSON object. Keys are the setter names in snake_case. Null values are ignored.
    *
    * <pre>{@code
-   * {"reset": true,                     first of all, a healthy server
+   * {"reset": true,                     applied first
    *  "ack_delay_millis": 500, "ack_every": 100, "hold_acks": true,
    *  "nack": {"status": 9, "message": "disk full", "table": "t", "after_messages": 3, "times": 2},
    *  "close": {"code": 1011, "reason": "x", "after_messages": 3, "times": 1},
@@ -176,16 +174,16 @@ public final class Script {
    *  "idle_timeout_millis": 1000, "max_tables": 3}
    * }</pre>
    *
-   * <p>{@code times} absent means every time; a rule with {@code "times": 0} is taken away.
+   * <p>A rule without {@code times} always applies. {@code "times": 0} removes the rule.
    *
-   * @throws IllegalArgumentException if the text is not such an object; nothing is changed then
+   * @throws IllegalArgumentException if the JSON is invalid; the script is then unchanged
    */
   public Script apply(String json) {
     List<Runnable> assignments = new ScriptJson(this).read(json);
     return change(() -> assignments.forEach(Runnable::run));
   }
 
-  /** Called after each change, by the thread that made it. */
+  /** Adds a listener that runs after each change, on the thread that made the change. */
   void addListener(Runnable listener) {
     listeners.add(listener);
   }

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads the JSON form of a {@link Script}: first all of it, then the script changes at once. */
+/** Parses the JSON form of a {@link Script}. Validates all of it before any change is applied. */
 final class ScriptJson {
   private final Script script;
   private final List<Runnable> assignments = new ArrayList<>();
@@ -14,9 +14,7 @@ final class ScriptJson {
     this.script = script;
   }
 
-  /**
-   * The setters to call, in order; {@link IllegalArgumentException} names the key that is wrong.
-   */
+  /** Returns the setters to call, in order. {@link IllegalArgumentException} names a bad key. */
   List<Runnable> read(String json) {
     Keys keys = new Keys("script", Json.parse(json));
     if (Boolean.TRUE.equals(keys.bool("reset"))) {
@@ -111,7 +109,7 @@ final class ScriptJson {
     return times != null && times == 0;
   }
 
-  /** A JSON object whose keys are all to be known. */
+  /** A JSON object that rejects unknown keys. */
   private static final class Keys {
     private final String path;
     private final Map<String, Object> left = new LinkedHashMap<>();

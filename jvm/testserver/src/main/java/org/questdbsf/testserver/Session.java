@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection's messages, in order: decoded, applied, acknowledged, or what the script wants.
+ * Decodes, applies and acknowledges one connection's messages in order, subject to the script.
  *
- * <p>The event loop only posts; the work is done on a thread of the pool, one at a time. After an
- * error reply all further messages are consumed without effect, until the client closes.
+ * <p>The event loop only posts events. A pool thread handles them one at a time. After an error
+ * reply, messages are discarded until the client closes.
  */
 final class Session {
-  /** A healthy server acknowledges at the latest when so many messages are committed. */
+  /** A healthy server sends an ack after at most this many committed messages. */
   static final int MESSAGES_AN_ACK = 8;
 
   private static final int MAX_SYMBOLS = 1_000_000;
@@ -44,7 +44,7 @@ final class Session {
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong unackedRows = new AtomicLong();
 
-  // What follows belongs to the thread that runs the inbox.
+  // The fields below are confined to the thread that runs the inbox.
   private long nextSequence;
   private long committedSequence = -1;
   private Tally group = Tally.NONE;
@@ -74,7 +74,7 @@ final class Session {
     this.drop = new CutWatch(script.drop(), 0);
   }
 
-  /** A binary frame came in. */
+  /** Handles a binary frame. */
   void message(byte[] bytes) {
     if (queuedBytes.addAndGet(bytes.length) > QUEUE_HIGH_BYTES) {
       output.reading(false);
@@ -88,12 +88,12 @@ final class Session {
         });
   }
 
-  /** All that has arrived is handed over. */
+  /** Called when all available input has been read. */
   void endOfRead() {
     post(() -> acknowledge(false));
   }
 
-  /** A PING came in: acknowledge first, then answer. */
+  /** Handles a PING: sends the pending ack, then the PONG. */
   void ping(byte[] payload) {
     post(
         () -> {
@@ -103,7 +103,7 @@ final class Session {
         });
   }
 
-  /** The connection is to end, because the client said so or broke the protocol. */
+  /** Closes the connection after the client's CLOSE or a protocol violation. */
   void close(int code, String reason) {
     post(
         () -> {
@@ -113,7 +113,7 @@ final class Session {
         });
   }
 
-  /** The connection is gone. */
+  /** Called when the connection has closed. */
   void gone() {
     post(
         () -> {
@@ -123,7 +123,7 @@ final class Session {
         });
   }
 
-  /** The script changed, or the connection has just begun. */
+  /** Called when the connection opens and whenever the script changes. */
   void scriptChanged() {
     post(
         () -> {
@@ -132,7 +132,7 @@ final class Session {
         });
   }
 
-  /** An acknowledgement is about to leave. Any thread. */
+  /** Called from any thread just before an ack is sent. */
   void acked(Tally tally) {
     unackedRows.addAndGet(-tally.rows());
     counters.acked(tally);
@@ -154,7 +154,7 @@ final class Session {
     } while (!inbox.isEmpty() && scheduled.compareAndSet(false, true));
   }
 
-  /** A fault of this server ends the connection, in words, and never leaves the client waiting. */
+  /** Runs an event. An internal error closes the connection with a reason, so no client hangs. */
   private void run(Runnable event) {
     try {
       event.run();
@@ -225,7 +225,7 @@ final class Session {
     output.reply(Replies.error(e.status(), sequence, e.getMessage()), Tally.NONE);
   }
 
-  /** Sends the OK for all that is committed, unless the script holds it or waits for more. */
+  /** Sends an OK for all committed messages, unless the script holds or batches acks. */
   private void acknowledge(boolean now) {
     if (ended || failed || script.acksHeld()) {
       return;
@@ -260,7 +260,7 @@ final class Session {
     }
   }
 
-  /** A rule of the script and how many messages this connection had when it was set. */
+  /** A script rule and this connection's message count when the rule was set. */
   private record CutWatch(Script.Cut cut, long from) {
     private CutWatch follow(Script.Cut current, long messages) {
       return current == cut ? this : new CutWatch(current, messages);

@@ -1,28 +1,26 @@
 package org.questdbsf.testserver;
 
-/**
- * What a {@link Session} does to its connection. Any thread; effects come in order of the calls.
- */
+/** A {@link Session}'s operations on its connection. Thread-safe; calls take effect in order. */
 interface SessionOutput {
-  /** Instead of a close code: the stream ends without a close frame. */
+  /** A pseudo close code that ends the stream without a close frame. */
   int NO_FRAME = -1;
 
   /**
-   * Sends an acknowledgement or error reply, later if the script delays them.
+   * Sends an ack or error reply after any scripted delay.
    *
-   * @param acked what it acknowledges, for the counters
+   * @param acked the acknowledged messages, for the counters
    */
   void reply(byte[] bytes, Tally acked);
 
-  /** Answers a PING, never delayed. */
+  /** Answers a PING, ignoring the ack delay. */
   void pong(byte[] payload);
 
-  /** Ends the connection behind all replies, with a close frame or {@link #NO_FRAME}. */
+  /** Closes the connection after all queued replies, with a close code or {@link #NO_FRAME}. */
   void close(int code, String reason);
 
-  /** Resets the TCP connection at once; replies that still wait are lost. */
+  /** Resets the TCP connection immediately. Queued replies are lost. */
   void reset();
 
-  /** Takes more messages, or lets them wait in the socket. */
+  /** Resumes or pauses reading from the socket. */
   void reading(boolean on);
 }

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** SQL over the real server's {@code /exec}. */
+/** Runs SQL through the real server's {@code /exec} endpoint. */
 final class SqlClient {
   private static final int TIMEOUT_MILLIS = 60_000;
 
@@ -21,7 +21,7 @@ final class SqlClient {
     this.port = port;
   }
 
-  /** The JSON answer, or {@link IllegalArgumentException} with the server's words. */
+  /** Returns the JSON response, or throws {@link IllegalArgumentException} with the error. */
   String run(String statement) {
     try {
       String query = URLEncoder.encode(statement, StandardCharsets.UTF_8);

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows received and acknowledged by table, in a file of the database root beside {@link
- * CounterFile}, with the same promise: what is written survives a SIGKILL. One record a table:
- * length and bytes of its name, rows received, rows acknowledged. Guarded by its owner.
+ * Persists per-table row counts in the database root. Like {@link CounterFile}, it survives
+ * SIGKILL. Each table has one record: name length, name, rows received, rows acknowledged. Guarded
+ * by its owner.
  */
 final class TableCounterFile implements AutoCloseable {
   static final String NAME = "qwp-table-counters.bin";
@@ -25,7 +25,7 @@ final class TableCounterFile implements AutoCloseable {
   private static final int NAME_BYTES = 142;
   private static final int RECORD_BYTES = Short.BYTES + NAME_BYTES + 2 * Long.BYTES;
 
-  /** Rows of one table. */
+  /** One table's row counts. */
   record Rows(long received, long acked) {}
 
   private static final class Entry {

@@ -10,7 +10,7 @@ import io.questdb.std.str.Path;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.qwp.decode.DecodedTable;
 
-/** Finds the table that a block names, or makes one with the block's columns. */
+/** Finds a block's table, or creates it with the block's columns. */
 final class TableMaker {
   private final DecodedTable block;
   private final CairoEngine engine;
@@ -20,7 +20,7 @@ final class TableMaker {
     this.engine = engine;
   }
 
-  /** A table that rows may be written to. */
+  /** Returns a writable WAL table, or refuses the block. */
   static TableToken tableOf(DecodedTable block, CairoEngine engine) throws RefusedException {
     return new TableMaker(block, engine).table();
   }

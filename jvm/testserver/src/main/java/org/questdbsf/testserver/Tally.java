@@ -4,10 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.questdbsf.qwp.decode.QwpMessage;
 
-/**
- * Messages and the rows in them by table: what is received, and later acknowledged, together.
- * Immutable.
- */
+/** The message count and per-table row counts of a group of messages. Immutable. */
 record Tally(long messages, Map<String, Long> rowsByTable) {
   static final Tally NONE = new Tally(0, Map.of());
 

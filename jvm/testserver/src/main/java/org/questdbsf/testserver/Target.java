@@ -2,13 +2,13 @@ package org.questdbsf.testserver;
 
 import io.questdb.cairo.ColumnType;
 
-/** The column of a table that a wire column's values go into. */
+/** The table column that receives a wire column's values. */
 record Target(int index, String name, int type) {
   short tag() {
     return ColumnType.tagOf(type);
   }
 
-  /** The type as SQL writes it. */
+  /** The SQL name of the type. */
   String typeName() {
     return ColumnType.nameOf(type);
   }

@@ -18,18 +18,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A QWP endpoint in front of a real QuestDB in this JVM. A test fixture.
+ * A test fixture: a QWP endpoint in front of a real, embedded QuestDB.
  *
- * <p>Each port speaks QWP at {@code /write/v4} and {@code /api/v4/write}, control at {@code
- * /qwp/counters} and {@code /qwp/script}, and passes everything else to the real server. All ports
- * share one database. All methods may be called by any thread.
+ * <p>Each port serves QWP at {@code /write/v4} and {@code /api/v4/write}, and control requests at
+ * {@code /qwp/counters} and {@code /qwp/script}. It forwards everything else to the real server.
+ * All ports share one database. Thread-safe.
  */
 public final class TestServer implements AutoCloseable {
   private static final long AWAIT_SECONDS = 60;
   private static final long POLL_MILLIS = 10;
   private static final int LOOPS = 2;
 
-  /** A session that adds a column waits as long as the engine's spin lock, 30 s. */
+  /** A session that adds a column can block for QuestDB's spin lock timeout of 30 s. */
   private static final long SESSION_END_SECONDS = 90;
 
   private final Path root;
@@ -156,39 +156,39 @@ public final class TestServer implements AutoCloseable {
     return scripts.get(n);
   }
 
-  /** What was counted, over all ports. */
+  /** The counters of all ports combined. */
   public Counters counters() {
     return PortCounters.total(counterFile, portCounters);
   }
 
-  /** What was counted on the n-th port by this process (nothing of it is durable). */
+  /** The n-th port's counters since process start. None of them is durable. */
   public Counters counters(int n) {
     return portCounters.get(n).snapshot();
   }
 
   /**
-   * Runs one SQL statement and returns the JSON of {@code /exec}.
+   * Runs one SQL statement and returns the JSON response of {@code /exec}.
    *
-   * @throws IllegalArgumentException with the server's words if it is refused
+   * @throws IllegalArgumentException with the server's error if the statement fails
    */
   public String sql(String statement) {
     return new SqlClient(database.httpPort()).run(statement);
   }
 
   /**
-   * Rows of a query. Values as in the JSON of {@code /exec}: String, Long, Double, Boolean, null or
-   * List; timestamps are text in ISO form; BINARY is shown only through {@code base64(col, n)}.
+   * Runs a query and returns its rows as JSON values: String, Long, Double, Boolean, List or null.
+   * Timestamps are ISO strings. To read BINARY, use {@code base64(col, n)}.
    *
-   * @throws IllegalArgumentException with the server's words if it is refused
+   * @throws IllegalArgumentException with the server's error if the query fails
    */
   public List<Object[]> query(String statement) {
     return new SqlClient(database.httpPort()).rows(statement);
   }
 
   /**
-   * Waits until the table has at least so many rows that are visible to SQL.
+   * Waits until at least {@code rows} rows of the table are visible to SQL.
    *
-   * @throws IllegalStateException after 60 s, with what was there
+   * @throws IllegalStateException after 60 s, with the last row count
    */
   public void awaitRows(String table, long rows) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(AWAIT_SECONDS);
@@ -217,9 +217,7 @@ public final class TestServer implements AutoCloseable {
     return (Long) query("SELECT count() FROM \"" + table + "\"").get(0)[0];
   }
 
-  /**
-   * Ends all connections without a word, stops the database; deletes the root if it was temporary.
-   */
+  /** Drops all connections, stops the database, and deletes the root if it is temporary. */
   @Override
   public synchronized void close() {
     if (closed) {
@@ -238,7 +236,7 @@ public final class TestServer implements AutoCloseable {
     }
   }
 
-  /** The engine ends after them: it would complain of what they still have open. */
+  /** Sessions must end before QuestDB stops, or it complains about their open writers. */
   private void endSessions() {
     executor.shutdown();
     try {

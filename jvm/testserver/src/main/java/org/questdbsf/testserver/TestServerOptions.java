@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * How a {@link TestServer} is started. Immutable; every method returns a changed copy.
+ * Startup options for a {@link TestServer}. Immutable; each {@code with} method returns a copy.
  *
- * @param root database root, made if missing; null: a temporary one, deleted at close
+ * @param root database root, created if missing; null for a temporary root, deleted on close
  * @param host address to listen on
- * @param ports one entry for each port to listen on, 0 for a free one; each port has its own script
- * @param user user name of basic authentication, or null; the password must be there as well
- * @param password password of basic authentication, or null
- * @param token bearer token, accepted beside user and password, or null
+ * @param ports ports to listen on, 0 for any free port; each has its own script
+ * @param user user name for basic authentication, or null; requires a password
+ * @param password password for basic authentication, or null
+ * @param token bearer token, accepted in addition to user and password, or null
  * @param tls certificate and key, or null for plain text
  */
 public record TestServerOptions(
@@ -24,7 +24,7 @@ public record TestServerOptions(
     String token,
     TlsFiles tls) {
 
-  /** Checks the ports and that user and password come together. */
+  /** Validates the ports, and that user and password are set together. */
   public TestServerOptions {
     Objects.requireNonNull(host, "host");
     ports = List.copyOf(ports);
@@ -46,7 +46,7 @@ public record TestServerOptions(
     return new TestServerOptions(null, "127.0.0.1", List.of(0), null, null, null, null);
   }
 
-  /** Keeps the database in this directory, also after close. */
+  /** Stores the database in this directory and keeps it after close. */
   public TestServerOptions withRoot(Path newRoot) {
     return new TestServerOptions(newRoot, host, ports, user, password, token, tls);
   }
@@ -56,22 +56,22 @@ public record TestServerOptions(
     return new TestServerOptions(root, newHost, ports, user, password, token, tls);
   }
 
-  /** Listens on these ports; 0 stands for a free one. */
+  /** Listens on these ports. 0 picks a free port. */
   public TestServerOptions withPorts(Integer... newPorts) {
     return new TestServerOptions(root, host, List.of(newPorts), user, password, token, tls);
   }
 
-  /** Asks for basic authentication. */
+  /** Requires basic authentication. */
   public TestServerOptions withUser(String newUser, String newPassword) {
     return new TestServerOptions(root, host, ports, newUser, newPassword, token, tls);
   }
 
-  /** Asks for a bearer token. */
+  /** Requires a bearer token. */
   public TestServerOptions withToken(String newToken) {
     return new TestServerOptions(root, host, ports, user, password, newToken, tls);
   }
 
-  /** Speaks TLS on every port. */
+  /** Enables TLS on every port. */
   public TestServerOptions withTls(TlsFiles newTls) {
     return new TestServerOptions(root, host, ports, user, password, token, newTls);
   }

@@ -10,7 +10,7 @@ import io.questdb.std.str.Utf8String;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 
-/** Values as text, into STRING, VARCHAR and, those of some types, SYMBOL. */
+/** Writes values as text to STRING and VARCHAR columns and, for some types, SYMBOL columns. */
 final class TextCells {
   private TextCells() {}
 
@@ -37,7 +37,7 @@ final class TextCells {
     return text.toString();
   }
 
-  /** To the millisecond, whatever the unit. */
+  /** Formats a timestamp with millisecond precision, whatever its unit. */
   static String timestamp(DecodedColumn values, int row) {
     long value = values.getLong(row);
     StringSink text = new StringSink();
@@ -69,7 +69,7 @@ final class TextCells {
     return text.toString();
   }
 
-  /** In bits, also where the precision is one of whole characters. */
+  /** Formats a geohash in binary, even if its precision is a whole number of characters. */
   static String geohash(DecodedColumn values, int row) {
     StringSink text = new StringSink();
     GeoHashes.appendBinaryStringUnsafe(values.getGeohash(row), values.precision(), text);
@@ -82,7 +82,7 @@ final class TextCells {
     return text.toString();
   }
 
-  /** The text of the value in a row of the message. */
+  /** Supplies a row's value as text. */
   interface Source {
     String get(int row);
   }

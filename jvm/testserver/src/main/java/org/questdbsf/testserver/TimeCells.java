@@ -6,9 +6,9 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.testserver.CellWriter.ValueRefusedException;
 
 /**
- * Points in time: between micro- and nanoseconds, and into text. To nanoseconds by exact
- * multiplication (an overflow is refused), to microseconds by division, rounding towards zero.
- * DATE, in milliseconds, goes into DATE only.
+ * Writes timestamps and dates to time and text columns. Conversion to nanoseconds refuses overflow,
+ * and conversion to microseconds rounds towards zero. DATE (milliseconds) is never converted to a
+ * timestamp.
  */
 final class TimeCells {
   private static final long NANOS_A_MICRO = 1_000;
@@ -30,7 +30,7 @@ final class TimeCells {
         : TextCells.of(i -> TextCells.date(values, i), target);
   }
 
-  /** A wire value in the unit of the column. */
+  /** Converts a wire value to the column's unit. */
   static long convert(long value, QwpType unit, boolean toNanos) throws ValueRefusedException {
     if (unit == QwpType.TIMESTAMP && toNanos) {
       return microsToNanos(value);

@@ -13,8 +13,8 @@ import java.util.Objects;
 import javax.net.ssl.KeyManagerFactory;
 
 /**
- * Where the server's certificate and key are: either two PEM files (certificate chain, PKCS#8 key)
- * or one PKCS#12 file that holds both.
+ * The server's certificate and key: either two PEM files (certificate chain, PKCS#8 key) or one
+ * PKCS#12 file with both.
  */
 public final class TlsFiles {
   private final Path certificate;
@@ -41,7 +41,7 @@ public final class TlsFiles {
         null, null, Objects.requireNonNull(keyStore), Objects.requireNonNull(password));
   }
 
-  /** What listeners need; {@link IllegalStateException} names the file that cannot be used. */
+  /** Builds the TLS context. {@link IllegalStateException} names an unusable file. */
   SslContext context() {
     try {
       return builder().sslProvider(SslProvider.JDK).build();

@@ -4,7 +4,7 @@ import io.questdb.cairo.ColumnType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 
-/** How a real server refuses a wire type that a column does not take: status and words. */
+/** Reproduces the real server's status and error text for incompatible types. */
 final class TypeRefusals {
   private TypeRefusals() {}
 
@@ -33,7 +33,7 @@ final class TypeRefusals {
                 .formatted(sent, target.name(), target.typeName()));
   }
 
-  /** Whether the server calls it a coercion: its words, there is no other difference. */
+  /** Whether the real server's error says "coercion". Only the wording differs. */
   private static boolean isCoercion(QwpType wire, Target target) {
     return switch (target.tag()) {
       case ColumnType.IPv4, ColumnType.BINARY -> true;

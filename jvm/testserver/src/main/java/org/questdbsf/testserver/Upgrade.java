@@ -19,9 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/**
- * One WebSocket upgrade: refused, or turned into a {@link Session} (docs/protocol.md, "Upgrade").
- */
+/** Refuses a WebSocket upgrade or starts a {@link Session} (docs/protocol.md, "Upgrade"). */
 final class Upgrade {
   private static final int KEY_CHARS = 24;
   private static final Pattern PATH = Pattern.compile("/+(write/v4|api/v4/write)");
@@ -40,7 +38,7 @@ final class Upgrade {
     return PATH.matcher(path).matches();
   }
 
-  /** Upgrades, or hands the refusal to be sent. */
+  /** Upgrades the connection, or passes the error response to {@code refuse}. */
   void run(Consumer<FullHttpResponse> refuse) {
     FullHttpResponse refusal = refusal();
     if (refusal == null) {

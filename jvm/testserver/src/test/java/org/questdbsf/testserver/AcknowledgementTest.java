@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Order, cumulation and commit of messages: what a healthy server does. */
+/** Tests a healthy server's message order, cumulative acks and commits. */
 @Timeout(300)
 class AcknowledgementTest {
   private static TestServer server;

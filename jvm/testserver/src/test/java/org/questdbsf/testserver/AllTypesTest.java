@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 
-/** Every wire type arrives in a column of its QuestDB type, exactly, and nulls as nulls. */
+/** Every wire type, including its nulls, is stored exactly in the matching QuestDB type. */
 @Timeout(300)
 class AllTypesTest {
   private static TestServer server;

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Timeout;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Messages that are acknowledged and harm the table, as they do on the real server, where all
- * expectations were seen. A client may never send them.
+ * Tests messages that are acknowledged but corrupt the table, which a client must never send. All
+ * expectations were observed on the real server.
  */
 @Timeout(300)
 class HarmfulMessagesTest {

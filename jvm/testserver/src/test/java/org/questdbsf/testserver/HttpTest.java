@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One port for upgrade, control and everything else; credentials and TLS for all of it. */
+/** One port serves upgrades, control and proxied requests. Credentials and TLS apply to all. */
 @Timeout(300)
 class HttpTest {
   @TempDir Path temp;

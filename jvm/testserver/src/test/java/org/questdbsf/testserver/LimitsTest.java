@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.qwp.QwpType;
 
-/** Limits of a connection and of what a table holds uncommitted, as seen on the real server. */
+/** Tests the limits on connections and uncommitted rows, as observed on the real server. */
 @Timeout(600)
 class LimitsTest {
   private static TestServer server;

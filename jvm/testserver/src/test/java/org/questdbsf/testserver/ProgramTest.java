@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The server as a process: options, signals, and what is on disk after a SIGKILL. */
+/** Tests the server process: options, signals, and on-disk state after SIGKILL. */
 @Timeout(600)
 class ProgramTest {
   @TempDir Path root;

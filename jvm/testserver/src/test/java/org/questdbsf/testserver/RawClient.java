@@ -16,7 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A WebSocket client of its own, byte by byte, so that a test sees what is on the wire. */
+/** An independent, byte-level WebSocket client that shows tests the raw traffic. */
 final class RawClient implements Closeable {
   static final int BINARY = 2;
   static final int CLOSE = 8;

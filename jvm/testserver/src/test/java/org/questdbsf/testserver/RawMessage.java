@@ -9,8 +9,8 @@ import java.util.List;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * A message written byte by byte, for what the product's encoder refuses. Blocks in order, and the
- * columns of the last block with their values, 8 bytes each, none null.
+ * Builds messages that the product's encoder would refuse. Blocks are added in order, and columns
+ * are added to the last block. Values are 8 bytes each and never null.
  */
 final class RawMessage {
   private static final int DELTA = 0x08;

@@ -19,8 +19,8 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
 /**
- * What is not taken, with which status and which words. What becomes of each wire type in each type
- * of column is {@code conformance/test_matrix.py}'s to test.
+ * Tests the status and text of refusals. {@code conformance/test_matrix.py} covers each pair of
+ * wire type and column type.
  */
 @Timeout(300)
 class RefusalTest {

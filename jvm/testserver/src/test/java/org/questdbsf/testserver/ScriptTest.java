@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Each thing that a script can ask for; the second port, without a script, stays healthy. */
+/** Tests every script setting. The second port has no script and must stay healthy. */
 @Timeout(300)
 class ScriptTest {
   private static TestServer server;

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tables that change while connections have written to them. Rows are acknowledged and lost here
- * where the real server loses them; all expectations were seen on it.
+ * Tests tables that change after a connection has written to them. The test server loses
+ * acknowledged rows in the same cases as the real server, on which all expectations were observed.
  */
 @Timeout(300)
 class TableChangesTest {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** WebSocket frames, good and bad: what the real server was seen to answer. */
+/** Tests valid and invalid WebSocket frames against the real server's observed responses. */
 @Timeout(300)
 class WebSocketTest {
   private static final String MASK = "00000000";

@@ -18,7 +18,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 
-/** Queries on a connection that is kept. */
+/** Tests queries on a persistent connection. */
 @Timeout(300)
 class SqlSessionTest {
   private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();

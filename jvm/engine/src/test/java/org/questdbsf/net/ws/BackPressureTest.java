@@ -16,7 +16,7 @@ import org.questdbsf.fixture.RawServer.Frame;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
 
-/** A server that reads in fits and starts: nothing lost, no wake-up missed, memory bounded. */
+/** With a server that reads in bursts, no data or wake-up is lost and memory stays bounded. */
 class BackPressureTest {
   private static final int TOTAL_BYTES = 96 << 20;
   private static final int STEP_BYTES = 5 << 20;

@@ -34,7 +34,7 @@ import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 
-/** What each way of getting no answer to the upgrade means, and what ends the wait for one. */
+/** Tests how unanswered upgrades are classified, and what ends the wait. */
 class ConnectAttemptTest extends UpgradeFixture {
   @Test
   void namesAFinBeforeTheAnswer() throws Exception {

@@ -26,7 +26,7 @@ import org.questdbsf.fixture.RawServer.Script;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
 
-/** What the connection makes of each kind of frame, and of each way to end. */
+/** Tests how a connection handles each kind of frame and each kind of close. */
 class FramesTest {
   private final RecordedEvents events = new RecordedEvents();
 

@@ -17,7 +17,7 @@ import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 
-/** Five hundred connections, well and badly ended, leave no thread and no descriptor behind. */
+/** Five hundred connections, closed cleanly or not, leak no threads or descriptors. */
 @EnabledOnOs(OS.LINUX)
 class ManyConnectionsTest {
   private static final int WARM_UP = 40;

@@ -11,7 +11,7 @@ import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
 
-/** Replies answer what was sent, and wait in the server's socket until they are taken. */
+/** Replies must match sent messages, and stay in the socket until the client consumes them. */
 @Timeout(300)
 class SentAndTakenTest {
   private final RecordedEvents events = new RecordedEvents();

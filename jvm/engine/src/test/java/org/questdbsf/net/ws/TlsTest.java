@@ -36,7 +36,7 @@ import org.questdbsf.net.TlsSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 
-/** TLS with certificates made by keytool for the run. */
+/** Tests TLS with certificates that keytool generates for each run. */
 class TlsTest {
   private static final String PASSWORD = "geheim";
 

@@ -14,7 +14,7 @@ import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 
-/** Attempts to connect to a server that follows a script. */
+/** Makes connection attempts against a scripted server. */
 abstract class UpgradeFixture {
   final RecordedEvents events = new RecordedEvents();
 

@@ -15,7 +15,7 @@ import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 
-/** What each answer to the upgrade means. */
+/** Tests how each upgrade response is classified. */
 class UpgradeTest extends UpgradeFixture {
   @ParameterizedTest
   @CsvSource({

@@ -22,7 +22,7 @@ import org.questdbsf.qwp.decode.MalformedMessageException.Reason;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 
-/** Cut, altered and hostile bytes: refused with an offset, or another valid message. */
+/** Truncated, altered and hostile bytes either fail with an offset or form a valid message. */
 class MalformedMessageTest {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

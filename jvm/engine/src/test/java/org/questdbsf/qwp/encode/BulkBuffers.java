@@ -4,7 +4,7 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Foreign memory for the tests of what is filled in bulk. */
+/** External buffers for the bulk fill tests. */
 final class BulkBuffers {
   private BulkBuffers() {}
 

@@ -15,7 +15,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 
-/** What cannot be filled in bulk is refused by row, and nothing beyond a buffer is read. */
+/** A bulk fill reports invalid data by row and never reads past a buffer. */
 class BulkColumnRefusalTest {
   private static BulkColumn column(QwpType type) {
     return new BulkColumn(new TableBlock("t", new SymbolDictionary(), 127).column("x", type));

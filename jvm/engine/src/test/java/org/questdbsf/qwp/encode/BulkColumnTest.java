@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.qwp.QwpType;
 
-/** What is filled in bulk is, byte for byte, what the same values put one by one give. */
+/** A bulk fill produces the same bytes as putting the values one by one. */
 class BulkColumnTest {
   private static final int ROUNDS = 60;
 

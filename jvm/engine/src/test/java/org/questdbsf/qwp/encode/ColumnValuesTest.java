@@ -23,7 +23,7 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 
-/** Which values each type of column takes. */
+/** Tests which values each column type accepts. */
 class ColumnValuesTest extends BlockFixture {
   @ParameterizedTest
   @CsvSource({

@@ -9,7 +9,7 @@ import org.questdbsf.fixture.RandomTable;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
-/** The size of a row by itself is that of a message with it, to the byte. */
+/** A row's computed size equals the exact size of a message with only that row. */
 class RowSizeTest {
   private final RowSize size = new RowSize();
   private final MessageEncoder encoder = new MessageEncoder();

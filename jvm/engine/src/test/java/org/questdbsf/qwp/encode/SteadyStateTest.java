@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
-/** Gathering and encoding allocate nothing once buffers have grown and texts are known. */
+/** Filling and encoding allocate nothing once the buffers have grown and the symbols are known. */
 class SteadyStateTest {
   private static final int ROWS = 1_000;
 

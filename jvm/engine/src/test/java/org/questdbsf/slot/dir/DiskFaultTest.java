@@ -27,7 +27,7 @@ import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.SegmentScanner;
 
-/** Each call of the disk fails in turn; then power cuts at random moments. */
+/** Fails each disk call in turn, and simulates power cuts at random moments. */
 @Timeout(600)
 class DiskFaultTest {
   /** What a script did until it ended or failed. */

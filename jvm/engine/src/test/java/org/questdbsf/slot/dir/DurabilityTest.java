@@ -17,7 +17,7 @@ import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentFormat;
 
-/** What each durability forces, and when. */
+/** Tests what each durability level forces to disk, and when. */
 @Timeout(300)
 class DurabilityTest {
   private static void append(Slot slot, int length) throws InterruptedException {

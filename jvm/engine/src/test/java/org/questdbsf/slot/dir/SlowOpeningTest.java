@@ -18,7 +18,7 @@ import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.fixture.StuckDisk;
 import org.questdbsf.slot.io.DiskIo;
 
-/** Slots that take long to be opened, for their size or for a disk that hangs. */
+/** Tests slots that open slowly because they are large or the disk hangs. */
 @Timeout(300)
 class SlowOpeningTest {
   private static final int SLOW = 4;

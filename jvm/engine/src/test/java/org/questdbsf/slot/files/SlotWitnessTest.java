@@ -29,7 +29,7 @@ import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
 
-/** What a slot of ours knows of itself: nothing that it held goes missing without a word. */
+/** The witness ensures that a slot never loses frames silently. */
 @Timeout(600)
 class SlotWitnessTest {
   private static final int FRAMES = 9;

@@ -22,7 +22,7 @@ import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.SegmentFormat;
 
-/** Only regular files of this user are opened, and what is something else delays nobody. */
+/** Only this user's regular files are opened, and special files never cause a hang. */
 @Timeout(300)
 class SpecialFilesTest {
   private final SlotFixture fix = new SlotFixture();

@@ -22,8 +22,8 @@ import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.recovery.RecoveryReport;
 
 /**
- * A witness that says more was acknowledged than the watermark does: another client began the slot
- * again, the watermark is damaged, or a power cut kept the older one.
+ * Tests a witness that is ahead of the watermark. This happens if another client restarted the
+ * slot, the watermark is damaged, or a power cut left an older watermark.
  */
 @Timeout(300)
 class WitnessAboveWatermarkTest {

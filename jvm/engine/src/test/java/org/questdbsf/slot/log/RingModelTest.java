@@ -17,7 +17,7 @@ import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.io.DiskIo;
 
-/** Random plans against a list in memory: append, read, acknowledge, force, close, kill, reopen. */
+/** Compares random operations with a list model: append, read, ack, force, close, kill, reopen. */
 @Timeout(600)
 class RingModelTest {
   private static final int PLANS = 40;

@@ -10,7 +10,7 @@ import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
-/** What the driver shows of several executors, which come and go. */
+/** Tests the driver's view of executors that come and go. */
 class DriverLedgerTest {
   private static final int METRICS = SfMetric.values().length;
 

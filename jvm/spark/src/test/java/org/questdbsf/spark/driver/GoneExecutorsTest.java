@@ -13,7 +13,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
-/** What holds now of an executor ends with it. */
+/** An executor's live state is discarded when the executor is gone. */
 @Timeout(600)
 class GoneExecutorsTest {
   private static TaskReport unhealthy(String executor) {

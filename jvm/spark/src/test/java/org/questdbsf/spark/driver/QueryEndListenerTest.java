@@ -18,7 +18,7 @@ import org.questdbsf.spark.TestSpark;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.testserver.NackRule;
 
-/** The event of a query's end says why it came. */
+/** The event for a query's end includes the reason. */
 class QueryEndListenerTest {
   private static final String TRACE =
       "org.apache.spark.SparkException: [TASK_WRITE_FAILED] Writing failed.\\n"

@@ -13,7 +13,7 @@ import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
-/** Which queries the driver can be asked about. */
+/** Tests which queries can be looked up on the driver. */
 class QueryRegistryTest {
   private static DriverLedger beginStoring(String queryId) {
     Map<String, String> options =

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.report.SfEvent;
 
-/** Handlers that are slow, throw, or never come back. */
+/** Tests handlers that are slow, throw or never return. */
 class SfRegistrationTest {
   private static final int CAPACITY = 3;
   private static final long WAIT_SECONDS = 60;

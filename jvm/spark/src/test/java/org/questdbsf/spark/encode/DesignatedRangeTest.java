@@ -22,7 +22,7 @@ import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.testserver.TestServer;
 
-/** Which times a table with a TTL takes, row by row. */
+/** Tests the per-row timestamp check for tables with a TTL. */
 class DesignatedRangeTest {
   private static TestServer server;
 

@@ -17,7 +17,7 @@ import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.Trip;
 
-/** Times of every kind, written and read back. */
+/** Writes every time type and reads it back. */
 class TimeWritersTest {
   @Test
   void timesInUtcWhateverTheSession() throws Exception {

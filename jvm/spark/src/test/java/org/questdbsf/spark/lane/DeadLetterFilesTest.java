@@ -24,7 +24,7 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.TaskRef;
 
-/** Dead letters have rows in them: nobody else on the host may read them. */
+/** Dead letters contain row data, so other users on the host must not be able to read them. */
 class DeadLetterFilesTest {
   @TempDir Path temporary;
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.TaskRef;
 
-/** Which rows are in which frames. */
+/** Tests the mapping from frames to rows. */
 class FrameRowsTest {
   private static final TaskRef TASK = new TaskRef("q", 1, 2);
 

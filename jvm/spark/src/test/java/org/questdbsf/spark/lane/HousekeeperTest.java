@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the connector does beside the tasks of an executor. */
+/** Tests the connector's background work on an executor. */
 @Timeout(300)
 class HousekeeperTest {
   private static final int SLOW = 8;

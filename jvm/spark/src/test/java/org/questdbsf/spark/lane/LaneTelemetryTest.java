@@ -13,7 +13,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
-/** What a pool tells, and what it tells only once. */
+/** Tests what a pool reports, and what it reports only once. */
 @Timeout(300)
 class LaneTelemetryTest {
   private final LaneTelemetry telemetry = new LaneTelemetry(null, "first");

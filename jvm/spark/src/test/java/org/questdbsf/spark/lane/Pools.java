@@ -13,7 +13,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 
-/** Pools without tasks, for tests of what they tell. */
+/** Lane pools without tasks, for telemetry tests. */
 final class Pools {
   /** Nobody listens there. */
   static final int NOWHERE = 1;

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Executors are told to end while their JVM shuts down. */
+/** Tests stopping executors during JVM shutdown. */
 @Timeout(600)
 class ShutdownTest {
   /** An executor that never had a lane. */

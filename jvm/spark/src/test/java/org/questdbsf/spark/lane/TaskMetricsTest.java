@@ -22,7 +22,7 @@ import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
-/** What tasks of one pool report: everything once, whichever of them asks first. */
+/** Tasks that share a pool report each count exactly once, whichever asks first. */
 @Timeout(300)
 class TaskMetricsTest {
   private LanePools.Loan loan;

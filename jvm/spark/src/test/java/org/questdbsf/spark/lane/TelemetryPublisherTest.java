@@ -32,7 +32,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TelemetryMessage;
 
-/** How the driver learns of a pool between commits. */
+/** Tests how a pool's telemetry reaches the driver between commits. */
 @Timeout(600)
 class TelemetryPublisherTest {
   private final LaneSettings settings = Pools.settings(Pools.NOWHERE);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What several executors, pools or queries make together. */
+/** Tests how metrics are combined across executors, pools and queries. */
 class MetricSumTest {
   @ParameterizedTest
   @CsvSource({

@@ -15,7 +15,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 
-/** What an error event says, and that its JSON is what Python reads. */
+/** Tests an error event's contents, and that its JSON matches what Python expects. */
 class SfErrorEventTest {
   private static final Instant AT = Instant.parse("2026-07-01T10:00:00Z");
   private static final TaskRef TASK = new TaskRef("q", 4, 2);

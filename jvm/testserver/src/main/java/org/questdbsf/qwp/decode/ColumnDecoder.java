@@ -5,14 +5,14 @@ import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
-/** Reads the data of one column after the other. */
+/** Decodes column data, one column at a time. */
 final class ColumnDecoder {
   private final Cursor in;
   private final SymbolView symbols;
   private final boolean gorilla;
 
   /**
-   * @param symbols the connection's dictionary, or null where each symbol column brings its own
+   * @param symbols the connection's dictionary, or null if each symbol column has its own
    * @param gorilla whether timestamp columns carry an encoding byte
    */
   ColumnDecoder(Cursor in, SymbolView symbols, boolean gorilla) {
@@ -145,7 +145,7 @@ final class ColumnDecoder {
           throw in.fault(
               at, what + " has a dimension of length " + Integer.toUnsignedString(length));
         }
-        // Saturates far above what any message could hold, unless a zero follows.
+        // Saturate instead of failing: a later dimension may be zero.
         elements = Math.min(elements * length, Integer.MAX_VALUE);
       }
       if (elements > QwpLimits.MAX_ARRAY_ELEMENTS) {

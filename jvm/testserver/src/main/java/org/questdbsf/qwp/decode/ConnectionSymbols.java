@@ -5,14 +5,13 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The dictionary that one end of a connection has built from the delta sections of the messages so
- * far; empty on a new connection. A {@link MessageDecoder} adds to it when, and only when, a whole
- * message was good. For one thread at a time.
+ * A connection's symbol dictionary, built from the delta sections of its messages. It starts empty,
+ * and {@link MessageDecoder} updates it only after a whole message proves valid. Not thread-safe.
  */
 public final class ConnectionSymbols {
   private final List<String> texts = new ArrayList<>();
 
-  /** Ids known so far. */
+  /** The number of known ids. */
   public int size() {
     return texts.size();
   }
@@ -23,7 +22,7 @@ public final class ConnectionSymbols {
     return texts.get(id);
   }
 
-  /** Adds texts from an id on, at most the next free one; ids already there get the new text. */
+  /** Adds or overwrites entries from id {@code start}, which must not exceed the size. */
   void apply(int start, List<String> entries) {
     for (int i = 0; i < entries.size(); i++) {
       if (start + i < texts.size()) {

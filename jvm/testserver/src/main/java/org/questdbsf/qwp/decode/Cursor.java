@@ -6,7 +6,7 @@ import org.questdbsf.qwp.Utf8;
 import org.questdbsf.qwp.Varint;
 import org.questdbsf.qwp.decode.MalformedMessageException.Reason;
 
-/** Reads a message from its start on and refuses to read past its end. */
+/** A sequential, bounds-checked reader of a message. */
 final class Cursor {
   private final byte[] bytes;
   private int at;
@@ -31,7 +31,7 @@ final class Cursor {
     return new MalformedMessageException(Reason.PARSE, offset, fault);
   }
 
-  /** Passes over so many bytes and returns where they begin. */
+  /** Skips {@code count} bytes and returns their start offset. */
   int take(long count, String what) throws MalformedMessageException {
     if (count > left()) {
       throw fault(at, what + " needs " + count + " bytes, " + left() + " are left");
@@ -53,9 +53,7 @@ final class Cursor {
     return LittleEndian.getInt(bytes, take(4, what));
   }
 
-  /**
-   * A varint from {@code min} to {@code max}; longer forms than needed are allowed, to 10 bytes.
-   */
+  /** Reads a varint from {@code min} to {@code max}. Accepts overlong forms of up to 10 bytes. */
   int readVarint(String what, int min, int max) throws MalformedMessageException {
     int from = at;
     long value = 0;
@@ -76,7 +74,7 @@ final class Cursor {
     return (int) value;
   }
 
-  /** A string of at most so many bytes. */
+  /** Reads a length-prefixed string of {@code min} to {@code max} bytes. */
   String readString(String what, int min, int max) throws MalformedMessageException {
     int len = readVarint(what + " length", min, max);
     int from = take(len, what);

@@ -10,18 +10,18 @@ import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * The values of one decoded column, by row. A getter throws IllegalStateException for a row that is
- * null by bitmap and for a column of another type; for a row that is null by sentinel it returns
- * the sentinel. Immutable.
+ * The values of one decoded column, by row. Getters throw IllegalStateException if the column has
+ * another type or the bitmap marks the row as null. They return null sentinels unchanged.
+ * Immutable.
  */
 public final class DecodedColumn {
   /**
-   * Where the values are.
+   * The location of the column's values.
    *
    * @param parameter precision or scale
-   * @param at position of fixed-width values, or of the offsets of texts and binaries
-   * @param symbols texts of symbols
-   * @param timestamps values that were compressed
+   * @param at position of the fixed-width values, or of the VARCHAR or BINARY offsets
+   * @param symbols resolved symbol values
+   * @param timestamps decompressed timestamps
    * @param arrays position of each array
    */
   record Data(int parameter, int at, String[] symbols, long[] timestamps, int[] arrays) {}
@@ -54,15 +54,15 @@ public final class DecodedColumn {
     return type;
   }
 
-  /** Rows, nulls included. */
+  /** The row count, including nulls. */
   public int rows() {
     return rows;
   }
 
   /**
-   * Whether a row is null: by the bitmap, or where there is none by the value that stands for null
-   * (lowest INT, LONG, TIMESTAMP*, DATE; NaN; IPv4 0.0.0.0; geohash of all ones; UUID and LONG256
-   * of lowest longs). BOOLEAN, BYTE, SHORT and CHAR have no such value.
+   * Whether a row is null. Uses the bitmap if there is one, otherwise the type's sentinel: the
+   * minimum INT, LONG, TIMESTAMP* or DATE; NaN; IPv4 0.0.0.0; an all-ones geohash; a UUID or
+   * LONG256 of minimum longs. BOOLEAN, BYTE, SHORT and CHAR have no sentinel.
    */
   public boolean isNull(int row) {
     Objects.checkIndex(row, rows);
@@ -72,7 +72,7 @@ public final class DecodedColumn {
     return Sentinels.isNull(this, row);
   }
 
-  /** Whether a bitmap tells which rows are null, not a value that stands for null. */
+  /** Whether nulls are marked by a bitmap rather than by sentinels. */
   public boolean hasBitmap() {
     return nulls != null;
   }
@@ -165,7 +165,7 @@ public final class DecodedColumn {
     return bits(bytes, position(row, geohashBytes()), geohashBytes());
   }
 
-  /** Bits of the geohashes of a GEOHASH column. */
+  /** The precision of a GEOHASH column, in bits. */
   public int precision() {
     require(QwpType.GEOHASH);
     return data.parameter();
@@ -186,7 +186,7 @@ public final class DecodedColumn {
     return new BigDecimal(new BigInteger(bigEndian), scale);
   }
 
-  /** Scale of the decimals of a DECIMAL column. */
+  /** The scale of a DECIMAL column. */
   public int scale() {
     if (!EnumSet.range(QwpType.DECIMAL64, QwpType.DECIMAL256).contains(type)) {
       throw mistyped();

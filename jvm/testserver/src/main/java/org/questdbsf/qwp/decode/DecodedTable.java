@@ -3,10 +3,10 @@ package org.questdbsf.qwp.decode;
 import java.util.List;
 
 /**
- * Rows of one table.
+ * The decoded rows of one table.
  *
- * @param name the table
- * @param rows how many rows
- * @param columns in the order of the message; the designated timestamp has the empty name
+ * @param name the table name
+ * @param rows the row count
+ * @param columns the columns in message order; the designated timestamp has an empty name
  */
 public record DecodedTable(String name, int rows, List<DecodedColumn> columns) {}

@@ -3,8 +3,9 @@ package org.questdbsf.qwp.decode;
 import org.questdbsf.qwp.LittleEndian;
 
 /**
- * Timestamps by their delta of delta, bits lowest first (docs/protocol.md, "Columns"): two plain
- * values, then 0 for "as before", or 10, 110, 1110, 1111 in reading order and 7, 9, 12, 32 bits.
+ * Decodes delta-of-delta timestamps, least significant bit first (docs/protocol.md, "Columns"). Two
+ * plain values come first. After them, 0 repeats the previous delta, and the prefixes 10, 110, 1110
+ * and 1111 (in reading order) introduce 7, 9, 12 and 32 bits.
  */
 final class GorillaReader {
   private static final int[] WIDTHS = {7, 9, 12, 32};
@@ -19,7 +20,7 @@ final class GorillaReader {
 
   long[] read(int count) throws MalformedMessageException {
     long plain = 8L * Math.min(count, 2);
-    // A value takes one bit at least: more values than bits are refused before room is made.
+    // Each value needs at least one bit. Check that before allocating.
     long least = plain + (Math.max(0, count - 2) + 7L >> 3);
     if (least > in.left()) {
       throw in.fault(

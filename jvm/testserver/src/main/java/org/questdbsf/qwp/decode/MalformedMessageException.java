@@ -1,16 +1,16 @@
 package org.questdbsf.qwp.decode;
 
 /**
- * Bytes that are not a valid message, with the offset of the first one that does not fit, counted
- * from the start of the message. {@link Reason#DICTIONARY_GAP} is kept apart because a server
- * answers it with a status of its own (docs/protocol.md, "Replies").
+ * Reports an invalid message and the offset of its first invalid byte. {@link
+ * Reason#DICTIONARY_GAP} is a separate reason because it has its own reply status
+ * (docs/protocol.md, "Replies").
  */
 public final class MalformedMessageException extends Exception {
   private static final long serialVersionUID = 1L;
 
   /** Why the message was refused. */
   public enum Reason {
-    /** The bytes break the format. */
+    /** The bytes violate the format. */
     PARSE,
     /** The delta starts above the end of the connection's dictionary. */
     DICTIONARY_GAP

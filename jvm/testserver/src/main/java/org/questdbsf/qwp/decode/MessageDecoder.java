@@ -14,13 +14,14 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.MalformedMessageException.Reason;
 
 /**
- * Messages to rows (docs/protocol.md). Strict: every length is checked against what is left before
- * anything is allocated, bytes behind the last table are refused, text must be UTF-8, and a refused
- * message leaves the connection's dictionary as it was. Reads more than {@code MessageEncoder}
- * writes: Gorilla timestamps, deferred messages, nulls as sentinels, the designated timestamp
- * anywhere among the columns, and symbols with a dictionary of their own.
+ * Decodes messages into rows (docs/protocol.md). The decoder is strict: it checks every length
+ * before allocating, and rejects trailing bytes and invalid UTF-8. A rejected message leaves the
+ * connection's dictionary unchanged.
  *
- * <p>For one thread at a time. Decoded messages are independent of the array that was given.
+ * <p>It accepts more than {@code MessageEncoder} writes: Gorilla timestamps, deferred messages,
+ * null sentinels, a designated timestamp in any position, and per-column symbol dictionaries.
+ *
+ * <p>Not thread-safe. Decoded messages do not reference the input array.
  */
 public final class MessageDecoder {
   private static final int KNOWN_FLAGS =
@@ -31,12 +32,12 @@ public final class MessageDecoder {
   private final ConnectionSymbols symbols;
   private final int maxNameBytes;
 
-  /** A decoder for one connection, names of {@link QwpLimits#MAX_NAME_BYTES}. */
+  /** Creates a connection's decoder for names of up to {@link QwpLimits#MAX_NAME_BYTES}. */
   public MessageDecoder(ConnectionSymbols symbols) {
     this(symbols, QwpLimits.MAX_NAME_BYTES);
   }
 
-  /** A decoder for one connection whose server takes names of so many bytes. */
+  /** Creates a connection's decoder for names of up to {@code maxNameBytes}. */
   public MessageDecoder(ConnectionSymbols symbols, int maxNameBytes) {
     this.symbols = symbols;
     this.maxNameBytes = maxNameBytes;
@@ -45,8 +46,8 @@ public final class MessageDecoder {
   /**
    * Decodes one message and adds its delta section to the connection's dictionary.
    *
-   * @throws MalformedMessageException where the bytes are not a message, or, with {@link
-   *     Reason#DICTIONARY_GAP}, where its delta section begins above the dictionary's size
+   * @throws MalformedMessageException if the message is invalid, or with {@link
+   *     Reason#DICTIONARY_GAP} if its delta section starts beyond the end of the dictionary
    */
   public QwpMessage decode(byte[] b, int off, int len) throws MalformedMessageException {
     Cursor in = new Cursor(copy(b, off, len));
@@ -79,10 +80,10 @@ public final class MessageDecoder {
   }
 
   /**
-   * Decodes the header and the delta section alone: enough to rebuild a dictionary from the frames
-   * of a slot. What comes behind is not looked at.
+   * Decodes only the header and the delta section, which is enough to rebuild a dictionary from a
+   * slot's frames.
    *
-   * @throws MalformedMessageException where these bytes are no message's
+   * @throws MalformedMessageException if either is invalid
    */
   public static SymbolDelta decodeDelta(byte[] b, int off, int len)
       throws MalformedMessageException {
@@ -125,7 +126,7 @@ public final class MessageDecoder {
     return new SymbolDelta(start, readStrings(in, countAt, count));
   }
 
-  /** So many symbols, each of which takes a byte at least. */
+  /** Reads {@code count} symbols. Each takes at least one byte. */
   static List<String> readStrings(Cursor in, int countAt, int count)
       throws MalformedMessageException {
     if (count > in.left()) {

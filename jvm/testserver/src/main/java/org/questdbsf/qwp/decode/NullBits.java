@@ -1,13 +1,13 @@
 package org.questdbsf.qwp.decode;
 
-/** The null bitmap of a decoded column, with the place of each row's value among the values. */
+/** A decoded column's null bitmap. Also maps each row to the index of its value. */
 final class NullBits {
   private final byte[] bytes;
   private final int at;
   private final int[] nullsBefore;
   private final int nulls;
 
-  /** Reads the bitmap of so many rows at a position; the bytes are there. */
+  /** Reads the bitmap at offset {@code at}. The caller has checked the bounds. */
   NullBits(byte[] bytes, int at, int rows) {
     this.bytes = bytes;
     this.at = at;
@@ -29,13 +29,13 @@ final class NullBits {
     return (bytes[at + (row >> 3)] >>> (row & 7) & 1) != 0;
   }
 
-  /** The index of a row's value; the row is not null. */
+  /** Returns the value index of a non-null row. */
   int valueIndex(int row) {
     int block = row >> 6;
     return row - nullsBefore[block] - count(block << 6, row);
   }
 
-  /** Nulls among the rows [from, to); {@code from} is the first of a byte. */
+  /** Counts the nulls in rows [from, to). {@code from} must be a multiple of 8. */
   private int count(int from, int to) {
     int sum = 0;
     int row = from;

@@ -7,9 +7,9 @@ import org.questdbsf.qwp.MessageHeader;
  * One decoded message.
  *
  * @param flags the header's flags
- * @param deltaStart id of the first entry of the delta section, 0 where there is none
- * @param delta texts that the message adds to the dictionary, from deltaStart
- * @param tables table blocks in the order of the message
+ * @param deltaStart id of the delta section's first entry, or 0 without a delta section
+ * @param delta symbols that the message adds to the dictionary, starting at deltaStart
+ * @param tables table blocks in message order
  */
 public record QwpMessage(int flags, int deltaStart, List<String> delta, List<DecodedTable> tables) {
   /** Whether its rows wait for the commit of a later message (flag 0x01). */

@@ -3,9 +3,8 @@ package org.questdbsf.qwp.decode;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Values that stand for null in a column without a bitmap (docs/protocol.md, "Columns"): the ones
- * that QuestDB stores for null. BOOLEAN, BYTE, SHORT and CHAR have none; texts, symbols, arrays and
- * decimals neither.
+ * QuestDB's null sentinels, used in columns without a bitmap (docs/protocol.md, "Columns").
+ * BOOLEAN, BYTE, SHORT, CHAR, strings, symbols, arrays and decimals have none.
  */
 final class Sentinels {
   private Sentinels() {}

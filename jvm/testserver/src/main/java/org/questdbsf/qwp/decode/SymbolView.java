@@ -2,7 +2,7 @@ package org.questdbsf.qwp.decode;
 
 import java.util.List;
 
-/** A connection's dictionary as it will be once the message at hand is accepted. */
+/** A connection's dictionary as it will be once the current message is accepted. */
 final class SymbolView {
   private final ConnectionSymbols known;
   private final int start;

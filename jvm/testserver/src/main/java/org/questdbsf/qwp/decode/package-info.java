@@ -1,11 +1,11 @@
 /**
- * QWP messages to rows: {@link org.questdbsf.qwp.decode.MessageDecoder} (with {@code Cursor} and
- * {@code ColumnDecoder}) makes a {@link org.questdbsf.qwp.decode.QwpMessage} of tables and columns;
- * {@link org.questdbsf.qwp.decode.ConnectionSymbols} is the dictionary of the connection.
+ * Decodes QWP messages into rows. {@link org.questdbsf.qwp.decode.MessageDecoder} uses {@code
+ * Cursor} and {@code ColumnDecoder} to build a {@link org.questdbsf.qwp.decode.QwpMessage}. {@link
+ * org.questdbsf.qwp.decode.ConnectionSymbols} holds the connection's dictionary.
  *
- * <p>Only the test server and tests use it. The product does not decode rows.
+ * <p>Only the test server and tests use this package. The product does not decode rows.
  *
  * <p>No disk, no network, no threads. May depend on: {@code qwp}. Must not depend on: {@code
- * qwp.encode}. What one room writes and the other reads is proven by two implementations.
+ * qwp.encode}. The encoder and decoder stay independent so that each checks the other.
  */
 package org.questdbsf.qwp.decode;
