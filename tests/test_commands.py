@@ -139,7 +139,7 @@ def test_rows_are_sent_again_and_those_that_cannot_be_stay(
     assert "row 3: letters.v: table 'letters', column 'v': no" in capsys.readouterr().out
 
     assert run("dlq", "replay", tmp_path, "--to", server.addr) == 1
-    assert "table letters is not there; create it" in capsys.readouterr().out
+    assert "table letters does not exist; create it" in capsys.readouterr().out
     server.sql(
         "CREATE TABLE letters (ts TIMESTAMP, v DOUBLE, n LONG, s VARCHAR, d DECIMAL(20,4), a DOUBLE[][], b BINARY)"
         " TIMESTAMP(ts) PARTITION BY DAY WAL"
@@ -219,7 +219,7 @@ def test_doctor_says_why_frames_wait(tmp_path: Path, capsys: pytest.CaptureFixtu
         assert run("doctor", tmp_path) == 1
         said = capsys.readouterr().out
         assert (
-            f"action   app-0: is in use by PID {os.getpid()}; 3 frames wait, the oldest for 2 h 5 min"
+            f"action   app-0: is in use by PID {os.getpid()}; 3 frames pending, the oldest for 2 h 5 min"
             in said
         )
         assert (

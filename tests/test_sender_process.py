@@ -56,7 +56,7 @@ def test_imports_bring_nothing_with_them() -> None:
             "JAVA_HOME",
         ),
         (
-            "from questdb_sf import _jvm; _jvm._LEAST_JAVA = 99",
+            "from questdb_sf import _jvm; _jvm.MIN_JAVA = 99",
             "JAVA_MISSING",
             "99 or newer",
         ),

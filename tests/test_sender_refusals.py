@@ -180,10 +180,10 @@ def test_columns_that_are_not_there_or_there_twice_are_named(
             with pytest.raises(DataError, match="columns are a, ts") as refused:
                 sender.write(table, table="names", **options)
             assert refused.value.code is ErrorCode.NAME_INVALID
-        with pytest.raises(DataError, match="'a' and 'A' are one, given twice"):
+        with pytest.raises(DataError, match="'a' and 'A' are the same column given twice"):
             sender.write(twice, table="names", timestamp="ts")
         # The timestamp counts as a column. A second column with its name would shift later timestamps.
-        with pytest.raises(DataError, match="'ts' and 'TS' are one, given twice"):
+        with pytest.raises(DataError, match="'ts' and 'TS' are the same column given twice"):
             sender.write(
                 pa.table({"a": [1], "ts": times(1), "TS": times(1)}), table="names", timestamp="ts"
             )

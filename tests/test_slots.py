@@ -265,7 +265,7 @@ def test_a_slot_that_another_client_emptied_is_not_refused(tmp_path: Path, acked
     (tmp_path / ".questdb-sf").touch()
     told = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
     assert "another client emptied the slot" in told[0]
-    assert told[-1] == "holds nothing that waits"
+    assert told[-1] == "has no pending frames"
 
 
 @pytest.mark.parametrize("watermark", [None, -1, 0, 3])
@@ -455,7 +455,7 @@ def test_a_wrong_directory_or_an_unreadable_slot_is_no_all_clear(
             assert f"did you mean {slot.parent}?" in "".join(capsys.readouterr())
     os.mkfifo(slot / f"sf-{9:016x}.sfa")
     assert run("doctor", slot.parent) == 1
-    assert "and an unknown number in 1 unreadable" in capsys.readouterr().out
+    assert "not counting 1 unreadable" in capsys.readouterr().out
 
 
 def test_a_hole_of_terabytes_is_not_read(tmp_path: Path) -> None:
@@ -480,7 +480,7 @@ def test_slots_that_this_version_does_not_send_are_not_called_sound(
     assert run("slots", "verify", tmp_path) == 1
     assert "newer: app-0: frame 3 needs symbols" in capsys.readouterr().out
     assert cli.main(["slots", "repair", str(slot)]) == 0
-    assert "nothing to repair: it is of a newer format (frame 3" in capsys.readouterr().out
+    assert "nothing to repair: it has a newer format (frame 3" in capsys.readouterr().out
     finding = next(f for f in doctor.examine(tmp_path).findings if f.about == "app-0")
     assert "the program that wrote it" in finding.todo
     assert "slots drain" not in finding.todo
@@ -512,7 +512,7 @@ def test_doctor_says_when_a_directory_is_no_sf_dir(
     make_slot(tmp_path, (0, 3))
     (tmp_path / ".questdb-sf").unlink()
     assert run("doctor", tmp_path) == 2
-    assert "app-0 in it is another program's slot" in capsys.readouterr().err
+    assert "app-0 is another program's slot" in capsys.readouterr().err
     (tmp_path / ".questdb-sf").touch()
     run("doctor", tmp_path)
     assert f"chmod o= {tmp_path}" in capsys.readouterr().out

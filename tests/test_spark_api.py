@@ -108,7 +108,7 @@ def test_options_are_a_mapping_and_know_their_names() -> None:
 
 def test_a_handler_that_cannot_be_called_is_refused() -> None:
     for handler, words in (
-        (7, "7 cannot be called"),
+        (7, "7 is not callable"),
         (lambda: None, r"takes \(\); .* one argument"),
     ):
         with pytest.raises(QuestDBSfError, match=words):
@@ -247,7 +247,7 @@ def test_configure_appends_to_what_is_there(monkeypatch: pytest.MonkeyPatch) -> 
     assert packages._options == {
         "spark.jars.packages": f"org.questdbsf:questdb-sf-bundle:{__version__}"
     }
-    with pytest.raises(UseError, match='give "wheel" or "packages"'):
+    with pytest.raises(UseError, match='use "wheel" or "packages"'):
         configure(Builder(), jar="maven")  # type: ignore[arg-type]
 
 
@@ -286,7 +286,7 @@ def test_what_is_missing_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path
     monkeypatch.delenv("PYSPARK_GATEWAY_PORT", raising=False)
     monkeypatch.setattr(SparkContext, "_gateway", None)
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
-    with pytest.raises(SetupError, match="there is no java in JAVA_HOME") as caught:
+    with pytest.raises(SetupError, match="cannot find java in JAVA_HOME") as caught:
         configure(Builder())
     assert caught.value.code == ErrorCode.JAVA_MISSING
     (tmp_path / "bin").mkdir()
@@ -337,10 +337,10 @@ def test_counters_are_a_table() -> None:
     now = replace(of_json(raw), at=moment("2024-01-01T00:00:05.000Z"))
     text = render(now, before)
     assert (
-        "  rows in      12,345   (2,469 a second)\n  acknowledged 12,340   (2,468 a second)\n"
+        "  rows in      12,345   (2,469 per second)\n  acknowledged 12,340   (2,468 per second)\n"
         in text
     )
-    assert "  behind       0 s   5 frames, 5 bytes wait\n" in text
+    assert "  behind       0 s   5 frames, 5 bytes pending\n" in text
     assert "executor 2" in text
     assert "reconnecting  commit_on=ack\n  since 00:00:02 UTC, host <script>: Connection" in text
     assert text.count("Connection refused") == 10, "not cut"

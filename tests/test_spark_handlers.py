@@ -387,7 +387,7 @@ def test_history_and_watch(spark: Any, server: ServerProcess, tmp_path: Path) ->
         last = watch(query, every=0.2, seconds=0.5, file=drawn)
         assert last.rows_written == 30
         assert 2 <= drawn.getvalue().count("rows in      30") <= 5
-        assert drawn.getvalue().count("nothing waits") == drawn.getvalue().count("rows in")
+        assert drawn.getvalue().count("nothing pending") == drawn.getvalue().count("rows in")
         of_query = history(query)
         assert [row["batch"] for row in of_query.rows()] == [0, 1, 2]
         of_query.remove()
@@ -414,6 +414,6 @@ def test_counters_of_another_sink_are_refused(spark: Any, tmp_path: Path) -> Non
         .start()
     )
     query.processAllAvailable()
-    with pytest.raises(UseError, match="no write of it through questdb-sf is known"):
+    with pytest.raises(UseError, match="has no known questdb-sf writes"):
         counters(query)
     query.stop()

@@ -55,7 +55,7 @@ def test_configure_says_that_a_running_session_stays_without_the_plugin(
 ) -> None:
     said = ran(NO_PLUGIN, folder=tmp_path).stdout.splitlines()
     assert len(said) == 1
-    assert said[0].startswith("<string> a Spark session runs already, without spark.plugins=")
+    assert said[0].startswith("<string> a Spark session is already running without spark.plugins=")
 
 
 NO_JAR = """
@@ -81,8 +81,8 @@ def test_a_session_without_the_jar_or_stopped_is_told_what_to_do(
     tmp_path: Path,
 ) -> None:
     done = ran(NO_JAR, folder=tmp_path).stdout.splitlines()
-    assert done[0].startswith("JAR_MISSING: this Spark session has no jar of questdb-sf")
-    assert done[1].startswith("SPARK_UNSUPPORTED: a JVM of Spark runs already in this process")
+    assert done[0].startswith("JAR_MISSING: this Spark session does not have the questdb-sf jar")
+    assert done[1].startswith("SPARK_UNSUPPORTED: Spark's JVM is already running")
     assert "call configure() before the first session" in done[1]
     assert done[2].startswith("SPARK_UNSUPPORTED: on_error: this Spark session is stopped")
 

@@ -1,4 +1,4 @@
-"""The commands that look beyond slots: ``questdb-sf check``, ``doctor`` and ``dlq``."""
+"""The commands ``questdb-sf check``, ``doctor`` and ``dlq``."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from questdb_sf import _engine, dead_letters, doctor
-from questdb_sf._cli_output import findings, table
+from questdb_sf._output import print_findings, print_table
 from questdb_sf.errors import ConfigError, ErrorCode
 
-_OPTION = "settings"
-"""What the engine calls options and connect strings that it cannot use."""
+_SETTINGS = "settings"
+"""The ``about`` value of the engine's findings on invalid options."""
 
 
 def check(options: argparse.Namespace) -> int:
@@ -21,7 +21,7 @@ def check(options: argparse.Namespace) -> int:
     server = _engine.connect_string(options.server)
     if options.schema is None:
         if options.option:
-            raise _usage("--option says how the columns of --schema are written; give --schema too")
+            raise _usage("--option requires --schema")
         report = _engine.check(server, *([options.table] if options.table else []))
     else:
         if options.table is None:
@@ -33,9 +33,9 @@ def check(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps(report))
     else:
-        findings(found)
+        print_findings(found)
     errors = [one for one in found if one["level"] == "error"]
-    if any(one["about"] in (_OPTION, "connect string") for one in errors):
+    if any(one["about"] in (_SETTINGS, "connect string") for one in errors):
         return 2
     return 1 if errors else 0
 
@@ -57,12 +57,12 @@ def diagnose(options: argparse.Namespace) -> int:
     else:
         if diagnosis is not None:
             unreadable = diagnosis.unreadable_slots
-            unknown = f", and an unknown number in {unreadable} unreadable" if unreadable else ""
+            unknown = f", not counting {unreadable} unreadable slots" if unreadable else ""
             print(
                 f"{diagnosis.sf_dir}: {diagnosis.file_system}, {diagnosis.free_bytes >> 20} MiB free, "
-                f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames wait{unknown}"
+                f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames pending{unknown}"
             )
-        findings(asdict(one) for one in found)
+        print_findings(asdict(one) for one in found)
     return 1 if any(one.level == doctor.ACTION for one in found) else 0
 
 
@@ -74,7 +74,7 @@ def list_letters(options: argparse.Namespace) -> int:
     elif not letters:
         print(f"no dead letters in {options.directory}")
     else:
-        table(
+        print_table(
             ("file", "kind", "rows", "tables", "at", "why"),
             [
                 (
@@ -92,7 +92,7 @@ def list_letters(options: argparse.Namespace) -> int:
 
 
 def show_letters(options: argparse.Namespace) -> int:
-    """Every row of every file, a line each."""
+    """Prints every row of every file."""
     for letter in dead_letters.find(options.directory):
         for line in dead_letters.show(letter):
             if options.json:
@@ -106,7 +106,7 @@ def show_letters(options: argparse.Namespace) -> int:
 
 
 def replay_letters(options: argparse.Namespace) -> int:
-    """0 all were sent, 1 some were not, 2 none could be."""
+    """Returns 0 if all dead letters were sent, else 1."""
     outcomes = dead_letters.replay(options.directory, options.to)
     if options.json:
         print(json.dumps([asdict(one) for one in outcomes]))

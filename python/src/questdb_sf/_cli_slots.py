@@ -11,7 +11,7 @@ from dataclasses import asdict
 from pathlib import Path
 
 from questdb_sf import _engine, doctor, frames, slot_commands, slots
-from questdb_sf._cli_output import table
+from questdb_sf._output import print_table
 from questdb_sf._times import TIMESTAMP, readable
 
 
@@ -22,7 +22,7 @@ def list_slots(options: argparse.Namespace) -> int:
     elif not reports:
         print(f"no slots in {options.sf_dir}{doctor.sf_dir_hint(options.sf_dir)}")
     else:
-        table(
+        print_table(
             ("slot", "format", "verdict", "unacked frames", "bytes torn", "held by", "failed"),
             [
                 (
@@ -50,7 +50,9 @@ def show(options: argparse.Namespace) -> int:
     if report.verdict == slots.UNREADABLE:
         return _status([report])
     if report.newer:
-        print(f"newer      {report.newer}: not sent by this version, drain it with its own program")
+        print(
+            f"newer      {report.newer}: this version cannot send it; drain it with the program that wrote it"
+        )
     if report.failed is not None:
         print(f"failed     {report.failed}")
     print(f"lock       {f'held by PID {report.pid}' if report.held else 'free'}")
@@ -58,7 +60,7 @@ def show(options: argparse.Namespace) -> int:
         f"frames     FSN {report.base_fsn} to {report.published_fsn}, acknowledged to {report.acked_fsn}"
     )
     print(f"symbols    {report.symbols}\n")
-    table(
+    print_table(
         ("segment", "base FSN", "frames", "valid end", "torn bytes"),
         [(s.file, s.base_fsn, s.frames, s.valid_end, s.torn_bytes) for s in report.segments],
     )
@@ -79,9 +81,8 @@ def verify(options: argparse.Namespace) -> int:
             for slot, reason in named.items():
                 print(f"{what}: {slot}: {reason}")
         print(
-            f"{len(reports)} slots looked at, {len(bad['refused'])} refused, "
-            f"{len(bad['newer'])} of a newer format that this version does not send, "
-            f"{len(bad['unreadable'])} that cannot be looked at"
+            f"{len(reports)} slots checked, {len(bad['refused'])} refused, {len(bad['newer'])} in a newer format that "
+            f"this version cannot send, {len(bad['unreadable'])} unreadable"
         )
     return 1 if bad["newer"] else _status(reports)
 
@@ -131,16 +132,16 @@ def repair(options: argparse.Namespace) -> int:
         print(json.dumps({**asdict(plan), "done": bool(options.yes and plan.given_up)}))
     elif not plan.given_up:
         newer = slots.inspect(options.slot).newer
-        fate = (
-            f"it is of a newer format ({newer}): drain it with its own program"
+        reason = (
+            f"it has a newer format ({newer}): drain it with the program that wrote it"
             if newer
             else "recovery accepts it"
         )
-        print(f"nothing to repair: {fate}")
+        print(f"nothing to repair: {reason}")
     else:
         print(f"{'kept' if options.yes else 'would keep'}: {plan.kept_frames} frames")
         for what in plan.given_up:
-            print(f"{'given up' if options.yes else 'would give up'}: {what}")
+            print(f"{'discarded' if options.yes else 'would discard'}: {what}")
     if not plan.given_up:
         return 0
     if options.yes:
@@ -151,25 +152,25 @@ def repair(options: argparse.Namespace) -> int:
             )
         return 0
     print(
-        f"Nothing was changed. First save what can be read: questdb-sf slots extract {options.slot} FILE. "
-        "Then run this again with --yes.",
+        f"Nothing was changed. First save the readable frames: questdb-sf slots extract {options.slot} FILE. Then run "
+        "this again with --yes.",
         file=sys.stderr,
     )
     return 1
 
 
 def quarantine(options: argparse.Namespace) -> int:
-    aside = slot_commands.quarantine(options.slot)
-    print(json.dumps({"slot": str(aside)}) if options.json else f"set aside as {aside}")
+    renamed = slot_commands.quarantine(options.slot)
+    print(json.dumps({"slot": str(renamed)}) if options.json else f"quarantined as {renamed}")
     return 0
 
 
 def clear_failed(options: argparse.Namespace) -> int:
-    said = slot_commands.clear_failed(options.slot)
+    reason = slot_commands.clear_failed(options.slot)
     if options.json:
-        print(json.dumps({"cleared": said is not None, "reason": said}))
+        print(json.dumps({"cleared": reason is not None, "reason": reason}))
     else:
-        print("it had no .failed" if said is None else f"cleared; it said: {said}")
+        print("the slot has no .failed" if reason is None else f"cleared failure: {reason}")
     return 0
 
 
@@ -188,7 +189,7 @@ def decode(options: argparse.Namespace) -> int:
         print(f"\n{block['table']}: {block['rows']} rows")
         rows = readable(block)
         names = [c["name"] or TIMESTAMP for c in block["columns"]]
-        table(
+        print_table(
             [f"{n} {c['type']}" for n, c in zip(names, block["columns"], strict=True)],
             [[row[n] for n in names] for row in rows],
         )

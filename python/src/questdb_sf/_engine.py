@@ -12,7 +12,6 @@ import shutil
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
-from types import TracebackType
 from typing import Any
 
 from questdb_sf import _jvm
@@ -20,11 +19,11 @@ from questdb_sf.errors import ConfigError, ErrorCode, SetupError
 
 CONNECT_STRING_VARIABLE = "QDB_CLIENT_CONF"
 FROM_ENVIRONMENT = "-"
-"""Given for a server: take the connect string from the environment."""
+"""Server argument that takes the connect string from the environment."""
 
 # The engine prints a final report; its log would only repeat it.
 _QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"
-_SHORT = "-XX:TieredStopAtLevel=1"
+_FAST_START = "-XX:TieredStopAtLevel=1"
 
 
 def connect_string(server: str) -> str:
@@ -41,7 +40,7 @@ def connect_string(server: str) -> str:
 
 
 def java() -> Path:
-    """The program ``java``: of ``JAVA_HOME``, else the one on the path."""
+    """Finds ``java`` in ``JAVA_HOME``, or else on the path."""
     home = os.environ.get("JAVA_HOME")
     found = shutil.which("java", path=f"{home}/bin") if home else None
     found = found or shutil.which("java")
@@ -55,16 +54,19 @@ def java() -> Path:
 def drain(
     slot: Path, server: str | None, any_target: bool, silent: bool = False
 ) -> tuple[int, dict[str, Any]]:
-    """Sends a slot to the end; progress goes to standard error. Returns the exit status and the last report."""
+    """Drains a slot; progress goes to standard error. Returns the exit status and the last report."""
     command = ["-jar", str(_jvm.jar_path()), "drain", str(slot)]
-    done = _run([*command, *(["--any-target"] if any_target else [])], server, silent)
-    return done.returncode, _report(done)
+    result = _run([*command, *(["--any-target"] if any_target else [])], server, silent)
+    return result.returncode, _report(result)
 
 
 def check(server: str, *tables: str) -> dict[str, Any]:
     """What ``org.questdbsf.check.CheckCommand`` reports of servers and tables."""
-    command = [_SHORT, "-cp", str(_jvm.jar_path()), "org.questdbsf.check.CheckCommand"]
-    return _report(_run([*command, *tables], server))
+    return _report(_run([*_main_class("org.questdbsf.check.CheckCommand"), *tables], server))
+
+
+def _main_class(name: str) -> list[str]:
+    return [_FAST_START, "-cp", str(_jvm.jar_path()), name]
 
 
 def check_schema(server: str, table: str, schema: Path, options: Sequence[str]) -> dict[str, Any]:
@@ -73,12 +75,12 @@ def check_schema(server: str, table: str, schema: Path, options: Sequence[str]) 
 
     classes = os.pathsep.join([str(jar_path()), str(spark_jars() / "*")])
     program = "org.questdbsf.spark.driver.SchemaCommand"
-    command = [_SHORT, "-cp", classes, program, table, str(schema), *options]
+    command = [_FAST_START, "-cp", classes, program, table, str(schema), *options]
     return _report(_run(command, server))
 
 
 def spark_jars() -> Path:
-    """The directory of Spark's jars: of ``SPARK_HOME``, else of the installed pyspark."""
+    """Finds Spark's jars in ``SPARK_HOME``, or else in the installed pyspark."""
     home = os.environ.get("SPARK_HOME")
     if home is None:
         spec = importlib.util.find_spec("pyspark")
@@ -96,10 +98,7 @@ class Sql:
 
     def __init__(self, server: str) -> None:
         self._process = subprocess.Popen(
-            [
-                *(str(java()), _QUIET, _SHORT, "-cp", str(_jvm.jar_path())),
-                "org.questdbsf.check.SqlCommand",
-            ],
+            [str(java()), _QUIET, *_main_class("org.questdbsf.check.SqlCommand")],
             env=_environment(server),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -108,7 +107,7 @@ class Sql:
         )
 
     def run(self, statement: str) -> dict[str, Any]:
-        """Runs a statement without zero characters; returns ``status`` (of HTTP, 0 for no answer) and ``error``."""
+        """Runs a statement without NUL characters; returns ``status`` (HTTP, 0 for no answer) and ``error``."""
         assert self._process.stdin is not None
         assert self._process.stdout is not None
         self._process.stdin.write(statement + "\0")
@@ -122,12 +121,7 @@ class Sql:
     def __enter__(self) -> Sql:
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    def __exit__(self, *exc_info: object) -> None:
         self._process.communicate()
 
 
@@ -149,16 +143,16 @@ def _environment(server: str | None) -> dict[str, str]:
     return {**os.environ, **({} if server is None else {CONNECT_STRING_VARIABLE: server})}
 
 
-def _report(done: subprocess.CompletedProcess[str]) -> dict[str, Any]:
+def _report(result: subprocess.CompletedProcess[str]) -> dict[str, Any]:
     """The last line of standard output."""
-    lines = done.stdout.splitlines()
+    lines = result.stdout.splitlines()
     try:
         report: dict[str, Any] = json.loads(lines[-1])
     except (IndexError, ValueError) as error:
-        said = (done.stderr or "").strip().splitlines()
+        stderr = (result.stderr or "").strip().splitlines()
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"the engine process ended with {done.returncode} and no report: "
-            f"{said[-1] if said else 'no output'}; Java 17 or later is needed",
+            f"the engine process exited with status {result.returncode} and no report: "
+            f"{stderr[-1] if stderr else 'no output'}; Java 17 or later is needed",
         ) from error
     return report

@@ -1,4 +1,4 @@
-"""A row of a dead letter as an ``INSERT`` statement; what would change on the way is refused instead."""
+"""Turns a dead-letter row into an ``INSERT`` statement. Refuses values that SQL would alter."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from typing import Any
 _NO_NULL = {"BOOLEAN", "BYTE", "SHORT", "CHAR"}
 _NULLS = {"INT": -(1 << 31), "LONG": -(1 << 63)}
 """Numbers that QuestDB shows as null."""
-_WHOLE = {"BYTE", "SHORT", "INT", "LONG"}
+_INTEGERS = {"BYTE", "SHORT", "INT", "LONG"}
 _FLOATING = {"FLOAT", "DOUBLE"}
-_MOST_EXACT = {"FLOAT": 1 << 24, "DOUBLE": 1 << 53}
-"""Up to here every whole number is one of the type."""
+_MAX_EXACT = {"FLOAT": 1 << 24, "DOUBLE": 1 << 53}
+"""Each type represents all integers up to this value exactly."""
 
 
 class Number(str):
@@ -51,29 +51,31 @@ def _identifier(name: str) -> str:
 def _literal(value: Any, kind: str, column: str) -> str:
     if value is None:
         if kind in _NO_NULL:
-            raise NotWritableError(f"column {column} is null, and {kind} has none; set a value")
+            raise NotWritableError(
+                f"column {column} is null, but {kind} is not nullable; set a value"
+            )
         return "null"
-    written = _written(value, kind)
-    if written is None:
+    literal = _exact_literal(value, kind)
+    if literal is None:
         raise NotWritableError(
             f"column {column}: the value {str(value)[:60]!r} cannot be written to {kind} in SQL "
             "unchanged; correct it, or use Spark"
         )
-    return written
+    return literal
 
 
-def _written(value: Any, kind: str) -> str | None:
-    """The literal, or None where there is none for such a value."""
+def _exact_literal(value: Any, kind: str) -> str | None:
+    """The literal, or None if SQL cannot express the value exactly."""
     if isinstance(value, bool):
         return str(value).lower() if kind == "BOOLEAN" else None
     if isinstance(value, list):
         return f"ARRAY{_array(value, kind)}" if kind.startswith("DOUBLE[") else None
     if isinstance(value, int):
-        if kind in _WHOLE:
+        if kind in _INTEGERS:
             return None if value == _NULLS.get(kind) else str(value)
         if kind.startswith("DECIMAL"):
             return f"{value}m"
-        return str(value) if abs(value) <= _MOST_EXACT.get(kind, -1) else None
+        return str(value) if abs(value) <= _MAX_EXACT.get(kind, -1) else None
     if isinstance(value, Number):
         if kind.startswith("DECIMAL"):
             return f"{value}m"
@@ -81,20 +83,20 @@ def _written(value: Any, kind: str) -> str | None:
     if not isinstance(value, str) or "\0" in value:
         return None
     # NaN and infinities come as texts, and the server would show null.
-    if kind in _WHOLE | _FLOATING or kind in ("BINARY", "BOOLEAN") or kind.startswith("DOUBLE["):
+    if kind in _INTEGERS | _FLOATING or kind in ("BINARY", "BOOLEAN") or kind.startswith("DOUBLE["):
         return None
     return "'" + value.replace("'", "''") + "'"
 
 
 def _array(value: list[Any], kind: str) -> str:
     parts = []
-    for one in value:
-        if isinstance(one, list):
-            parts.append(_array(one, kind))
-        elif isinstance(one, (int, Number)) and not isinstance(one, bool):
-            parts.append(str(one))
+    for element in value:
+        if isinstance(element, list):
+            parts.append(_array(element, kind))
+        elif isinstance(element, (int, Number)) and not isinstance(element, bool):
+            parts.append(str(element))
         else:
             raise NotWritableError(
-                f"{one!r} in an array cannot be written to {kind} in SQL; use Spark"
+                f"{element!r} in an array cannot be written to {kind} in SQL; use Spark"
             )
     return f"[{', '.join(parts)}]"

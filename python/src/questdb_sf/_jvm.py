@@ -20,17 +20,16 @@ from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
 from questdb_sf import __version__
-from questdb_sf._version import mismatch
+from questdb_sf._version import MIN_JAVA, mismatch
 from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError, UseError, error_of
 
 T = TypeVar("T")
 
 LOG = logging.getLogger(__name__)
 
-_LEAST_JAVA = 17
 _ADVICE = (
-    f"let QUESTDB_SF_STANDALONE_JAR name questdb-sf-standalone-{__version__}.jar, or unset it, which takes the "
-    "package's own; in a Java virtual machine that was started elsewhere, take the jar off its class path"
+    f"point QUESTDB_SF_STANDALONE_JAR to questdb-sf-standalone-{__version__}.jar, or unset it to use the bundled jar; "
+    "if you started the JVM yourself, remove the other jar from its class path"
 )
 _OPENS = ("java.nio", "sun.nio.ch", "jdk.internal.misc")
 
@@ -43,13 +42,9 @@ class Closeable(Protocol):
 
 
 def jar_path() -> Path:
-    """The engine's jar of this very version: ``QUESTDB_SF_STANDALONE_JAR``, or the one in the package."""
-    named = os.environ.get("QUESTDB_SF_STANDALONE_JAR")
-    jar = (
-        Path(named)
-        if named
-        else Path(__file__).parent / "jars" / f"questdb-sf-standalone-{__version__}.jar"
-    )
+    """The engine's jar for this version: ``QUESTDB_SF_STANDALONE_JAR``, or the one in the package."""
+    bundled = Path(__file__).parent / "jars" / f"questdb-sf-standalone-{__version__}.jar"
+    jar = Path(os.environ.get("QUESTDB_SF_STANDALONE_JAR") or bundled)
     if not jar.is_file():
         raise SetupError(
             ErrorCode.JAR_MISSING,
@@ -63,7 +58,7 @@ def missing(package: str, extra: str) -> SetupError:
     """The error for an optional package that is not installed."""
     return SetupError(
         ErrorCode.PACKAGE_MISSING,
-        f"the Python package {package} is needed for this and not installed: pip install 'questdb-sf[{extra}]'",
+        f"the Python package {package} is required but not installed: pip install 'questdb-sf[{extra}]'",
     )
 
 
@@ -84,9 +79,9 @@ class Jvm:
         try:
             self.system = jpype.JClass("java.lang.System")
             _check_version(str(self.system.getProperty("java.specification.version")))
-            wrong = mismatch(jpype.JClass("org.questdbsf.sender.BuildInfo"), _ADVICE)
-            if wrong is not None:
-                raise SetupError(ErrorCode.VERSION_MISMATCH, wrong)
+            problem = mismatch(jpype.JClass("org.questdbsf.sender.BuildInfo"), _ADVICE)
+            if problem is not None:
+                raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
             self.sf_exception = jpype.JClass("org.questdbsf.error.SfException")
             self.interrupted = jpype.JClass("java.lang.InterruptedException")
             self.thread = jpype.JClass("java.lang.Thread")
@@ -101,15 +96,15 @@ class Jvm:
         except TypeError as error:
             raise SetupError(
                 ErrorCode.JAR_MISSING,
-                f"the Java virtual machine of this process does not find the engine's classes of {jar_path()}: {error}",
+                f"the JVM cannot load the engine's classes from {jar_path()}: {error}",
             ) from error
         self._worker = _Worker(self)
-        # After JPype's own, so it runs before it: senders end while there still is a machine.
+        # Registered after JPype's hook, so it runs first, while the JVM is still up.
         atexit.register(self._close_all)
         self._mark_stopped = _stopped_marker()
-        os.register_at_fork(after_in_child=self._leave_parents_machine)
+        os.register_at_fork(after_in_child=self._detach_after_fork)
 
-    def _leave_parents_machine(self) -> None:
+    def _detach_after_fork(self) -> None:
         """Keeps JPype out of the JVM in a forked child, where it would wait for threads that do not exist."""
         self._mark_stopped()
         self.jpype.config.onexit = False
@@ -119,20 +114,20 @@ class Jvm:
 
     @property
     def in_forked_child(self) -> bool:
-        """Whether this process is a fork of the one in which the machine runs."""
+        """Whether this process is a fork of the one that started the JVM."""
         return os.getpid() != self._pid
 
     def check_process(self) -> None:
-        """A fork has the parent's memory and none of its threads: nothing of the machine works there."""
+        """Raises in a forked child, which has none of the JVM's threads."""
         if self.in_forked_child:
             raise UseError(
                 ErrorCode.SENDER_CLOSED,
-                "a Java virtual machine does not survive fork(); open the sender in the new process, and start that "
-                "with the method 'spawn'",
+                "the JVM does not survive fork(); use the 'spawn' start method and open the sender in the child "
+                "process",
             )
 
-    def opened(self, sender: Closeable) -> None:
-        """Remembers what must be closed at the end."""
+    def close_at_exit(self, sender: Closeable) -> None:
+        """Closes the sender when the interpreter exits."""
         self._open.add(sender)
 
     def _close_all(self) -> None:
@@ -142,7 +137,7 @@ class Jvm:
             try:
                 sender.close()
             except QuestDBSfError as error:
-                LOG.warning("a sender closed at the end of the interpreter: %s", error)
+                LOG.warning("failed to close a sender at interpreter exit: %s", error)
 
     def direct(self, buffer: Any) -> Any:
         """The memory of an object with the buffer protocol as a direct ByteBuffer; not copied, not kept alive."""
@@ -176,11 +171,11 @@ class Jvm:
 def _start(jpype: Any) -> None:
     jar = jar_path()
     if jpype.isJVMStarted():
-        # Somebody else's machine: classes can be added, options cannot.
+        # The application started the JVM: classes can be added, options cannot.
         jpype.addClassPath(str(jar))
         return
     options = [
-        # Signals stay Python's: without this Ctrl-C and SIGTERM would end the process past all handlers.
+        # Leave signals to Python; otherwise Ctrl-C and SIGTERM would bypass its handlers.
         "-Xrs",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-Dio.netty.tryReflectionSetAccessible=true",
@@ -192,21 +187,20 @@ def _start(jpype: Any) -> None:
     except Exception as error:
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"no Java virtual machine could be started ({error}); install Java {_LEAST_JAVA} or newer and set "
-            "JAVA_HOME to it",
+            f"cannot start the JVM ({error}); install Java {MIN_JAVA} or newer and set JAVA_HOME to it",
         ) from error
 
 
 def _check_version(version: str) -> None:
-    if int(version.partition(".")[0]) < _LEAST_JAVA:
+    if int(version.partition(".")[0]) < MIN_JAVA:
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"Java {version} was found, {_LEAST_JAVA} or newer is needed; install it, and set JAVA_HOME to it",
+            f"Java {version} is too old; install Java {MIN_JAVA} or newer and set JAVA_HOME to it",
         )
 
 
 class _Job:
-    """A call on its way through the worker."""
+    """A call queued for the worker."""
 
     def __init__(self, call: Callable[[], Any]) -> None:
         self.call = call
@@ -216,22 +210,22 @@ class _Job:
 
 
 class _Worker:
-    """A thread for the main thread's calls: Python delivers signals only where no foreign code runs."""
+    """A thread for the main thread's calls: Python delivers signals only outside native code."""
 
-    def __init__(self, machine: Jvm) -> None:
-        self._machine = machine
+    def __init__(self, owner: Jvm) -> None:
+        self._jvm = owner
         self._jobs: queue.SimpleQueue[_Job] = queue.SimpleQueue()
         self._java_thread: Any = None
         threading.Thread(target=self._work, name="questdb-sf-calls", daemon=True).start()
 
     def _work(self) -> None:
-        self._java_thread = self._machine.thread.currentThread()
+        self._java_thread = self._jvm.thread.currentThread()
         while True:
             job = self._jobs.get()
-            # An interrupt that came too late for the last job.
-            self._machine.thread.interrupted()
+            # Clear an interrupt that was meant for the previous job.
+            self._jvm.thread.interrupted()
             try:
-                job.result = self._machine.translated(job.call)
+                job.result = self._jvm.translated(job.call)
             except BaseException as error:
                 job.error = error
             job.done.set()
@@ -253,19 +247,19 @@ class _Worker:
 
 
 class _Holder:
-    """The one machine of this process."""
+    """Holds the process's only JVM."""
 
     lock = threading.Lock()
-    machine: Jvm | None = None
+    instance: Jvm | None = None
 
 
 def jvm() -> Jvm:
     """Returns the JVM, starting it if needed. Raises :class:`~questdb_sf.errors.SetupError` if it cannot start."""
     with _Holder.lock:
-        if _Holder.machine is None:
-            _Holder.machine = Jvm()
-        _Holder.machine.check_process()
-        return _Holder.machine
+        if _Holder.instance is None:
+            _Holder.instance = Jvm()
+        _Holder.instance.check_process()
+        return _Holder.instance
 
 
 def _stopped_marker() -> Callable[[], object]:
@@ -279,6 +273,6 @@ def _stopped_marker() -> Callable[[], object]:
         hook = library.Java_org_jpype_JPypeContext_onShutdown
         context = ctypes.c_void_p.in_dll(library, "JPContext_global")
     except (AttributeError, OSError, ValueError) as error:
-        LOG.warning("with this JPype a forked child may hang; end it with os._exit(): %s", error)
+        LOG.warning("a forked child may hang with this JPype; end it with os._exit(): %s", error)
         return lambda: None
     return lambda: hook(None, None, context)

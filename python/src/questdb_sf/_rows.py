@@ -5,7 +5,7 @@ from __future__ import annotations
 import ipaddress
 import operator
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -13,10 +13,8 @@ from enum import Enum
 from typing import Any, Final
 
 from questdb_sf._jvm import Jvm
-from questdb_sf._names import twice
+from questdb_sf._times import EPOCH
 from questdb_sf.errors import DataError, ErrorCode
-
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 
 @dataclass(frozen=True)
@@ -63,21 +61,32 @@ def check_columns(table: str, symbols: Any, columns: Any) -> None:
         if not isinstance(given, Mapping):
             raise DataError(
                 ErrorCode.TYPE_UNSUPPORTED,
-                f"table '{table}': {what} is {_shown(given)}; give a dict of values by column name",
+                f"table '{table}': {what} is {_describe(given)}; pass a dict of values by column name",
             )
         for name in given:
             _check_name(f"table '{table}': a name in {what}", name)
-    same = twice([*symbols, *columns])
-    if same is not None:
+    duplicate = find_duplicate([*symbols, *columns])
+    if duplicate is not None:
         raise DataError(
             ErrorCode.NAME_INVALID,
-            f"table '{table}': column '{same[1]}' is given twice; names differ by more than case",
+            f"table '{table}': column '{duplicate[1]}' is given twice; names differ by more than case",
         )
+
+
+def find_duplicate(names: Iterable[str]) -> tuple[str, str] | None:
+    """Returns the first two names that mean the same column. QuestDB folds case character by character."""
+    seen: dict[str, str] = {}
+    for name in names:
+        folded = name.lower() if name.isascii() else "".join(c.lower()[:1] for c in name)
+        if folded in seen:
+            return seen[folded], name
+        seen[folded] = name
+    return None
 
 
 def _check_name(what: str, name: Any) -> None:
     if not isinstance(name, str):
-        raise DataError(ErrorCode.TYPE_UNSUPPORTED, f"{what} is {_shown(name)}; give a str")
+        raise DataError(ErrorCode.TYPE_UNSUPPORTED, f"{what} is {_describe(name)}; pass a str")
     if not name.isascii():
         try:
             name.encode()
@@ -91,103 +100,101 @@ def _check_name(what: str, name: Any) -> None:
 class RowCells:
     """Puts Python values into a row of the engine."""
 
-    def __init__(self, machine: Jvm) -> None:
-        self._machine = machine
+    def __init__(self, jvm: Jvm) -> None:
+        self._jvm = jvm
 
     def fill(
         self, row: Any, table: str, symbols: Mapping[str, Any], columns: Mapping[str, Any], at: Any
     ) -> None:
-        """All values of a row, and its end."""
+        """Writes all values and ends the row."""
         for name, text in symbols.items():
             if text is not None:
-                self._symbol(row, _Place(table, name), text)
+                self._symbol(row, _Cell(table, name), text)
         for name, value in columns.items():
             if value is not None:
-                self._cell(row, _Place(table, name), value)
+                self._value(row, _Cell(table, name), value)
         if at is SERVER_TIMESTAMP:
             row.atNow()
         else:
-            row.at(*self._time(_Place(table, None), at))
+            row.at(*self._time(_Cell(table, None), at))
 
-    def _symbol(self, row: Any, place: _Place, text: Any) -> None:
+    def _symbol(self, row: Any, cell: _Cell, text: Any) -> None:
         if not isinstance(text, str):
-            raise place.unsupported(f"a symbol is a str, not {_shown(text)}")
-        place.text(row.symbol, text)
+            raise cell.unsupported(f"a symbol must be a str, not {_describe(text)}")
+        cell.text(row.symbol, text)
 
-    def _cell(self, row: Any, place: _Place, value: Any) -> None:
-        machine, name = self._machine, place.column
+    def _value(self, row: Any, cell: _Cell, value: Any) -> None:
+        jvm, name = self._jvm, cell.column
         if isinstance(value, str):
-            place.text(row.stringColumn, value)
+            cell.text(row.stringColumn, value)
         elif isinstance(value, bool):
             row.boolColumn(name, value)
         elif isinstance(value, int):
-            row.longColumn(name, place.long(value))
+            row.longColumn(name, cell.long(value))
         elif isinstance(value, float):
             row.doubleColumn(name, value)
         elif isinstance(value, (datetime, date, Micros, Nanos)):
             if str(value) != "NaT":  # pandas.NaT is a datetime
-                row.timestampColumn(name, *self._time(place, value))
+                row.timestampColumn(name, *self._time(cell, value))
         elif isinstance(value, Decimal):
             if not value.is_finite():
-                raise place.invalid(f"{value} is not a decimal")
-            row.decimalColumn(name, machine.big_decimal(str(value)))
+                raise cell.invalid(f"{value} is not a decimal")
+            row.decimalColumn(name, jvm.big_decimal(str(value)))
         elif isinstance(value, (bytes, bytearray, memoryview)):
-            row.binaryColumn(name, machine.jpype.JArray(machine.jpype.JByte)(bytes(value)))
+            row.binaryColumn(name, jvm.jpype.JArray(jvm.jpype.JByte)(bytes(value)))
         elif isinstance(value, uuid.UUID):
             high, low = (_signed(half) for half in divmod(value.int, 1 << 64))
-            row.uuidColumn(name, machine.uuid(high, low))
+            row.uuidColumn(name, jvm.uuid(high, low))
         elif isinstance(value, ipaddress.IPv4Address):
             row.ipv4Column(name, int(value))
         elif hasattr(value, "dtype"):
-            self._numpy(row, place, value)
+            self._numpy(row, cell, value)
         else:
-            raise place.unsupported(
-                f"{_shown(value)}; the documentation of row() says what it takes"
+            raise cell.unsupported(
+                f"{_describe(value)} is not supported; see row() for the supported types"
             )
 
-    def _numpy(self, row: Any, place: _Place, value: Any) -> None:
+    def _numpy(self, row: Any, cell: _Cell, value: Any) -> None:
         if not callable(getattr(value, "mask", callable)):
-            # What lies under a mask is some number; numpy.ma.masked itself is 0.0.
-            raise place.unsupported(
-                "a masked numpy value; give its data with the masked elements filled, or None"
-            )
+            # Masked elements hold arbitrary numbers; numpy.ma.masked itself is 0.0.
+            raise cell.unsupported("a masked numpy value is not supported; fill it, or pass None")
         if value.dtype.kind == "f" and value.dtype.itemsize > 8:
-            raise place.unsupported(
-                f"a numpy value of {value.dtype}, wider than DOUBLE; convert it to float64"
+            raise cell.unsupported(
+                f"a numpy value of {value.dtype} is wider than DOUBLE; convert it to float64"
             )
         if value.shape == () and value.dtype.kind in "biufU":
-            self._cell(row, place, value.item())
+            self._value(row, cell, value.item())
             return
         if value.shape == () or value.dtype.kind != "f":
-            raise place.unsupported(
-                f"a numpy value of {value.dtype}; QuestDB keeps arrays of doubles"
+            raise cell.unsupported(
+                f"a numpy value of {value.dtype} is not supported; QuestDB stores only arrays of doubles"
             )
-        jpype = self._machine.jpype
+        jpype = self._jvm.jpype
         flat = jpype.JArray(jpype.JDouble)(value.astype("float64", copy=False).ravel())
-        row.doubleArrayColumn(place.column, flat, jpype.JArray(jpype.JInt)(list(value.shape)))
+        row.doubleArrayColumn(cell.column, flat, jpype.JArray(jpype.JInt)(list(value.shape)))
 
-    def _time(self, place: _Place, value: Any) -> tuple[int, Any]:
-        units = self._machine.units
+    def _time(self, cell: _Cell, value: Any) -> tuple[int, Any]:
+        units = self._jvm.units
         if isinstance(value, Micros):
-            return place.long(value.value), units.MICROS
+            return cell.long(value.value), units.MICROS
         if isinstance(value, Nanos):
-            return place.long(value.value), units.NANOS
+            return cell.long(value.value), units.NANOS
         if hasattr(value, "as_unit"):  # pandas.Timestamp: a datetime that knows nanoseconds
             return int(value.as_unit("ns").value), units.NANOS
         if isinstance(value, datetime):
             if value.tzinfo is None:
                 value = value.replace(tzinfo=timezone.utc)
-            return (value - _EPOCH) // timedelta(microseconds=1), units.MICROS
+            return (value - EPOCH) // timedelta(microseconds=1), units.MICROS
         if isinstance(value, date):
-            return (value - _EPOCH.date()).days * 86_400_000_000, units.MICROS
-        raise place.unsupported(
-            f"{_shown(value)} is not a time; give a datetime, Micros, Nanos or SERVER_TIMESTAMP"
+            return (value - EPOCH.date()).days * 86_400_000_000, units.MICROS
+        raise cell.unsupported(
+            f"{_describe(value)} is not a time; pass a datetime, Micros, Nanos or SERVER_TIMESTAMP"
         )
 
 
 @dataclass(frozen=True)
-class _Place:
-    """Where a value goes; no column: the designated timestamp."""
+class _Cell:
+    """A value's destination. Without a column, it is the designated timestamp."""
 
     table: str
     column: str | None
@@ -214,13 +221,13 @@ class _Place:
         try:
             number = operator.index(value)
         except TypeError as error:
-            raise self.unsupported(f"{_shown(value)} is not a whole number") from error
+            raise self.unsupported(f"{_describe(value)} is not an integer") from error
         if not -(2**63) < number < 2**63:
             raise self.invalid(f"{number} is not between -(2^63 - 1) and 2^63 - 1")
         return number
 
 
-def _shown(value: Any) -> str:
+def _describe(value: Any) -> str:
     text = repr(value)
     return f"{text if len(text) <= 60 else text[:57] + '...'} of type {type(value).__name__}"
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta
 from enum import Enum
 from typing import Any
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+from questdb_sf._times import EPOCH
 
 
 class StateKind(str, Enum):
@@ -73,7 +73,7 @@ class Counters:
     """Acknowledgements that did not account for their rows; the frames were sent again."""
     frames_dropped: int
     frames_missing: int
-    """Frames that its slot lacked when it was opened; nobody knows whether they arrived."""
+    """Frames missing from the slot when it was opened; they may not have been delivered."""
     rows_dropped: int
     reconnect_attempts: int
     reconnects_succeeded: int
@@ -125,7 +125,7 @@ class ErrorEvent:
     """Last frame affected; below ``from_fsn`` if there is none."""
     table: str | None
     rows: int
-    """Rows in the refused frame, 0 where that is not known."""
+    """Rows in the refused frame, or 0 if unknown."""
     message: str
     endpoint: str | None
     at: datetime
@@ -136,9 +136,9 @@ class ErrorEvent:
 def counters_of(sender: Any, handler_failures: int) -> Counters:
     """Reads the counters of a Java sender."""
     snapshot = sender.counters().snapshot()
-    done = {str(entry.getKey()): int(entry.getValue()) for entry in snapshot.entrySet()}
+    counts = {str(entry.getKey()): int(entry.getValue()) for entry in snapshot.entrySet()}
     return Counters(
-        **done,
+        **counts,
         backpressure_stalls=int(sender.backpressureStalls()),
         bytes_used=int(sender.bytesUsed()),
         oldest_unacked_millis=int(sender.oldestUnackedMillis()),
@@ -148,14 +148,14 @@ def counters_of(sender: Any, handler_failures: int) -> Counters:
     )
 
 
-def state_of(now: Any) -> State:
+def state_of(state: Any) -> State:
     """Converts a Java sender state."""
     return State(
-        StateKind(str(now.kind().name())),
-        _datetime(now.since()),
-        _text(now.cause()),
-        _text(now.host()),
-        int(now.attempts()),
+        StateKind(str(state.kind().name())),
+        _datetime(state.since()),
+        _text(state.cause()),
+        _text(state.host()),
+        int(state.attempts()),
     )
 
 
@@ -165,7 +165,7 @@ def _text(value: Any) -> str | None:
 
 def _datetime(instant: Any) -> datetime:
     micros = int(instant.getNano()) // 1_000
-    return _EPOCH + timedelta(seconds=int(instant.getEpochSecond()), microseconds=micros)
+    return EPOCH + timedelta(seconds=int(instant.getEpochSecond()), microseconds=micros)
 
 
 def event_of(error: Any) -> ErrorEvent:

@@ -1,4 +1,4 @@
-"""Moments and durations as people read them."""
+"""Parses and formats times and durations."""
 
 from __future__ import annotations
 
@@ -9,26 +9,26 @@ from typing import Any, Final
 from questdb_sf import frames
 
 TIMESTAMP: Final = "timestamp"
-"""What people are shown for the designated timestamp, which has no name on the wire."""
+"""The display name of the designated timestamp, which has no name on the wire."""
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _UNITS = ((86_400, "d"), (3600, "h"), (60, "min"), (1, "s"))
 _PER_SECOND = {"TIMESTAMP": 1_000_000, "TIMESTAMP_NANOS": 1_000_000_000, "DATE": 1000}
 
 
 def moment(text: str) -> datetime:
-    """A Java instant or a timestamp of Spark's progress; Python 3.10 reads neither Z nor other than 3 or 6 digits."""
+    """Parses a Java instant or Spark timestamp. Python 3.10 rejects Z, and needs 3 or 6 fractional digits."""
     whole, _, fraction = text.removesuffix("Z").partition(".")
     return datetime.fromisoformat(f"{whole}.{fraction[:6]:0<6}+00:00")
 
 
 def clock(text: str | None) -> str:
-    """A Java instant to the second, ``?`` where there is none."""
+    """A Java instant to the second, ``?`` if there is none."""
     return f"{moment(text):%Y-%m-%d %H:%M:%S} UTC" if text else "?"
 
 
 def ago(text: str | None, now: datetime) -> str:
-    """How long ago a Java instant was, ``?`` where there is none."""
+    """How long ago a Java instant was, ``?`` if there is none."""
     return duration((now - moment(text)).total_seconds()) if text else "?"
 
 
@@ -48,14 +48,14 @@ def duration(seconds: float) -> str:
     return " ".join(parts[:2])
 
 
-def of_column(value: object, kind: str) -> object:
-    """A value of a QWP column of times as ISO text; other values, and those that no datetime holds, as they are."""
+def _iso_time(value: object, kind: str) -> object:
+    """Formats a QWP time as ISO text. Other values, and times out of range, are returned unchanged."""
     per_second = _PER_SECOND.get(kind)
     if per_second is None or not isinstance(value, int):
         return value
     seconds, fraction = divmod(value, per_second)
     try:
-        whole = _EPOCH + timedelta(seconds=seconds)
+        whole = EPOCH + timedelta(seconds=seconds)
     except OverflowError:
         return value
     digits = len(str(per_second)) - 1
@@ -67,7 +67,7 @@ def readable(block: Mapping[str, Any]) -> list[dict[str, Any]]:
     kinds = {c["name"] or frames.DESIGNATED: c["type"] for c in block["columns"]}
     return [
         {
-            (TIMESTAMP if name == frames.DESIGNATED else name): of_column(value, kinds[name])
+            (TIMESTAMP if name == frames.DESIGNATED else name): _iso_time(value, kinds[name])
             for name, value in row.items()
         }
         for row in block["data"]

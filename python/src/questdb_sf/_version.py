@@ -6,6 +6,8 @@ from typing import Any
 
 from questdb_sf import UNINSTALLED, __version__
 
+MIN_JAVA = 17
+
 
 def mismatch(build_info: Any, advice: str) -> str | None:
     """Returns an error message if the loaded jar has another version, else ``None``.

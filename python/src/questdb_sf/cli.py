@@ -20,11 +20,11 @@ from questdb_sf import _cli_server, _cli_slots, errors, frames, slot_commands
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
-_DOCS = "Every command is explained in docs/operating.md of the source tree."
+_DOCS = "See docs/operating.md in the source tree for details."
 
-_SF_DIR = ("sf_dir", "the directory that the option sf_dir names, for example /data/sf")
+_SF_DIR = ("sf_dir", "the sink's sf_dir, for example /data/sf")
 _SLOT = ("slot", "the directory of one slot, for example /data/sf/spark-trips-0")
-_LETTERS = (
+_DEAD_LETTERS = (
     "directory",
     "a dead_letter_dir, or an sf_dir with .rejected in it, for example /data/dead-letters",
 )
@@ -45,7 +45,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except _UsageError as error:
         text, message = error.args
         if "--json" in given:
-            return _failed(argparse.Namespace(json=True), "USAGE", message, 2)
+            return _failed(True, "USAGE", message, 2)
         print(text, file=sys.stderr)
         return 2
     command: _Command = options.run
@@ -54,17 +54,17 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except BrokenPipeError:
         return 0
     except slot_commands.NotRepairable as error:
-        return _failed(options, "SLOT_NOT_REPAIRABLE", str(error), 1)
+        return _failed(options.json, "SLOT_NOT_REPAIRABLE", str(error), 1)
     except errors.QuestDBSfError as error:
-        return _failed(options, str(error.code), error.message, 2)
+        return _failed(options.json, str(error.code), error.message, 2)
     except OSError as error:  # SlotUnreadable and SlotHeld among them
-        return _failed(options, "CANNOT_READ", str(error), 2)
+        return _failed(options.json, "CANNOT_READ", str(error), 2)
     except frames.MalformedMessage as error:
-        return _failed(options, "MESSAGE_MALFORMED", f"not a QWP message: {error}", 1)
+        return _failed(options.json, "MESSAGE_MALFORMED", f"not a QWP message: {error}", 1)
 
 
-def _failed(options: argparse.Namespace, code: str, message: str, status: int) -> int:
-    if options.json:
+def _failed(as_json: bool, code: str, message: str, status: int) -> int:
+    if as_json:
         print(json.dumps({"error": {"code": code, "message": message}}))
     else:
         print(f"questdb-sf: {message}", file=sys.stderr)
@@ -72,7 +72,7 @@ def _failed(options: argparse.Namespace, code: str, message: str, status: int) -
 
 
 def _complete(parser: argparse.ArgumentParser) -> None:
-    """Answers a shell that wants to complete a command, where argcomplete is installed."""
+    """Provides shell completion if argcomplete is installed."""
     try:
         import argcomplete
     except ImportError:
@@ -87,16 +87,16 @@ class _Parser(argparse.ArgumentParser):
         if action.choices is not None and value not in action.choices:
             near = difflib.get_close_matches(str(value), list(action.choices), 1)
             hint = (
-                f"did you mean {near[0]}?" if near else f"give one of {', '.join(action.choices)}"
+                f"did you mean {near[0]}?" if near else f"choose from {', '.join(action.choices)}"
             )
-            raise argparse.ArgumentError(None, f"{value!r} is not known; {hint}")
+            raise argparse.ArgumentError(None, f"unknown command {value!r}; {hint}")
 
     def error(self, message: str) -> NoReturn:
         raise _UsageError(f"{self.format_usage()}{self.prog}: {message}", message)
 
 
 class _UsageError(Exception):
-    """The arguments cannot be understood: the text with the usage before it, and alone."""
+    """Invalid arguments. Holds the message with and without the usage line."""
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -123,14 +123,14 @@ def _parser() -> argparse.ArgumentParser:
     check.add_argument(
         "--schema",
         metavar="FILE",
-        help="the schema of a DataFrame, as df.schema.json() writes it: says which column becomes which type",
+        help="a DataFrame schema from df.schema.json(); shows the QuestDB type of each column",
     )
     check.add_argument(
         "--option",
         metavar="KEY=VALUE",
         action="append",
         default=[],
-        help="an option of the sink that the schema is checked with, for example symbols=city",
+        help="a sink option to use with --schema, for example symbols=city",
     )
     doctor = _command(
         topics,
@@ -141,11 +141,11 @@ def _parser() -> argparse.ArgumentParser:
         "questdb-sf doctor /data/sf",
     )
     doctor.add_argument(
-        _SF_DIR[0], nargs="?", help=_SF_DIR[1] + "; without one: only Java, pyspark and jars"
+        _SF_DIR[0], nargs="?", help=_SF_DIR[1] + "; if omitted, checks only Java, pyspark and jars"
     )
-    _slots(_topic(topics, "slots", "slot directories on disk"))
-    _dlq(_topic(topics, "dlq", "rows and frames that were set aside (dead letters)"))
-    frame = _topic(topics, "frame", "single messages")
+    _slots(_topic(topics, "slots", "inspect, drain and repair slots"))
+    _dlq(_topic(topics, "dlq", "inspect and replay dead letters (rejected rows and frames)"))
+    frame = _topic(topics, "frame", "inspect a single QWP message")
     _command(
         frame,
         "decode",
@@ -158,13 +158,13 @@ def _parser() -> argparse.ArgumentParser:
 
 
 def _slots(slot: _Topics) -> None:
-    looks = (
+    read_only = (
         ("list", _cli_slots.list_slots, "list the slots in a directory", _SF_DIR),
         ("show", _cli_slots.show, "show what recovery would find in a slot", _SLOT),
         ("verify", _cli_slots.verify, "check every slot in a directory for damage", _SF_DIR),
     )
-    for name, run, what, argument in looks:
-        _command(slot, name, run, what, argument)
+    for name, run, summary, argument in read_only:
+        _command(slot, name, run, summary, argument)
     dump = _command(slot, "dump", _cli_slots.dump, "list the readable frames of a slot", _SLOT)
     dump.add_argument("--rows", action="store_true", help="also print the rows")
     extract = _command(
@@ -189,7 +189,7 @@ def _slots(slot: _Topics) -> None:
     drain.add_argument(
         "--connect-string",
         metavar="S",
-        help="the server; safer in the environment variable QDB_CLIENT_CONF",
+        help="the server; prefer QDB_CLIENT_CONF, which keeps secrets off the command line",
     )
     drain.add_argument(
         "--any-target",
@@ -201,7 +201,7 @@ def _slots(slot: _Topics) -> None:
         "--yes", action="store_true", help="apply the repair; the default is a dry run"
     )
     _command(
-        slot, "quarantine", _cli_slots.quarantine, "set a slot aside, which frees its name", _SLOT
+        slot, "quarantine", _cli_slots.quarantine, "rename a slot so that it is not sent", _SLOT
     )
     _command(
         slot, "clear-failed", _cli_slots.clear_failed, "allow a failed slot to be retried", _SLOT
@@ -209,21 +209,21 @@ def _slots(slot: _Topics) -> None:
 
 
 def _dlq(dlq: _Topics) -> None:
-    _command(dlq, "list", _cli_server.list_letters, "list the files of dead letters", _LETTERS)
-    _command(dlq, "show", _cli_server.show_letters, "print the rows of dead letters", _LETTERS)
+    _command(dlq, "list", _cli_server.list_letters, "list dead-letter files", _DEAD_LETTERS)
+    _command(dlq, "show", _cli_server.show_letters, "print the rows of dead letters", _DEAD_LETTERS)
     replay = _command(
         dlq,
         "replay",
         _cli_server.replay_letters,
         "send dead letters again",
-        _LETTERS,
+        _DEAD_LETTERS,
         "questdb-sf dlq replay /data/dead-letters --to localhost:9000",
     )
     replay.add_argument("--to", metavar="SERVER", required=True, help=_SERVER[1])
 
 
-def _topic(topics: _Topics, name: str, what: str) -> _Topics:
-    parser = topics.add_parser(name, help=what, description=what)
+def _topic(topics: _Topics, name: str, summary: str) -> _Topics:
+    parser = topics.add_parser(name, help=summary, description=summary)
     return parser.add_subparsers(required=True, metavar="COMMAND", parser_class=_Parser)
 
 
@@ -231,12 +231,12 @@ def _command(
     topic: _Topics,
     name: str,
     run: _Command,
-    what: str,
+    summary: str,
     argument: tuple[str, str] | None,
     example: str | None = None,
 ) -> argparse.ArgumentParser:
     parser: argparse.ArgumentParser = topic.add_parser(
-        name, help=what, description=what, epilog=f"Example: {example}" if example else None
+        name, help=summary, description=summary, epilog=f"Example: {example}" if example else None
     )
     if argument is not None:
         parser.add_argument(argument[0], help=argument[1])

@@ -23,11 +23,14 @@ import google_crc32c
 
 from questdb_sf import _engine, _insert, _times, frames, slots
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
+from questdb_sf.slot_commands import unused_name
 
 ROWS: Final = "rows"
 FRAME: Final = "frame"
 REPLAYED: Final = ".replayed"
 _REJECTED = ".rejected"
+_NO_ANSWER = "no answer from the server"
+_NO_TABLE = "table {} does not exist; create it"
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 
 
@@ -105,7 +108,7 @@ def _decoded(file: Path) -> frames.Message:
         return frames.decode(file.read_bytes())
     except frames.MalformedMessage as error:
         raise DataError(
-            ErrorCode.MESSAGE_MALFORMED, f"{file} is not a frame of questdb-sf: {error}"
+            ErrorCode.MESSAGE_MALFORMED, f"{file} is not a valid frame: {error}"
         ) from error
 
 
@@ -113,7 +116,7 @@ def _refusal_text(frame: Path) -> str:
     try:
         return frame.with_suffix(".txt").read_text("utf-8", "replace").strip()
     except FileNotFoundError:
-        return "(no .txt beside it)"
+        return "(reason unknown: no .txt file)"
 
 
 def _lines(file: Path, number_type: type = float) -> Iterator[dict[str, Any]]:
@@ -124,7 +127,7 @@ def _lines(file: Path, number_type: type = float) -> Iterator[dict[str, Any]]:
         except (ValueError, KeyError, AttributeError, TypeError) as error:
             raise DataError(
                 ErrorCode.MESSAGE_MALFORMED,
-                f"{file}, line {number} is not a dead letter of questdb-sf: {error!r}",
+                f"{file}, line {number} is not a valid dead letter: {error!r}",
             ) from error
         yield line
 
@@ -168,70 +171,57 @@ def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
                 f"{finding['what']} ({finding['about']}); nothing was sent",
             )
     found = {name.lower(): table for name, table in report["tables"].items()}
-    outcomes: list[Replay] = []
     with _engine.Sql(target) as sql:
-        for letter in letters:
-            if letter.kind == ROWS:
-                outcomes.append(_replay_rows(letter.file, found, sql))
+        outcomes = [_replay_rows(one.file, found, sql) for one in letters if one.kind == ROWS]
     ready = []
-    for letter in letters:
-        if letter.kind == FRAME:
-            missing = [name for name in letter.tables if name.lower() not in found]
-            if missing:
-                outcomes.append(
-                    Replay(str(letter.file), 0, [f"table {missing[0]} is not there; create it"])
-                )
-            else:
-                ready.append(letter)
+    for letter in (one for one in letters if one.kind == FRAME):
+        if missing := [name for name in letter.tables if name.lower() not in found]:
+            outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
+        else:
+            ready.append(letter)
     return outcomes + (_replay_frames(ready, target) if ready else [])
 
 
 def _replay_rows(file: Path, tables: dict[str, Any], sql: _engine.Sql) -> Replay:
     outcome = Replay(str(file))
-    kept = []
-    away = ""
-    for text, line in zip(
-        file.read_text("utf-8").rstrip("\n").split("\n"),
-        _lines(file, _insert.Number),
-        strict=True,
-    ):
-        why = away or _send(line, tables, sql)
+    unsent = []
+    outage = ""
+    texts = file.read_text("utf-8").rstrip("\n").split("\n")
+    for text, line in zip(texts, _lines(file, _insert.Number), strict=True):
+        why = outage or _send(line, tables, sql)
         if why is None:
             outcome.sent += 1
             continue
         if why.startswith(_NO_ANSWER):
-            away = why
-        kept.append(text + "\n")
+            outage = why
+        unsent.append(text + "\n")
         outcome.left.append(
             f"row {line.get('row_number')} of partition {line.get('partition')}: {why}"
         )
     if outcome.sent:
-        _keep(file, "".join(kept))
+        _mark_replayed(file, "".join(unsent))
     return outcome
-
-
-_NO_ANSWER = "no answer from the server"
 
 
 def _send(line: dict[str, Any], tables: dict[str, Any], sql: _engine.Sql) -> str | None:
     """Sends one row; returns why it was not sent."""
     table = tables.get(str(line.get("table")).lower())
     if table is None:
-        return f"table {line.get('table')} is not there; create it"
+        return _NO_TABLE.format(line.get("table"))
     try:
         statement = _insert.statement(line, table)
     except _insert.NotWritableError as error:
         return str(error)
     answer = sql.run(statement)
     if answer["status"] == 0:
-        return f"{_NO_ANSWER}, which may have taken the row that was on its way: {answer['error']}"
+        return f"{_NO_ANSWER}, which may have stored the last row sent: {answer['error']}"
     return None if answer["error"] is None else str(answer["error"])
 
 
-def _keep(file: Path, rest: str) -> None:
+def _mark_replayed(file: Path, rest: str) -> None:
     """Moves the file to ``.replayed`` and keeps the unsent rows under the original name."""
-    os.link(file, _replayed_name(file))
-    # Hadoop keeps a checksum beside a local file, and would refuse to read what does not fit it.
+    os.link(file, unused_name(file, REPLAYED))
+    # Hadoop keeps a checksum beside a local file, and would refuse to read the changed file.
     file.with_name(f".{file.name}.crc").unlink(missing_ok=True)
     if not rest:
         file.unlink()
@@ -245,19 +235,12 @@ def _keep(file: Path, rest: str) -> None:
     temporary.replace(file)
 
 
-def _replayed_name(file: Path) -> Path:
-    n = 0
-    while (name := file.with_name(f"{file.name}{REPLAYED}" + (f".{n}" if n else ""))).exists():
-        n += 1
-    return name
-
-
 def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
-    """Makes a slot of the frames and has the engine drain it; what the server refuses again it keeps aside."""
+    """Drains the frames from a temporary slot. Frames that are refused again keep their files."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    place = Path(tempfile.mkdtemp(prefix=".replay-", dir=letters[0].file.parent))
+    scratch = Path(tempfile.mkdtemp(prefix=".replay-", dir=letters[0].file.parent))
     try:
-        slot = place / "replay"
+        slot = scratch / "replay"
         slot.mkdir(mode=0o700)
         (slot / ".lock").touch()
         for fsn, letter in enumerate(letters):
@@ -267,19 +250,19 @@ def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
         )
         outcomes = []
         for fsn, letter in enumerate(letters):
-            refused = place / _REJECTED / f"replay-{fsn:016x}.txt"
+            refused = scratch / _REJECTED / f"replay-{fsn:016x}.txt"
             if refused.exists():
                 why = refused.read_text("utf-8", "replace").strip()
             elif fsn > report["acked_fsn"]:
                 why = str(report["error"] or "not acknowledged")
             else:
-                letter.file.rename(_replayed_name(letter.file))
+                letter.file.rename(unused_name(letter.file, REPLAYED))
                 outcomes.append(Replay(str(letter.file), letter.rows))
                 continue
             outcomes.append(Replay(str(letter.file), 0, [why]))
         return outcomes
     finally:
-        shutil.rmtree(place)
+        shutil.rmtree(scratch)
 
 
 def _write_segment(slot: Path, fsn: int, message: bytes) -> None:

@@ -9,13 +9,14 @@ import shutil
 import stat
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import asdict, dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
 from questdb_sf import _engine, _jvm, _side_files, _times, slots
+from questdb_sf._version import MIN_JAVA
 from questdb_sf.errors import SetupError
 
 OK = "ok"
@@ -27,9 +28,8 @@ _NETWORK = re.compile(r"nfs\d?|cifs|smb\d|smbfs|afs|ceph|lustre|9p|beegfs|gluste
 _TEMPORARY = ("tmpfs", "ramfs", "overlay", "overlayfs")
 _MINUTES_UNADOPTED = 5
 _MARKER = ".questdb-sf"
-_LEAST_JAVA = 17
 _ESCAPED = re.compile(r"\\(.)")
-_MEANT = {"n": "\n", "r": "\r"}
+_ESCAPES = {"n": "\n", "r": "\r"}
 _SPARK = re.compile(r"3\.5\.|4\.")
 
 
@@ -91,9 +91,9 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
     if not (root / _MARKER).exists():
         foreign = [r.slot for r in reports if r.segments]
         hint = (
-            f"; {foreign[0]} in it is another program's slot, which `questdb-sf slots list` shows"
+            f"; {foreign[0]} is another program's slot; see `questdb-sf slots list`"
             if foreign
-            else sf_dir_hint(root) or "; give the directory that the option sf_dir names"
+            else sf_dir_hint(root) or "; pass the value of the sf_dir option"
         )
         raise slots.SlotUnreadable(f"{root} is not an sf_dir: it has no {_MARKER}{hint}")
     live = [r for r in reports if not _is_quarantined(r)]
@@ -106,7 +106,6 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
         unreadable_slots=sum(r.verdict == slots.UNREADABLE for r in reports),
     )
     diagnosis.findings += _directory_findings(root, diagnosis)
-    diagnosis.findings += _access_findings(root)
     for report in reports:
         diagnosis.findings += _slot_findings(root / report.slot, report)
     diagnosis.findings += _rejected(root)
@@ -123,12 +122,12 @@ def _java() -> Finding:
         java = _engine.java()
     except SetupError as error:
         return Finding(WARNING, "Java", "not found", error.message)
-    done = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)
-    said = re.search(r'version "(\d+)(?:\.(\d+))?[^"]*"', done.stderr)
-    version = said[0].split('"')[1] if said else "of an unknown version"
-    major = int(said[1]) if said else 0
-    if major < _LEAST_JAVA:
-        todo = f"install Java {_LEAST_JAVA} or later, and set JAVA_HOME to it"
+    result = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)
+    match = re.search(r'version "(\d+)(?:\.(\d+))?[^"]*"', result.stderr)
+    version = match[0].split('"')[1] if match else "of an unknown version"
+    major = int(match[1]) if match else 0
+    if major < MIN_JAVA:
+        todo = f"install Java {MIN_JAVA} or later, and set JAVA_HOME to it"
         return Finding(ACTION, "Java", f"{java} is {version}", todo)
     return Finding(OK, "Java", f"{version}, {java}")
 
@@ -137,11 +136,11 @@ def _pyspark() -> Finding:
     try:
         version = importlib.metadata.version("pyspark")
     except importlib.metadata.PackageNotFoundError:
-        todo = "pip install 'questdb-sf[spark]', unless Spark is installed in another way"
-        return Finding(WARNING, "pyspark", "is not installed in this Python", todo)
+        todo = "pip install 'questdb-sf[spark]', unless Spark is installed separately"
+        return Finding(WARNING, "pyspark", "is not installed in this environment", todo)
     if not _SPARK.match(version):
-        todo = "install one of 3.5 to 4"
-        return Finding(ACTION, "pyspark", f"{version} does not run with this version", todo)
+        todo = "install pyspark 3.5 or 4.x"
+        return Finding(ACTION, "pyspark", f"{version} is not supported", todo)
     return Finding(OK, "pyspark", version)
 
 
@@ -178,45 +177,19 @@ def file_system(path: Path) -> str:
     return max(above, key=lambda m: len(m[1]))[2] if above else "unknown"
 
 
-def _directory_findings(root: Path, diagnosis: Diagnosis) -> list[Finding]:
-    found = []
-    about = str(root)
-    kind = diagnosis.file_system
+def _directory_findings(root: Path, diagnosis: Diagnosis) -> Iterator[Finding]:
+    about, kind = str(root), diagnosis.file_system
     if _NETWORK.fullmatch(kind):
-        found.append(
-            Finding(
-                ACTION,
-                about,
-                f"it is on a network file system ({kind})",
-                "use a local disk for sf_dir",
-            )
-        )
+        what = f"is on a network file system ({kind})"
+        yield Finding(ACTION, about, what, "use a local disk for sf_dir")
     elif kind in _TEMPORARY:
-        found.append(
-            Finding(
-                WARNING,
-                about,
-                f"it is on {kind}, which does not outlive this host or container",
-                "use a disk that does for sf_dir",
-            )
-        )
+        what = f"is on {kind}, which does not outlive this host or container"
+        yield Finding(WARNING, about, what, "use a persistent disk for sf_dir")
     if diagnosis.free_bytes < _MIN_FREE_BYTES:
-        found.append(
-            Finding(
-                ACTION,
-                about,
-                f"{diagnosis.free_bytes >> 20} MiB are free; below sf_min_free_bytes (default 1g) no segment is made",
-                "make room, or bring the server back so that slots empty",
-            )
-        )
-    return found
-
-
-def _access_findings(root: Path) -> list[Finding]:
-    if not root.stat().st_mode & stat.S_IROTH:
-        return []
-    what = "every user of the host can read it, and rows are in it"
-    return [Finding(WARNING, str(root), what, f"chmod o= {root}")]
+        what = f"only {diagnosis.free_bytes >> 20} MiB free; no segment is created below sf_min_free_bytes (default 1g)"
+        yield Finding(ACTION, about, what, "free some space, or restore the server so slots drain")
+    if root.stat().st_mode & stat.S_IROTH:
+        yield Finding(WARNING, about, "contains rows and is world-readable", f"chmod o= {root}")
 
 
 def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
@@ -224,111 +197,84 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
     waiting = report.waiting
     if report.verdict == slots.UNREADABLE:
         todo = "run this as the application's user or as root; move anything that is not part of a slot out of sf_dir"
-        return [Finding(ACTION, name, f"cannot be looked at: {report.reason}", todo)]
+        return [Finding(ACTION, name, f"cannot be read: {report.reason}", todo)]
     if _is_quarantined(report):
-        return [
-            Finding(
-                WARNING,
-                name,
-                f"is set aside; {waiting} frames in it will not be sent",
-                f"questdb-sf slots extract {slot} FILE, then delete it",
-            )
-        ]
+        what = f"is quarantined; its {waiting} frames will not be sent"
+        todo = f"questdb-sf slots extract {slot} FILE, then delete it"
+        return [Finding(WARNING, name, what, todo)]
     if report.held:
         return [_in_use(slot, report)]
     if report.newer and (waiting or report.verdict == slots.REFUSED):
-        what = f"is of a newer format ({report.newer}) and is not sent; {waiting} frames in it wait"
+        what = f"has a newer format ({report.newer}) and cannot be sent; {waiting} frames pending"
         todo = f"drain it with the program that wrote it; questdb-sf slots extract {slot} FILE saves its rows"
         return [Finding(ACTION, name, what, todo)]
     if report.verdict == slots.REFUSED:
         todo = f"questdb-sf slots extract {slot} FILE, then questdb-sf slots repair {slot}"
         return [Finding(ACTION, name, f"is refused: {report.reason}", todo)]
     if report.failed is not None:
-        return [
-            Finding(
-                ACTION,
-                name,
-                f"was given up with {waiting} frames: {report.failed or '(no reason given)'}",
-                f"fix the cause, then questdb-sf slots clear-failed {slot}",
-            )
-        ]
+        what = f"failed with {waiting} frames pending: {report.failed or '(no reason given)'}"
+        todo = f"fix the cause, then questdb-sf slots clear-failed {slot}"
+        return [Finding(ACTION, name, what, todo)]
     if not waiting:
-        return [*_missing(report), Finding(OK, name, "holds nothing that waits")]
+        return [*_missing(report), Finding(OK, name, "has no pending frames")]
     return [*_missing(report), _waiting(slot, report, waiting)]
 
 
 def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
     """Describes a slot in use, including any outage that its process recorded."""
-    use = f"is in use by PID {report.pid or '?'}; {report.waiting} frames wait"
+    use = f"is in use by PID {report.pid or '?'}; {report.waiting} frames pending"
     outage = _properties(slot / ".outage")
     if not outage:
         return Finding(OK, report.slot, use)
     server = outage.get("host", "?")
-    todo = f"bring {server} back (questdb-sf check {server}): the rows wait in the slot until it takes them"
+    todo = f"bring {server} back (questdb-sf check {server}); the rows stay in the slot until then"
     return Finding(ACTION, report.slot, f"{use}, {_describe_outage(outage)}", todo)
 
 
 def _describe_outage(outage: dict[str, str]) -> str:
     """Formats the content of an ``.outage`` file."""
     now = datetime.now(timezone.utc)
-    waits = _times.ago(outage.get("waiting_since"), now)
+    age = _times.ago(outage.get("waiting_since"), now)
     since = _times.clock(outage.get("since"))
     attempts = outage.get("attempts", "0")
     tried = "" if attempts == "0" else f", {attempts} attempts"
     state = outage.get("state", "?").lower().replace("ok", "connected, no acknowledgement")
     return (
-        f"the oldest for {waits}: {state}, server {outage.get('host', '?')}, since {since}{tried}: "
-        f"{outage.get('cause', '?')} (noted at {_times.clock(outage.get('noted_at'))})"
+        f"the oldest for {age}: {state}, server {outage.get('host', '?')}, since {since}{tried}: "
+        f"{outage.get('cause', '?')} (as of {_times.clock(outage.get('noted_at'))})"
     )
 
 
 def _missing(report: slots.SlotReport) -> list[Finding]:
-    todo = (
-        "compare the rows in QuestDB with their source: nobody knows whether these frames arrived"
-    )
+    todo = "compare the rows in QuestDB with their source: these frames may not have arrived"
     return [Finding(WARNING, report.slot, str(frames), todo) for frames in report.missing]
 
 
 def _waiting(slot: Path, report: slots.SlotReport, waiting: int) -> Finding:
     target = _properties(slot / ".target")
     minutes = (time.time() - max(p.stat().st_mtime for p in slot.glob("*.sfa"))) / 60
-    what = (
-        f"{waiting} frames wait and nobody holds the slot; last written {minutes:.0f} minutes ago"
-    )
+    what = f"{waiting} frames pending and no process holds the slot; last written {minutes:.0f} minutes ago"
     drain = f"questdb-sf slots drain {slot} with a connect string in QDB_CLIENT_CONF"
     if not target:
-        return Finding(
-            ACTION,
-            report.slot,
-            what + "; it does not say for which server (no .target)",
-            f"{drain}, and --any-target",
-        )
+        what += "; its server is unknown (no .target)"
+        return Finding(ACTION, report.slot, what, f"{drain}, and --any-target")
     what += f"; for {target.get('hosts', '?')} (user {target.get('user', '?')})"
     if error := _side_files.read_text(slot / ".last_error"):
         what += f"; last error: {error}"
     if outage := _properties(slot / ".outage"):
-        what += f"; its process noted {_describe_outage(outage)}"
+        what += f"; last recorded outage: {_describe_outage(outage)}"
     level = ACTION if minutes >= _MINUTES_UNADOPTED else WARNING
-    return Finding(
-        level,
-        report.slot,
-        what,
-        f"start a query with this sf_dir, sender_id and server on this host, or {drain}",
-    )
+    todo = f"start a query with this sf_dir, sender_id and server on this host, or {drain}"
+    return Finding(level, report.slot, what, todo)
 
 
 def _rejected(root: Path) -> list[Finding]:
     kept = sorted((root / ".rejected").glob("*.qwp"))
     if not kept:
         return []
-    return [
-        Finding(
-            WARNING,
-            ".rejected",
-            f"{len(kept)} frames that the server refused are kept here, the reason beside each",
-            f"questdb-sf dlq list {root}; when the cause is fixed, questdb-sf dlq replay {root} --to HOST:PORT",
-        )
-    ]
+    what = f"{len(kept)} frames were refused by the server and saved here with the reasons"
+    todo = f"questdb-sf dlq list {root}; when the cause is fixed, questdb-sf dlq replay {root} --to HOST:PORT"
+    return [Finding(WARNING, ".rejected", what, todo)]
 
 
 def _is_quarantined(report: slots.SlotReport) -> bool:
@@ -338,4 +284,4 @@ def _is_quarantined(report: slots.SlotReport) -> bool:
 def _properties(path: Path) -> dict[str, str]:
     text = _side_files.read_text(path) or ""
     pairs = (line.split("=", 1) for line in text.splitlines() if "=" in line)
-    return {key: _ESCAPED.sub(lambda m: _MEANT.get(m[1], m[1]), value) for key, value in pairs}
+    return {key: _ESCAPED.sub(lambda m: _ESCAPES.get(m[1], m[1]), value) for key, value in pairs}

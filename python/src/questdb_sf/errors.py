@@ -146,7 +146,7 @@ class DeliveryError(QuestDBSfError):
 
 
 class TableError(QuestDBSfError):
-    """The table is not there, or does not fit."""
+    """The table does not exist, or does not match the rows."""
 
     codes = frozenset({ErrorCode.TABLE_MISSING, ErrorCode.TABLE_MISMATCH})
 
@@ -160,7 +160,7 @@ class UseError(QuestDBSfError):
 
 
 class SetupError(QuestDBSfError):
-    """Something is not installed, or in another version; the message says what to do."""
+    """A dependency is missing or has the wrong version; the message says what to do."""
 
     codes = frozenset(
         {

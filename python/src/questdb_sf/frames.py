@@ -1,4 +1,4 @@
-"""QWP messages, decoded to plain Python values: a second reading of the wire format beside the JVM's.
+"""QWP messages, decoded to plain Python values: an implementation independent of the JVM's.
 
 For tools and tests. Pure standard library, strict: what is not a message raises :class:`MalformedMessage` with
 the offset, and every size is checked before anything is allocated. Nothing about files or segments comes in here.
@@ -137,10 +137,12 @@ def decode_dictionary(message: bytes, symbols: list[str]) -> int:
     :raises MalformedMessage: if the section is invalid
     """
     if len(message) > HEADER_BYTES and message[5] & FLAG_DELTA_SYMBOLS:
-        decoder = _Decoder(message, symbols)
-        decoder._pos = HEADER_BYTES
-        return decoder._dictionary()[0]
+        return _Decoder(message, symbols)._dictionary()[0]
     return 0
+
+
+def _malformed(offset: int, problem: str) -> MalformedMessage:
+    return MalformedMessage(f"offset {offset}: {problem}")
 
 
 def _json_value(value: Any) -> Any:
@@ -154,54 +156,38 @@ def _json_value(value: Any) -> Any:
 class _Decoder:
     def __init__(self, data: bytes, symbols: list[str]) -> None:
         self._data = data
-        self._pos = 0
+        self._pos = HEADER_BYTES
         self._symbols = symbols
         self._gorilla = False
         self._shared_symbols = True
 
     def message(self) -> Message:
         if len(self._data) < HEADER_BYTES:
-            raise MalformedMessage(
-                f"a message has at least {HEADER_BYTES} bytes, this one {len(self._data)}"
-            )
+            raise MalformedMessage(f"expected at least {HEADER_BYTES} bytes, got {len(self._data)}")
         magic, version, flags, table_count, payload = struct.unpack_from("<4sBBHI", self._data)
         if magic != MAGIC:
-            raise MalformedMessage(f"offset 0: magic is {magic.hex()}, not {MAGIC.hex()} (QWP1)")
+            raise _malformed(0, f"magic is {magic.hex()}, not {MAGIC.hex()} (QWP1)")
         if version != 1:
-            raise MalformedMessage(f"offset 4: version {version}; this reader knows version 1")
+            raise _malformed(4, f"version {version}; only version 1 is supported")
         if flags & ~_KNOWN_FLAGS:
-            raise MalformedMessage(f"offset 5: unknown flags 0x{flags & ~_KNOWN_FLAGS:02x}")
-        if payload != len(self._data) - HEADER_BYTES:
-            raise MalformedMessage(
-                f"offset 8: payload length {payload}, but {len(self._data) - HEADER_BYTES} bytes follow"
-            )
-        self._pos = HEADER_BYTES
+            raise _malformed(5, f"unknown flags 0x{flags & ~_KNOWN_FLAGS:02x}")
+        if payload != self._left():
+            raise _malformed(8, f"payload length {payload}, but {self._left()} bytes follow")
         self._gorilla = bool(flags & FLAG_GORILLA)
         self._shared_symbols = bool(flags & FLAG_DELTA_SYMBOLS)
-        delta_start: int | None = None
-        delta: list[str] = []
-        if flags & FLAG_DELTA_SYMBOLS:
-            delta_start, delta = self._dictionary()
+        delta_start, delta = self._dictionary() if self._shared_symbols else (None, [])
         tables = [self._table() for _ in range(table_count)]
-        if self._pos != len(self._data):
-            raise MalformedMessage(
-                f"offset {self._pos}: {len(self._data) - self._pos} bytes after the last table"
-            )
+        if self._left():
+            raise _malformed(self._pos, f"{self._left()} bytes after the last table")
         return Message(flags, delta_start, delta, tables)
 
     def _dictionary(self) -> tuple[int, list[str]]:
         at = self._pos
         start = self._varint()
-        count = self._varint()
-        if count > len(self._data) - self._pos:
-            raise MalformedMessage(
-                f"offset {at}: {count} dictionary entries do not fit the message"
-            )
-        delta = [self._text() for _ in range(count)]
+        delta = self._entries(at)
+        count = len(delta)
         if start + count > MAX_SYMBOLS:
-            raise MalformedMessage(
-                f"offset {at}: dictionary up to id {start + count}, at most {MAX_SYMBOLS}"
-            )
+            raise _malformed(at, f"dictionary up to id {start + count}, at most {MAX_SYMBOLS}")
         known = self._symbols
         # A reader of one frame alone (a tool) may lack what came before: keep the ids, leave the texts unknown.
         known.extend(_UNKNOWN for _ in range(start + count - len(known)))
@@ -210,55 +196,40 @@ class _Decoder:
 
     def _table(self) -> Table:
         name = self._name(empty_ok=False)
+        rows = self._count(MAX_ROWS, f"rows in table {name!r}")
         at = self._pos
-        rows = self._varint()
-        if rows > MAX_ROWS:
-            raise MalformedMessage(
-                f"offset {at}: {rows} rows in table {name!r}, at most {MAX_ROWS}"
-            )
-        at = self._pos
-        count = self._varint()
-        if count > MAX_COLUMNS:
-            raise MalformedMessage(
-                f"offset {at}: {count} columns in table {name!r}, at most {MAX_COLUMNS}"
-            )
+        count = self._count(MAX_COLUMNS, f"columns in table {name!r}")
         columns: list[tuple[str, int]] = []
         for _ in range(count):
             column = self._name(empty_ok=True)
             at = self._pos
             code = self._take(1)[0]
             if code not in TYPE_NAMES:
-                raise MalformedMessage(
-                    f"offset {at}: column {column!r} has unknown type 0x{code:02x}"
-                )
+                raise _malformed(at, f"column {column!r} has unknown type 0x{code:02x}")
             columns.append((column, code))
         if rows and not columns:
-            raise MalformedMessage(f"offset {at}: {rows} rows without columns in table {name!r}")
+            raise _malformed(at, f"{rows} rows without columns in table {name!r}")
         values = [self._column(code, rows) for _, code in columns]
         labels = [column or DESIGNATED for column, _ in columns]
         data = [dict(zip(labels, row, strict=True)) for row in zip(*values, strict=True)]
         return Table(name, rows, [(c, TYPE_NAMES[code]) for c, code in columns], data)
 
     def _column(self, code: int, rows: int) -> list[Any]:
-        bitmap = b""
         null_flag = self._take(1)[0]
-        if null_flag:
-            bitmap = self._take((rows + 7) // 8)
-            absent = [bool(bitmap[i >> 3] >> (i & 7) & 1) for i in range(rows)]
-        else:
-            absent = [False] * rows
+        absent = self._booleans(rows, False) if null_flag else [False] * rows
         present = rows - sum(absent)
         values = iter(_READERS[TYPE_NAMES[code]](self, present, not null_flag))
-        return [None if gone else next(values) for gone in absent]
+        return [None if is_null else next(values) for is_null in absent]
 
     # -- primitives
+
+    def _left(self) -> int:
+        return len(self._data) - self._pos
 
     def _take(self, count: int) -> bytes:
         end = self._pos + count
         if end > len(self._data):
-            raise MalformedMessage(
-                f"offset {self._pos}: {count} bytes wanted, {len(self._data) - self._pos} left"
-            )
+            raise _malformed(self._pos, f"{count} bytes needed, {self._left()} left")
         chunk = self._data[self._pos : end]
         self._pos = end
         return chunk
@@ -272,7 +243,20 @@ class _Decoder:
                 if value > 0x7FFFFFFFFFFFFFFF:
                     break
                 return value
-        raise MalformedMessage(f"offset {at}: a varint of more than 63 bits")
+        raise _malformed(at, "a varint of more than 63 bits")
+
+    def _count(self, limit: int, what: str) -> int:
+        at = self._pos
+        count = self._varint()
+        if count > limit:
+            raise _malformed(at, f"{count} {what}, at most {limit}")
+        return count
+
+    def _entries(self, at: int) -> list[str]:
+        count = self._varint()
+        if count > self._left():
+            raise _malformed(at, f"{count} dictionary entries do not fit the message")
+        return [self._text() for _ in range(count)]
 
     def _text(self) -> str:
         at = self._pos
@@ -280,16 +264,14 @@ class _Decoder:
         try:
             return raw.decode("utf-8")
         except UnicodeDecodeError as error:
-            raise MalformedMessage(f"offset {at}: not UTF-8 ({error.reason})") from error
+            raise _malformed(at, f"not UTF-8 ({error.reason})") from error
 
     def _name(self, *, empty_ok: bool) -> str:
         at = self._pos
         name = self._text()
         size = len(name.encode("utf-8"))
         if size > MAX_NAME_BYTES or (not size and not empty_ok):
-            raise MalformedMessage(
-                f"offset {at}: a name of {size} bytes, 1 to {MAX_NAME_BYTES} allowed"
-            )
+            raise _malformed(at, f"a name of {size} bytes, 1 to {MAX_NAME_BYTES} allowed")
         return name
 
     def _unpack(self, letter: str, count: int) -> list[Any]:
@@ -317,19 +299,14 @@ class _Decoder:
 
     def _own_symbols(self, count: int) -> list[str]:
         """Values of a column that brings its own dictionary."""
-        at = self._pos
-        size = self._varint()
-        if size > len(self._data) - self._pos:
-            raise MalformedMessage(f"offset {at}: {size} dictionary entries do not fit the message")
-        texts = [self._text() for _ in range(size)]
+        texts = self._entries(self._pos)
+        size = len(texts)
         out: list[str] = []
         for _ in range(count):
             at = self._pos
             symbol = self._varint()
             if symbol >= size:
-                raise MalformedMessage(
-                    f"offset {at}: symbol id {symbol}, the column's dictionary has {size}"
-                )
+                raise _malformed(at, f"symbol id {symbol}, the column's dictionary has {size}")
             out.append(texts[symbol])
         return out
 
@@ -344,7 +321,7 @@ class _Decoder:
         if encoding == 0:
             return self._unpack("q", count)
         if encoding != 1 or count < 3:
-            raise MalformedMessage(f"offset {at}: timestamp encoding {encoding} for {count} values")
+            raise _malformed(at, f"timestamp encoding {encoding} for {count} values")
         return self._gorilla_values(count)
 
     def _gorilla_values(self, count: int) -> list[int]:
@@ -352,12 +329,10 @@ class _Decoder:
         values, delta, bits = [first, second], second - first, _Bits(self._data, self._pos)
         while len(values) < count:
             width = 0
-            for prefix, candidate in enumerate((7, 9, 12, 32), 1):
+            for candidate in (7, 9, 12, 32):
                 if not bits.take(1):
                     break
                 width = candidate
-                if prefix == 4:
-                    break
             # prefix 0b0: no change; 0b01, 0b011, 0b0111 end in a zero bit, 0b1111 does not
             if width:
                 raw = bits.take(width)
@@ -388,7 +363,7 @@ class _Decoder:
         at = self._pos
         precision = self._varint()
         if not 1 <= precision <= 60:
-            raise MalformedMessage(f"offset {at}: geohash precision {precision}, 1 to 60 allowed")
+            raise _malformed(at, f"geohash precision {precision}, 1 to 60 allowed")
         width = (precision + 7) // 8
         out: list[Any] = []
         for _ in range(count):
@@ -405,13 +380,13 @@ class _Decoder:
         try:
             return [raw.decode("utf-8") for raw in self._blobs(count)]
         except UnicodeDecodeError as error:
-            raise MalformedMessage(f"offset {at}: a VARCHAR that is not UTF-8") from error
+            raise _malformed(at, "a VARCHAR that is not UTF-8") from error
 
     def _blobs(self, count: int) -> list[bytes]:
         at = self._pos
         offsets = self._unpack("I", count + 1)
         if offsets[0] or any(a > b for a, b in pairwise(offsets)):
-            raise MalformedMessage(f"offset {at}: value offsets do not start at 0 or go back")
+            raise _malformed(at, "value offsets must start at 0 and never decrease")
         body = self._take(offsets[-1])
         return [body[a:b] for a, b in pairwise(offsets)]
 
@@ -421,11 +396,11 @@ class _Decoder:
             at = self._pos
             dimensions = self._take(1)[0]
             if not 1 <= dimensions <= 32:
-                raise MalformedMessage(f"offset {at}: an array of {dimensions} dimensions")
+                raise _malformed(at, f"an array of {dimensions} dimensions")
             shape = self._unpack("I", dimensions)
             size = math.prod(shape)
-            if size * 8 > len(self._data) - self._pos:
-                raise MalformedMessage(f"offset {at}: an array of shape {shape} does not fit")
+            if size * 8 > self._left():
+                raise _malformed(at, f"an array of shape {shape} does not fit")
             out.append({"shape": shape, "data": self._unpack(letter, size)})
         return out
 
@@ -433,7 +408,7 @@ class _Decoder:
         at = self._pos
         scale = self._take(1)[0]
         if scale > 76:
-            raise MalformedMessage(f"offset {at}: decimal scale {scale}, at most 76")
+            raise _malformed(at, f"decimal scale {scale}, at most 76")
         out = []
         for _ in range(count):
             unscaled = int.from_bytes(self._take(width), "little", signed=True)
@@ -453,7 +428,7 @@ class _Bits:
 
     def take(self, count: int) -> int:
         if self._bit + count > len(self._data) * 8:
-            raise MalformedMessage(f"offset {self._bit // 8}: the timestamp bit stream ends early")
+            raise _malformed(self._bit // 8, "the timestamp bit stream ends early")
         value = 0
         for i in range(count):
             value |= (self._data[self._bit >> 3] >> (self._bit & 7) & 1) << i

@@ -20,7 +20,6 @@ import math
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
-from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf._jvm import Jvm, jvm
@@ -85,12 +84,12 @@ class Sender:
         self._jvm: Jvm = jvm()
         self._lock = threading.RLock()
         self._closed = False
-        self._rows_gathered = False
+        self._rows_buffered = False
         self._handler_failures = 0
         self._cells = RowCells(self._jvm)
         self._writer: Any = None
         self._sender: Any = self._jvm.call(lambda: self._open(connect_string, on_error))
-        self._jvm.opened(self)
+        self._jvm.close_at_exit(self)
 
     def _open(self, connect_string: str, on_error: ErrorHandler | None) -> Any:
         config = self._jvm.sender_config.parse(connect_string)
@@ -148,7 +147,7 @@ class Sender:
                 self._sender.cancelRow()
                 raise
             # Auto-flush is here: the row is kept whatever happens.
-            self._rows_gathered = True
+            self._rows_buffered = True
 
     def write(
         self,
@@ -168,8 +167,8 @@ class Sender:
         :param data: pyarrow Table or RecordBatch, pandas DataFrame (a named index becomes columns, an index of integers
             without a name is left out, any other must be named), or anything with ``__arrow_c_stream__``
         :param table: name of the table
-        :param timestamp: column with the designated timestamp, without nulls; ``None`` lets the server give its own
-        :param symbols: columns of texts that become SYMBOL; ``"auto"``: those that are dictionary-encoded
+        :param timestamp: column with the designated timestamp, without nulls; ``None`` lets the server assign it
+        :param symbols: string columns that become SYMBOL; ``"auto"``: those that are dictionary-encoded
         :param types: QuestDB types of columns by name to override the defaults, such as
             ``{"id": "UUID", "flags": "SHORT", "day": "DATE"}``
         :param zero_for_null: columns of booleans or integers whose nulls become false or 0; QuestDB has no null in
@@ -184,15 +183,15 @@ class Sender:
         with self._writing():
             check_table(table)
             choices = _arrow.ColumnChoices(timestamp, symbols, types or {}, zero_for_null)
-            whole = _arrow.as_table(data, table)
-            plan = _arrow.TablePlan(self._jvm, table, whole.schema, choices)
-            if self._rows_gathered:
-                # What was written before stays before.
+            arrow_table = _arrow.as_table(data, table)
+            plan = _arrow.TablePlan(self._jvm, table, arrow_table.schema, choices)
+            if self._rows_buffered:
+                # Keep the order: buffered rows go first.
                 self.flush()
             if self._writer is None:
                 self._writer = self._jvm.arrow_writer(self._sender)
             written = 0
-            for batch in plan.batches(whole):
+            for batch in plan.batches(arrow_table):
                 written += self._write_batch(plan, batch, table, written)
             return written
 
@@ -216,7 +215,7 @@ class Sender:
         """
         with self._writing():
             newest = int(self._jvm.call(self._sender.flush))
-            self._rows_gathered = False
+            self._rows_buffered = False
             return newest
 
     def drain(self, timeout: float) -> bool:
@@ -274,20 +273,14 @@ class Sender:
     def __enter__(self) -> Sender:
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
-        if error is None:
-            self.close()
-            return
+    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         try:
             self.close()
         except QuestDBSfError as second:
-            # The first error is the one to be seen.
-            LOG.warning("while the sender was closed after an error: %s", second)
+            if error is None:
+                raise
+            # Do not mask the first error.
+            LOG.warning("failed to close the sender after an earlier error: %s", second)
 
     @contextmanager
     def _writing(self) -> Iterator[None]:

@@ -22,7 +22,7 @@ from questdb_sf import _engine, _judge, _side_files, frames, slots
 from questdb_sf._side_files import Witness
 
 FAILED = ".failed"
-_SIBLINGS = ".slot-locks"
+_LOCK_DIR = ".slot-locks"
 
 
 class SlotHeld(slots.SlotUnreadable):
@@ -62,10 +62,10 @@ def held(slot: str | os.PathLike[str]) -> Iterator[Path]:
             f"{directory} belongs to user id {owner}, who could not open files that root writes; run this command as "
             "that user"
         )
-    siblings = directory.parent / _SIBLINGS
-    siblings.mkdir(exist_ok=True)
+    lock_dir = directory.parent / _LOCK_DIR
+    lock_dir.mkdir(exist_ok=True)
     with ExitStack() as stack:
-        for file in (siblings / f"{directory.name}.lock", directory / ".lock"):
+        for file in (lock_dir / f"{directory.name}.lock", directory / ".lock"):
             stack.enter_context(_locked(file, directory))
         yield directory
 
@@ -81,11 +81,11 @@ def _locked(file: Path, slot: Path) -> Iterator[None]:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             _, pid = slots.lock_holder(slot)
-            who = f"process {pid}" if pid else "a running process"
-            raise SlotHeld(f"slot {slot} is held by {who}: end it first, or wait") from None
+            holder = f"process {pid}" if pid else "a running process"
+            raise SlotHeld(f"slot {slot} is held by {holder}; stop it first, or wait") from None
         locked, named = os.fstat(descriptor), file.stat()
         if (locked.st_dev, locked.st_ino) != (named.st_dev, named.st_ino):
-            raise SlotHeld(f"slot {slot} was taken by another process just now")
+            raise SlotHeld(f"slot {slot} was just locked by another process")
         _pid_file(file).write_text(f"{os.getpid()}\n")
         yield
     finally:
@@ -159,7 +159,7 @@ def plan_repair(slot: str | os.PathLike[str]) -> RepairPlan:
     found = [slots.scan(directory / n) for n in names if n.endswith(slots.SEGMENT_SUFFIX)]
     if report.format != 1 or any(s.newer for s in found):
         raise NotRepairable(
-            f"slot {directory} is of a newer format: drain it with the program that wrote it"
+            f"slot {directory} has a newer format: drain it with the program that wrote it"
         )
     return _Planner(directory, found).plan()
 
@@ -175,7 +175,7 @@ class _Planner:
         clues = slots.clues(directory, sorted(path.name for path in directory.iterdir()))
         self._refusal = _judge.judge(found, clues).refusal
         self._head = clues.witness.head if clues.witness else None
-        # How many frames lie behind a hole is not known: then the watermark is believed.
+        # The number of frames after a hole is unknown, so trust the watermark.
         plausible = any(s.hole or s.last_fsn >= clues.acked for s in self._framed[-1:])
         self._acked = clues.acked if plausible else -1
         self._released = clues.released if plausible else -1
@@ -206,27 +206,27 @@ class _Planner:
         live = []
         for segment, following in zip_longest(self._framed, self._framed[1:]):
             if segment.hole and following and following.base_fsn <= self._acked + 1:
-                self._set_aside(segment, f"{segment.file} is damaged, and wholly acknowledged")
+                self._set_aside(segment, f"{segment.file} is damaged but fully acknowledged")
             elif segment.hole or segment.last_fsn > self._acked or following is None:
                 live.append(segment)
         return live
 
     def _marks(self, kept: list[slots.Segment]) -> Witness:
-        """What the slot holds from now on. Where the FSNs themselves are in doubt, all of it is sent again."""
+        """The witness of the repaired slot. If the FSNs are unreliable, all frames are sent again."""
         base, last = kept[0].base_fsn, kept[-1].last_fsn
         proven = bool(self._result.aside or self._result.cut)
-        there = self._head is None or any(s.base_fsn == self._head for s in self._framed)
-        acked = max(self._acked, base - 1) if proven and there else base - 1
+        head_present = self._head is None or any(s.base_fsn == self._head for s in self._framed)
+        acked = max(self._acked, base - 1) if proven and head_present else base - 1
         return Witness(acked, base, last, last)
 
     def _contiguous(self, live: list[slots.Segment]) -> list[slots.Segment]:
         kept: list[slots.Segment] = []
-        whole = True
+        intact = True
         for segment in live:
-            if not whole:
-                self._set_aside(segment, f"{segment.file} lies behind the damage")
+            if not intact:
+                self._set_aside(segment, f"{segment.file} comes after the damage")
             elif kept and segment.base_fsn != kept[-1].last_fsn + 1:
-                whole = False
+                intact = False
                 self._cut(kept[-1], damaged=False)
                 self._set_aside(
                     segment,
@@ -235,7 +235,7 @@ class _Planner:
             else:
                 kept.append(segment)
                 if segment.hole:
-                    whole = False
+                    intact = False
                     self._cut(segment, damaged=True)
         return kept
 
@@ -244,8 +244,8 @@ class _Planner:
         if damaged or segment.torn_bytes:
             self._result.cut[segment.file] = segment.valid_end
             self._result.given_up.append(
-                f"{segment.file} is damaged from offset {segment.valid_end} (FSN {segment.last_fsn + 1}) on: "
-                f"{_contents(segment.behind)} behind it"
+                f"{segment.file} is damaged at offset {segment.valid_end} (FSN {segment.last_fsn + 1}): "
+                f"{_contents(segment.behind)} after it"
             )
 
     def _set_aside(self, segment: slots.Segment, why: str) -> None:
@@ -268,11 +268,11 @@ def repair(slot: str | os.PathLike[str]) -> RepairPlan:
         if not plan.given_up:
             return plan
         for name in sorted({*plan.aside, *plan.cut}):
-            _copy_aside(directory / name)
+            _back_up(directory / name)
         _force(directory)
         if plan.marks is not None:
             _write_marks(directory, plan.marks)
-        # From the end on: a repair that is cut off leaves a slot that can be repaired again.
+        # Delete in reverse, so that an interrupted repair leaves a slot that can be repaired again.
         for name in reversed(plan.aside):
             (directory / name).unlink()
         if plan.marks is None:
@@ -287,19 +287,22 @@ def repair(slot: str | os.PathLike[str]) -> RepairPlan:
     return plan
 
 
-def _copy_aside(file: Path) -> None:
+def unused_name(file: Path, suffix: str) -> Path:
+    """Appends a suffix to a file's name, and a number if that name is taken."""
     n = 0
-    while True:
-        copy = file.with_name(f"{file.name}{slots.CORRUPT_SUFFIX}" + (f".{n}" if n else ""))
-        if not copy.exists():
-            break
+    while (name := file.with_name(f"{file.name}{suffix}" + (f".{n}" if n else ""))).exists():
         n += 1
+    return name
+
+
+def _back_up(file: Path) -> None:
+    copy = unused_name(file, slots.CORRUPT_SUFFIX)
     shutil.copy2(file, copy)
     _force(copy)
 
 
 def _write_marks(directory: Path, marks: Witness) -> None:
-    """Writes watermark and witness, each whole or not at all."""
+    """Writes watermark and witness, each atomically."""
     watermark = struct.pack("<4sIq", b"AKW1", 0, marks.acked)
     for name, content in ((slots.WATERMARK, watermark), (slots.WITNESS, marks.encode())):
         temporary = directory / f"{name}.tmp"

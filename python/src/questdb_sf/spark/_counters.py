@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, fields
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, TextIO
 
-from questdb_sf._colours import coloured
+from questdb_sf._output import coloured
 from questdb_sf.errors import ErrorCode, UseError
 from questdb_sf.spark._display import render, render_html
 from questdb_sf.spark._fields import MetricFields
@@ -21,7 +21,7 @@ from questdb_sf.spark._session import connector, is_connect
 if TYPE_CHECKING:
     from pyspark.sql.streaming import StreamingQuery
 
-_NAMES = tuple(item.name for item in fields(MetricFields))
+METRIC_NAMES = tuple(item.name for item in fields(MetricFields))
 _RATE_SECONDS = 10
 
 
@@ -85,22 +85,21 @@ def counters(query: StreamingQuery) -> Counters:
     if context is None:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            "counters: the Spark session of this query is stopped; while it runs, history(spark) keeps the counters "
-            "of each micro-batch",
+            "counters: this query's Spark session is stopped; to keep counters, record them with history(spark)",
         )
     text = connector(context, "driver.QueryRegistry").counters(str(query.id))
     return _of_progress(query) if text is None else of_json(json.loads(text))
 
 
 def of_json(raw: dict[str, Any]) -> Counters:
-    """From what the JVM writes."""
+    """Builds counters from the JVM's JSON."""
     executors = {
         name: ExecutorCounters(
-            host=one["host"], health=one["health"], **{key: one.get(key, 0) for key in _NAMES}
+            host=one["host"], health=one["health"], **{key: one.get(key, 0) for key in METRIC_NAMES}
         )
         for name, one in raw["executors"].items()
     }
-    total: dict[str, Any] = {key: raw["total"].get(key, 0) for key in _NAMES}
+    total: dict[str, Any] = {key: raw["total"].get(key, 0) for key in METRIC_NAMES}
     return Counters(
         **total,
         health=raw["health"],
@@ -110,37 +109,30 @@ def of_json(raw: dict[str, Any]) -> Counters:
     )
 
 
-def progress_of(query: StreamingQuery) -> dict[str, Any] | None:
-    """The last progress as a dict, whatever this version of pyspark makes of it."""
-    progress = query.lastProgress
-    if progress is None or isinstance(progress, dict):
-        return progress
-    return dict(json.loads(progress.json))
+def progress_dict(progress: Any) -> dict[str, Any]:
+    """Returns a query's progress as a dict; its type depends on the pyspark version."""
+    return progress if isinstance(progress, dict) else dict(json.loads(progress.json))
 
 
 def _of_progress(query: StreamingQuery) -> Counters:
-    progress = progress_of(query)
+    progress = query.lastProgress
     if progress is None:
         return Counters()
-    sink = progress.get("sink") or {}
+    sink = progress_dict(progress).get("sink") or {}
     metrics = sink.get("metrics") or {}
     if not metrics:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            f"query {query.id} writes to {sink.get('description')}, and no write of it through questdb-sf is known "
-            "here; it has no counters",
+            f"query {query.id} writes to {sink.get('description')} and has no known questdb-sf writes, so it has no "
+            "counters",
         )
     return of_metrics(metrics)
 
 
 def of_metrics(metrics: Mapping[str, Any]) -> Counters:
-    """From what the sink reports in a progress, or of a batch write."""
-    total: dict[str, Any] = {key: int(metrics.get(key, 0)) for key in _NAMES}
-    return Counters(
-        **total,
-        health=metrics.get("health", "ok"),
-        commit_on=metrics.get("commit_on"),
-    )
+    """Builds counters from the metrics of a progress report or batch write."""
+    total: dict[str, Any] = {key: int(metrics.get(key, 0)) for key in METRIC_NAMES}
+    return Counters(**total, health=metrics.get("health", "ok"), commit_on=metrics.get("commit_on"))
 
 
 def watch(
@@ -186,7 +178,7 @@ def watch(
 
 @dataclass(frozen=True, kw_only=True)
 class _Watched(Counters):
-    """The last counters of a cell that shows them already: as its last line they are not shown once more."""
+    """The result of ``watch`` in a notebook. The cell that ran it does not display it a second time."""
 
     cell: int = field(default=0, repr=False, compare=False)
 
@@ -198,7 +190,7 @@ class _Watched(Counters):
 
 
 class _Terminal:
-    """Draws over what it drew before."""
+    """Redraws the table in place."""
 
     def __init__(self, file: TextIO) -> None:
         self._file = file

@@ -1,4 +1,4 @@
-"""Counters as people read them: what matters first, in a terminal or a notebook; what is 0 is folded away."""
+"""Renders counters for a terminal or notebook, most important first. Zero values are collapsed."""
 
 from __future__ import annotations
 
@@ -6,11 +6,10 @@ import html
 import re
 import textwrap
 from datetime import datetime
-from functools import cache
 from typing import TYPE_CHECKING
 
 from questdb_sf import _times
-from questdb_sf._colours import paint
+from questdb_sf._output import aligned, html_rows, paint
 from questdb_sf.spark._options import tables
 
 if TYPE_CHECKING:
@@ -32,14 +31,7 @@ def render(
     lines += [f"  {name:13}{value}" for name, value in _summary(now, before)]
     head, rows, zeros = _cells(now, before)
     if rows:
-        table = [head, *rows]
-        widths = [max(len(row[i]) for row in table) for i in range(len(head))]
-        for row in table:
-            first, *others = (
-                cell.ljust(width) if i == 0 else cell.rjust(width)
-                for i, (cell, width) in enumerate(zip(row, widths, strict=True))
-            )
-            lines.append("  ".join(["", first, *others]).rstrip())
+        lines += [f"  {line}" for line in aligned([head, *rows], numbers=True)]
     if zeros:
         text = f"{len(zeros)} more are 0: {', '.join(zeros)}"
         folded = textwrap.wrap(text, width, initial_indent="  ", subsequent_indent="  ")
@@ -51,7 +43,6 @@ def render_html(now: Counters, before: Counters | None = None) -> str:
     """The same as HTML; every text in it is escaped."""
     state, kind, cause = _state(now)
     head, rows, zeros = _cells(now, before)
-    cells = [[name, value] for name, value in _summary(now, before)]
     top = "".join(f"<th>{html.escape(cell)}</th>" for cell in head)
     folded = (
         f"<details><summary>{len(zeros)} more are 0</summary>{html.escape(', '.join(zeros))}</details>"
@@ -61,14 +52,8 @@ def render_html(now: Counters, before: Counters | None = None) -> str:
     return (
         f'<div><p>questdb-sf {now.at:%H:%M:%S} UTC <b style="color:{_HTML_COLOURS[kind]}">{html.escape(state)}</b>'
         f"{html.escape(_commit(now))}<br>{html.escape(cause)}</p>"
-        f"<table><tbody>{_html_rows(cells)}</tbody></table>"
-        f"<table><thead><tr>{top}</tr></thead><tbody>{_html_rows(rows)}</tbody></table>{folded}</div>"
-    )
-
-
-def _html_rows(rows: list[list[str]]) -> str:
-    return "".join(
-        "<tr>" + "".join(f"<td>{html.escape(cell)}</td>" for cell in row) + "</tr>" for row in rows
+        f"<table><tbody>{html_rows(_summary(now, before))}</tbody></table>"
+        f"<table><thead><tr>{top}</tr></thead><tbody>{html_rows(rows)}</tbody></table>{folded}</div>"
     )
 
 
@@ -95,18 +80,18 @@ def _readable(text: str, now: datetime) -> str:
 
 
 def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
-    """Rows in and acknowledged, and how far behind: the numbers that one looks for."""
+    """Rows in and acknowledged, and the lag."""
     acknowledged = now.rows_written - now.undelivered_rows
     rate = rate_acked = ""
     if before and (seconds := (now.at - before.at).total_seconds()) > 0:
         acked_before = before.rows_written - before.undelivered_rows
-        rate = f"   ({(now.rows_written - before.rows_written) / seconds:,.0f} a second)"
-        rate_acked = f"   ({(acknowledged - acked_before) / seconds:,.0f} a second)"
-    behind = "nothing waits"
+        rate = f"   ({(now.rows_written - before.rows_written) / seconds:,.0f} per second)"
+        rate_acked = f"   ({(acknowledged - acked_before) / seconds:,.0f} per second)"
+    behind = "nothing pending"
     if now.unacked_frames:
         behind = (
             f"{_times.duration(now.oldest_unacked_millis / 1000)}   {now.unacked_frames:,} frames, "
-            f"{now.unacked_bytes:,} bytes wait"
+            f"{now.unacked_bytes:,} bytes pending"
         )
     return [
         ("rows in", f"{now.rows_written:,}{rate}"),
@@ -119,7 +104,7 @@ def _cells(now: Counters, before: Counters | None) -> tuple[list[str], list[list
     """Head and rows of the table of all other metrics, and the names of those that are 0."""
     shown = dict(list(now.executors.items())[:_MAX_EXECUTORS]) if len(now.executors) > 1 else {}
     head = ["metric", "total", "per second", *(f"executor {name}" for name in shown)]
-    passed = (now.at - before.at).total_seconds() if before else 0.0
+    elapsed = (now.at - before.at).total_seconds() if before else 0.0
     rows, zeros = [], []
     for metric in tables()["metrics"]:
         name = metric["key"]
@@ -130,16 +115,11 @@ def _cells(now: Counters, before: Counters | None) -> tuple[list[str], list[list
             zeros.append(name)
             continue
         rate = ""
-        if before and passed > 0 and name in _rated():
-            rate = f"{(value - getattr(before, name)) / passed:,.0f}"
+        if before and elapsed > 0 and metric["kind"] == "COUNTER":
+            rate = f"{(value - getattr(before, name)) / elapsed:,.0f}"
         each = [
             "" if name == "undelivered_rows" else f"{getattr(one, name):,}"
             for one in shown.values()
         ]
         rows.append([name, f"{value:,}", rate, *each])
     return head, rows, zeros
-
-
-@cache
-def _rated() -> frozenset[str]:
-    return frozenset(one["key"] for one in tables()["metrics"] if one["kind"] == "COUNTER")

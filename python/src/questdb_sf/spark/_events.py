@@ -8,7 +8,6 @@ import secrets
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
-from types import TracebackType
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from questdb_sf._times import moment
@@ -20,6 +19,7 @@ if TYPE_CHECKING:
     from pyspark.sql import SparkSession
 
 EventKind = Literal["started", "error", "health", "table", "dead_letter", "ended", "failed"]
+_COUNTS = ("delivered", "failed", "dropped", "waiting")
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ class SinkError:
     status: int | None
     """Status byte of the server's answer."""
     message: str
-    """The server's words, or the sink's."""
+    """The server's message, or the sink's."""
     table: str | None
     fsn_range: tuple[int, int] | None
     """First and last frame, by their number in the slot or lane."""
@@ -117,7 +117,7 @@ class SinkEvent:
     executor: str | None
     host: str | None
     message: str
-    """One line for people."""
+    """A one-line description."""
     error: SinkError | None
     """For kind ``error``."""
     write: WriteSummary | None = None
@@ -141,7 +141,7 @@ class Registration:
         from py4j.protocol import Py4JError, Py4JNetworkError
 
         try:
-            self._last = {name: self._read(name) for name in self._FIGURES}
+            self._last = {name: self._read(name) for name in (*_COUNTS, "lastFailure")}
             self._registered.remove()
         except (Py4JError, Py4JNetworkError, OSError):
             pass  # the JVM is gone, and the handler with it
@@ -181,25 +181,12 @@ class Registration:
     def __enter__(self) -> Registration:
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    def __exit__(self, *exc_info: object) -> None:
         self.remove()
 
     def __repr__(self) -> str:
-        figures = ", ".join(f"{name}={self._read(name)}" for name in self._FIGURES[:4])
-        return f"<Registration {'active' if self.active else 'removed'}, {figures}>"
-
-    _FIGURES: ClassVar[tuple[str, ...]] = (
-        "delivered",
-        "failed",
-        "dropped",
-        "waiting",
-        "lastFailure",
-    )
+        counts = ", ".join(f"{name}={self._read(name)}" for name in _COUNTS)
+        return f"<Registration {'active' if self.active else 'removed'}, {counts}>"
 
     def _read(self, name: str) -> Any:
         if self._registered is None:
@@ -226,7 +213,7 @@ def on_error(
     :raises ~questdb_sf.errors.UseError: if the session is stopped or uses Spark Connect
     :raises ~questdb_sf.errors.SetupError: if the session lacks the matching jar
     """
-    check_handler("on_error", handler, "a SinkError")
+    _check_handler("on_error", handler, "a SinkError")
     return register(spark, "on_error", lambda event: handler(_error(event["error"])), True, queue)
 
 
@@ -239,49 +226,49 @@ def on_event(
     :param handler: called with one :class:`SinkEvent` at a time
     :param queue: how many events may wait; beyond that the oldest is dropped and counted
     """
-    check_handler("on_event", handler, "a SinkEvent")
+    _check_handler("on_event", handler, "a SinkEvent")
     return register(spark, "on_event", lambda event: handler(_event(event)), False, queue)
 
 
 class _Callback:
-    """What the JVM calls; one crossing brings the whole event."""
+    """Receives each event from the JVM in a single call."""
 
     def __init__(self, handler: Callable[[dict[str, Any]], object]) -> None:
         self._handler = handler
         self.token = secrets.token_hex(32)
-        """Py4J has a token for its port, but its client of Spark's forgets it when the port is set."""
+        """Authenticates calls. Spark's Py4J client loses its own token when the callback port is set."""
 
     def onEvent(self, token: str, text: str) -> None:  # noqa: N802 (the name of the Java method)
         """Called for each event."""
         if not secrets.compare_digest(token.encode(), self.token.encode()):
             raise PermissionError(
-                "questdb-sf: an event that does not come from this application's JVM"
+                "questdb-sf: rejected an event that did not come from this application's JVM"
             )
         self._handler(json.loads(text))
 
     class Java:
-        """What Py4J looks at."""
+        """Declares the Java interface to Py4J."""
 
         implements: ClassVar[list[str]] = ["org.questdbsf.spark.driver.SfTextHandler"]
 
 
-def check_handler(function: str, handler: Any, takes: str) -> None:
+def _check_handler(function: str, handler: Any, takes: str) -> None:
     """Refuses an unusable handler now, so that it does not fail later on a background thread."""
     if not callable(handler):
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,
-            f"{function}: {handler!r} cannot be called; give a function that takes {takes}",
+            f"{function}: {handler!r} is not callable; pass a function that takes {takes}",
         )
     try:
         signature = inspect.signature(handler)
     except ValueError:
-        return  # some functions of C have none
+        return  # some C functions have none
     try:
         signature.bind(None)
     except TypeError as error:
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,
-            f"{function}: the handler takes {signature}; it is called with one argument, {takes}",
+            f"{function}: the handler takes {signature} but must accept one argument, {takes}",
         ) from error
 
 
@@ -311,14 +298,14 @@ def _error(raw: dict[str, Any]) -> SinkError:
     return SinkError(
         category=raw["category"],
         policy=raw["policy"],
-        status=_known(raw["status"]),
+        status=_optional(raw["status"]),
         message=raw["message"],
         table=raw["table"],
         fsn_range=None if raw["from_fsn"] < 0 else (raw["from_fsn"], raw["to_fsn"]),
         row_range=None if raw["from_row"] < 1 else (raw["from_row"], raw["to_row"]),
         query_id=raw["query_id"],
-        batch=_known(raw["batch"]),
-        partition=_known(raw["partition"]),
+        batch=_optional(raw["batch"]),
+        partition=_optional(raw["partition"]),
         executor=raw["executor"],
         host=raw["host"],
         slot=raw["slot"],
@@ -345,7 +332,7 @@ def _write(raw: dict[str, Any]) -> WriteSummary:
     return WriteSummary(
         target=raw["target"],
         stream_id=raw["stream_id"],
-        batch=_known(raw["batch"]),
+        batch=_optional(raw["batch"]),
         rows=raw["rows"],
         bytes=raw["bytes"],
         rows_dropped=raw["rows_dropped"],
@@ -354,5 +341,5 @@ def _write(raw: dict[str, Any]) -> WriteSummary:
     )
 
 
-def _known(number: int) -> int | None:
+def _optional(number: int) -> int | None:
     return None if number < 0 else number

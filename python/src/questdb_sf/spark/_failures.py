@@ -9,12 +9,12 @@ from questdb_sf.errors import ErrorCode, QuestDBSfError, error_of
 
 _CODE = re.compile(r"\b(" + "|".join(code.value for code in ErrorCode) + r"): ([^\n]*)")
 _SQLSTATE = re.compile(r" SQLSTATE: \w{5}$")
-"""What Spark 4 puts behind the sentence that ended a query."""
+"""The suffix that Spark 4 appends to a failed query's message."""
 _SAVE_MODE = re.compile(r'(?i)\bquestdb(?:-sf)?"? cannot be written \D*?(ErrorIfExists|Ignore)')
 """Spark refuses these modes itself, and recommends overwrite as if it were harmless."""
 _PACKAGE = "org.questdbsf."
 _TRACEBACK = "Traceback (most recent call last)"
-"""Of a function of the user's: a text that has one is shown in full."""
+"""Marks an error in a user's function, which is shown in full."""
 _PATCHED = "_questdb_sf_sentences"
 
 
@@ -26,10 +26,10 @@ def failure(query_or_error: Any) -> QuestDBSfError | None:
     error = query_or_error
     if not isinstance(error, BaseException):
         error = query_or_error.exception()
-    return None if error is None else _found(str(error))
+    return None if error is None else _parse(str(error))
 
 
-def _found(text: str) -> QuestDBSfError | None:
+def _parse(text: str) -> QuestDBSfError | None:
     found = _CODE.search(text)
     return error_of(found[1], _SQLSTATE.sub("", found[2])) if found else None
 
@@ -42,7 +42,7 @@ def _save_mode_refusal(mode: str) -> str:
     )
 
 
-def show_sentences() -> None:
+def shorten_errors() -> None:
     """Makes pyspark show a sink error from a task, or one that ended a query, as one sentence.
 
     Driver errors are already short. For a task's error pyspark would add the stack traces of executor and driver,
@@ -56,12 +56,12 @@ def show_sentences() -> None:
     if hasattr(captured, _PATCHED):
         return
     setattr(captured, _PATCHED, True)
-    convert, whole = captured.convert_exception, captured.StreamingQueryException.__str__
+    convert, original_str = captured.convert_exception, captured.StreamingQueryException.__str__
 
     def convert_exception(error: Any) -> Any:
         if is_instance_of(SparkContext._gateway, error, "org.apache.spark.SparkException"):
             text = str(error.getMessage())
-            found = _found(text) if _PACKAGE in text and _TRACEBACK not in text else None
+            found = _parse(text) if _PACKAGE in text and _TRACEBACK not in text else None
             if found is not None:
                 return captured.SparkRuntimeException(desc=str(found), stackTrace=_trace(error))
         if mode := _SAVE_MODE.search(str(error.getMessage()).partition("\n")[0]):
@@ -73,9 +73,9 @@ def show_sentences() -> None:
         return str(SparkContext._jvm.org.apache.spark.util.Utils.exceptionString(error))
 
     def sentence(self: Any) -> str:
-        text = whole(self)
-        asked_for_more = "JVM stacktrace:" in text
-        found = None if asked_for_more or _TRACEBACK in text else _found(text)
+        text = original_str(self)
+        wants_trace = "JVM stacktrace:" in text
+        found = None if wants_trace or _TRACEBACK in text else _parse(text)
         return text if found is None else str(found)
 
     captured.convert_exception = convert_exception

@@ -6,12 +6,11 @@ import json
 import threading
 from collections import deque
 from itertools import pairwise
-from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
 from questdb_sf._times import moment
 from questdb_sf.errors import ErrorCode, SetupError, UseError
-from questdb_sf.spark._counters import _NAMES
+from questdb_sf.spark._counters import METRIC_NAMES, progress_dict
 from questdb_sf.spark._events import register
 from questdb_sf.spark._session import context_of, is_connect
 
@@ -22,23 +21,15 @@ if TYPE_CHECKING:
     from pyspark.sql.streaming import StreamingQuery
 
 _COLUMNS = (
-    *(
-        "at",
-        "query_id",
-        "run_id",
-        "name",
-        "batch",
-        "input_rows",
-        "input_rows_per_second",
-        "batch_millis",
-    ),
-    *_NAMES,
+    *("at", "query_id", "run_id", "name", "batch"),
+    *("input_rows", "input_rows_per_second", "batch_millis"),
+    *METRIC_NAMES,
     *("health", "commit_on"),
 )
 
 
 _QUEUE = 4096
-"""Batch writes that may wait to be kept."""
+"""Capacity of the queue of batch-write events."""
 
 
 class History:
@@ -55,15 +46,15 @@ class History:
         self._lock = threading.RLock()
         self._rows: deque[dict[str, Any]] = deque(maxlen=batches)
         self._query_id = None if query is None else str(query.id)
-        self._past: set[tuple[str, str]] = set()
-        keep = self._keep
+        self._seen: set[tuple[str, str]] = set()
+        record = self._record_progress
 
         class Listener(StreamingQueryListener):  # type: ignore[misc]
             def onQueryStarted(self, event: Any) -> None:  # noqa: N802
                 pass
 
             def onQueryProgress(self, event: Any) -> None:  # noqa: N802
-                keep(json.loads(event.progress.json))
+                record(json.loads(event.progress.json))
 
             def onQueryIdle(self, event: Any) -> None:  # noqa: N802
                 pass
@@ -75,34 +66,32 @@ class History:
         self._streams = spark.streams
         self._writes: Any = None
         if query is None and not is_connect(spark):
-            self._writes = register(spark, "history", self._write, False, _QUEUE)
+            self._writes = register(spark, "history", self._record_write, False, _QUEUE)
         # New events wait for the lock, so they can be checked against the recent progress for duplicates.
         with self._lock:
             self._streams.addListener(self._listener)
             for progress in [] if query is None else query.recentProgress:
-                known = progress if isinstance(progress, dict) else json.loads(progress.json)
-                keep(known)
-                self._past.add((known["runId"], known["timestamp"]))
+                known = progress_dict(progress)
+                record(known)
+                self._seen.add((known["runId"], known["timestamp"]))
 
-    def _write(self, event: dict[str, Any]) -> None:
-        """Keeps what a batch write did, in the columns of a micro-batch."""
+    def _record_write(self, event: dict[str, Any]) -> None:
+        """Records a batch write, in the columns of a micro-batch."""
         if not (write := event.get("write")):
             return
-        self._add(
-            {
-                "at": moment(event["at"]),
-                "query_id": write["stream_id"] or event["query_id"],
-                "run_id": None,
-                "name": write["target"],
-                "batch": None if write["batch"] < 0 else write["batch"],
-                "input_rows": write["rows"],
-                "input_rows_per_second": write["rows"] * 1000 / max(write["millis"], 1),
-                "batch_millis": write["millis"],
-            },
-            write["metrics"],
-        )
+        row = {
+            "at": moment(event["at"]),
+            "query_id": write["stream_id"] or event["query_id"],
+            "run_id": None,
+            "name": write["target"],
+            "batch": None if write["batch"] < 0 else write["batch"],
+            "input_rows": write["rows"],
+            "input_rows_per_second": write["rows"] * 1000 / max(write["millis"], 1),
+            "batch_millis": write["millis"],
+        }
+        self._add(row, write["metrics"])
 
-    def _keep(self, progress: dict[str, Any]) -> None:
+    def _record_progress(self, progress: dict[str, Any]) -> None:
         sink = progress.get("sink") or {}
         if not str(sink.get("description", "")).startswith("questdb-sf["):
             return
@@ -119,12 +108,12 @@ class History:
             "batch_millis": (progress.get("durationMs") or {}).get("triggerExecution"),
         }
         with self._lock:
-            if (progress["runId"], progress["timestamp"]) not in self._past:
+            if (progress["runId"], progress["timestamp"]) not in self._seen:
                 self._add(row, sink.get("metrics") or {})
 
     def _add(self, row: dict[str, Any], metrics: dict[str, str]) -> None:
         row |= {
-            **{name: int(metrics.get(name, 0)) for name in _NAMES},
+            **{name: int(metrics.get(name, 0)) for name in METRIC_NAMES},
             "health": metrics.get("health"),
             "commit_on": metrics.get("commit_on"),
         }
@@ -150,7 +139,7 @@ class History:
         except ImportError as error:
             raise SetupError(
                 ErrorCode.PACKAGE_MISSING,
-                "pandas is needed for frame() and not installed: pip install pandas; rows() works without",
+                "frame() requires pandas: pip install pandas, or use rows()",
             ) from error
         return pandas.DataFrame(self.rows(), columns=_COLUMNS)
 
@@ -164,8 +153,7 @@ class History:
         except ImportError as error:
             raise SetupError(
                 ErrorCode.PACKAGE_MISSING,
-                "matplotlib is needed for plot() and not installed: pip install 'questdb-sf[plot]'; rows() works "
-                "without",
+                "plot() requires matplotlib: pip install 'questdb-sf[plot]', or use rows()",
             ) from error
         figure: Figure
         figure, (rate, lag) = pyplot.subplots(2, 1, sharex=True)
@@ -178,7 +166,7 @@ class History:
             at = [row["at"] for row in run]
             rate.step(at[1:], rates(run), where="pre", label=label)
             lag.plot(at, [row["oldest_unacked_millis"] / 1000 for row in run], label=label)
-        rate.set_ylabel("rows written a second")
+        rate.set_ylabel("rows written per second")
         lag.set_ylabel("seconds behind")
         lag.set_xlabel("UTC")
         if by_run:
@@ -205,17 +193,12 @@ class History:
     def __enter__(self) -> History:
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    def __exit__(self, *exc_info: object) -> None:
         self.remove()
 
 
 def rates(run: list[dict[str, Any]]) -> list[float]:
-    """Rows written a second between each micro-batch of a run and the one before it."""
+    """Rows written per second between each micro-batch of a run and the one before it."""
     return [
         (row["rows_written"] - before["rows_written"])
         / max(0.001, (row["at"] - before["at"]).total_seconds())

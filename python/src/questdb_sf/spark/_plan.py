@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
+from questdb_sf._output import aligned, html_rows
 from questdb_sf.spark._failures import failure
 from questdb_sf.spark._options import SinkOptions
 from questdb_sf.spark._session import connector, context_of
@@ -41,7 +42,7 @@ class WritePlan:
 
     target: str
     table: Literal["there", "missing", "unknown"]
-    """Whether the table is there; unknown if no server was reached, or if rows name their tables."""
+    """Whether the table exists; unknown if no server was reached, or if rows name their tables."""
     note: str
     """The server that was asked, or why none was."""
     create: str | None
@@ -53,43 +54,30 @@ class WritePlan:
 
     @property
     def summary(self) -> str:
-        """One line: where the rows go, and what is there."""
+        """One line: where the rows go, and whether the table exists."""
         found = {
-            "there": f"is there on {self.note}",
+            "there": f"exists on {self.note}",
             "missing": f"is missing on {self.note}, and would be "
             + ("created" if self.create else "refused: set create_table"),
-            "unknown": f"was not looked at: {self.note}",
+            "unknown": f"was not checked: {self.note}",
         }[self.table]
         skipped = f"; not written: {', '.join(self.skipped)}" if self.skipped else ""
         return f"{self.target} {found}{skipped}"
 
     def _rows(self) -> list[tuple[str, str, str]]:
         return [
-            (
-                column.name,
-                column.spark_type,
-                column.questdb_type + (" (designated)" if column.designated else ""),
-            )
-            for column in self.columns
+            (c.name, c.spark_type, c.questdb_type + (" (designated)" if c.designated else ""))
+            for c in self.columns
         ]
 
     def __str__(self) -> str:
-        rows = [("column", "Spark", "QuestDB"), *self._rows()]
-        widths = [max(len(row[i]) for row in rows) for i in range(3)]
-        lines = [
-            "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
-            for row in rows
-        ]
+        lines = aligned([("column", "Spark", "QuestDB"), *self._rows()])
         return "\n".join([self.summary, *lines, *([self.create] if self.create else [])])
 
     def _repr_html_(self) -> str:
-        body = "".join(
-            "<tr>" + "".join(f"<td>{html.escape(cell)}</td>" for cell in row) + "</tr>"
-            for row in self._rows()
-        )
         return (
             f"<table><caption>{html.escape(self.summary)}</caption><thead><tr><th>column</th><th>Spark</th>"
-            f"<th>QuestDB</th></tr></thead><tbody>{body}</tbody></table>"
+            f"<th>QuestDB</th></tr></thead><tbody>{html_rows(self._rows())}</tbody></table>"
         )
 
 

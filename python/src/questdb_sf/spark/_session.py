@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf import __version__
-from questdb_sf._version import mismatch
+from questdb_sf._version import MIN_JAVA, mismatch
 from questdb_sf.errors import ErrorCode, SetupError, UseError
-from questdb_sf.spark._failures import show_sentences
+from questdb_sf.spark._failures import shorten_errors
 
 if TYPE_CHECKING:
     from pyspark.sql import SparkSession
@@ -27,19 +27,17 @@ PLUGIN = "org.questdbsf.spark.SfPlugin"
 _COORDINATES = "org.questdbsf:questdb-sf-bundle"
 _NAMESPACE = "spark.metrics.namespace"
 _SPARK = ((3, 5), (5, 0))
-_SPARK_WORDS = "3.5 to 4.3"
-_LEAST_JAVA = 17
+_SPARK_RANGE = "3.5 to 4.3"
 _ADVICE = (
-    f"leave the session one jar of {__version__}, by configure(SparkSession.builder) or --packages "
-    f"{_COORDINATES}:{__version__}, and take that one away (look into $SPARK_HOME/jars, spark.jars and "
-    "spark.jars.packages)"
+    "remove that jar (check $SPARK_HOME/jars, spark.jars and spark.jars.packages) and add the matching one with "
+    f"configure(SparkSession.builder) or --packages {_COORDINATES}:{__version__}"
 )
 
 
 def jar_path() -> Path:
-    """The connector's jar of this very version, one jar for Spark 3.5 to 4.3.
+    """The connector's jar for this version. It supports Spark 3.5 to 4.3.
 
-    Raises :class:`~questdb_sf.errors.SetupError` (``JAR_MISSING``) where the package was installed from a source tree
+    Raises :class:`~questdb_sf.errors.SetupError` (``JAR_MISSING``) if the package was installed from a source tree
     in which none was built.
     """
     jar = Path(__file__).parents[1] / "jars" / f"questdb-sf-bundle-{__version__}.jar"
@@ -78,7 +76,7 @@ def configure(
     """
     if jar not in ("wheel", "packages"):
         raise UseError(
-            ErrorCode.CONFIG_INVALID_VALUE, f'jar={jar!r} is not known; give "wheel" or "packages"'
+            ErrorCode.CONFIG_INVALID_VALUE, f'jar={jar!r} is invalid; use "wheel" or "packages"'
         )
     _check_spark()
     remote = _option(builder, "spark.remote") or os.environ.get("SPARK_REMOTE", "")
@@ -95,7 +93,7 @@ def configure(
         else:
             _append(builder, "spark.jars.packages", f"{_COORDINATES}:{__version__}")
     if not remote:  # where pyspark starts a Connect server it overwrites spark.plugins itself
-        show_sentences()
+        shorten_errors()
         if plugin:
             _append(builder, "spark.plugins", PLUGIN)
             builder.config(_NAMESPACE, _option(builder, _NAMESPACE) or "spark")
@@ -147,15 +145,15 @@ def _check_spark() -> None:
     if not _SPARK[0] <= found < _SPARK[1]:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            f"pyspark {pyspark.__version__} is installed; this sink works with {_SPARK_WORDS}: "
+            f"pyspark {pyspark.__version__} is installed; this sink works with {_SPARK_RANGE}: "
             "pip install 'pyspark>=3.5.9,<5'",
         )
 
 
 def _check_jvm(plugin: bool) -> bool:
-    """A JVM that runs already must have the jar; else there must be a Java to start.
+    """Checks that a running JVM has the jar, or else that Java is installed.
 
-    False where it has the jar of another version: executors would load that, or ours beside it.
+    Returns False if the JVM has another version of the jar; adding ours would put both on the executors.
     """
     from pyspark import SparkContext
 
@@ -166,25 +164,24 @@ def _check_jvm(plugin: bool) -> bool:
     if _java_class(SparkContext._jvm, "sender.BuildInfo") is None:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            "a JVM of Spark runs already in this process, without the sink's jar, and cannot load it any more: call "
-            "configure() before the first session of the process, or restart Python (a notebook's kernel); under "
-            f"spark-submit give --jars, or --packages {_COORDINATES}:{__version__}",
+            "Spark's JVM is already running without the sink's jar and cannot load it now: restart Python (or the "
+            "notebook kernel) and call configure() before the first session; with spark-submit, pass --jars or "
+            f"--packages {_COORDINATES}:{__version__}",
         )
     running = SparkContext._active_spark_context
     if plugin and running is not None and PLUGIN not in running.getConf().get("spark.plugins", ""):
         warnings.warn(
-            f"a Spark session runs already, without spark.plugins={PLUGIN}, and getOrCreate() returns it as it is: "
-            "errors and counters of executors then arrive only when tasks commit, and Spark's metrics lack them. "
-            "Stop it first, call configure() before the first session, or pass plugin=False",
+            f"a Spark session is already running without spark.plugins={PLUGIN}, and getOrCreate() reuses it: "
+            "executor errors and counters arrive only when tasks commit, and are missing from Spark's metrics. Stop "
+            "it first, call configure() before the first session, or pass plugin=False",
             stacklevel=3,
         )
-    if (wrong := _mismatch(SparkContext._jvm)) is not None:
+    if (problem := _mismatch(SparkContext._jvm)) is not None:
         warnings.warn(
-            f"{wrong}. The sink works as it is in that jar; on_error, on_event, history, plan and counters will refuse "
-            "it",
+            f"{problem}. Writes will use that jar, but on_error, on_event, history, plan and counters will fail",
             stacklevel=3,
         )
-    return wrong is None
+    return problem is None
 
 
 def _check_java() -> None:
@@ -194,21 +191,21 @@ def _check_java() -> None:
     if java is None:
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"there is no java {where}; install a JDK or JRE of {_LEAST_JAVA} or later (for example "
-            f"apt-get install openjdk-{_LEAST_JAVA}-jre-headless) and set JAVA_HOME",
+            f"cannot find java {where}; install Java {MIN_JAVA} or later (for example apt-get install "
+            f"openjdk-{MIN_JAVA}-jre-headless) and set JAVA_HOME",
         )
     release = Path(java).resolve().parents[1] / "release"
     text = release.read_text(encoding="utf-8", errors="replace") if release.is_file() else ""
     version = re.search(r'JAVA_VERSION="(?:1\.)?(\d+)', text)
-    if version and int(version[1]) < _LEAST_JAVA:
+    if version and int(version[1]) < MIN_JAVA:
         raise SetupError(
             ErrorCode.JAVA_MISSING,
-            f"{java} is Java {version[1]}; the sink needs {_LEAST_JAVA} or later: set JAVA_HOME to one",
+            f"{java} is Java {version[1]}; the sink needs {MIN_JAVA} or later: point JAVA_HOME to a newer Java",
         )
 
 
 def _java_class(jvm: Any, name: str) -> Any:
-    """A public class of the jar by room and name, or None where the JVM has no such jar."""
+    """A public class of the jar by room and name, or None if the JVM has no such jar."""
     from py4j.java_gateway import JavaPackage
 
     found = jvm.org.questdbsf
@@ -224,7 +221,7 @@ def _mismatch(jvm: Any) -> str | None:
 
 
 def is_connect(of_session: Any) -> bool:
-    """Whether an object of pyspark (a session, a query) is of Spark Connect."""
+    """Whether a session or query uses Spark Connect."""
     return type(of_session).__module__.startswith("pyspark.sql.connect.")
 
 
@@ -233,15 +230,15 @@ def context_of(spark: Any, function: str) -> Any:
     if is_connect(spark):
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            f"{function} does not work through Spark Connect, which has no way for calls from the server. Use "
-            "history(spark) and counters(query), which go by the query's progress, and failure(query) for the error "
-            f"that ended a query; or call {function} in the process that runs the driver",
+            f"{function} does not work through Spark Connect, which has no server callbacks. Use history(spark) and "
+            "counters(query), which read the query's progress, and failure(query) for the error that ended a query; "
+            f"or call {function} in the process that runs the driver",
         )
     context = spark.sparkContext
     if context._jsc is None or context._jsc.sc().isStopped():
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
-            f"{function}: this Spark session is stopped; make a new one with "
+            f"{function}: this Spark session is stopped; create a new one with "
             "configure(SparkSession.builder).getOrCreate()",
         )
     return context
@@ -253,9 +250,9 @@ def connector(context: Any, name: str) -> Any:
     if found is None:
         raise SetupError(
             ErrorCode.JAR_MISSING,
-            "this Spark session has no jar of questdb-sf: build it with configure(SparkSession.builder).getOrCreate() "
-            "in a new Python process",
+            "this Spark session does not have the questdb-sf jar: build it with "
+            "configure(SparkSession.builder).getOrCreate() in a new Python process",
         )
-    if (wrong := _mismatch(context._jvm)) is not None:
-        raise SetupError(ErrorCode.VERSION_MISMATCH, wrong)
+    if (problem := _mismatch(context._jvm)) is not None:
+        raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
     return found

@@ -1,0 +1,55 @@
+"""Formats tables, colours and findings for terminals and notebooks."""
+
+from __future__ import annotations
+
+import html
+import os
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Final, TextIO
+
+_CODES: Final = {"good": "32", "warning": "33", "bad": "31", "faint": "2"}
+_LEVEL_COLOURS: Final = {"ok": "good", "warning": "warning", "action": "bad", "error": "bad"}
+_LEVEL_WIDTH: Final = 9
+
+
+def coloured(file: TextIO) -> bool:
+    """Whether to use colours: the file is a terminal, and ``NO_COLOR`` is not set."""
+    return file.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
+
+
+def paint(text: str, kind: str, colours: bool) -> str:
+    """The text in a colour: ``good``, ``warning``, ``bad`` or ``faint``."""
+    return f"\x1b[{_CODES[kind]}m{text}\x1b[0m" if colours else text
+
+
+def aligned(rows: Sequence[Sequence[object]], *, numbers: bool = False) -> list[str]:
+    """Pads cells into columns. With ``numbers``, all columns but the first are right-aligned."""
+    cells = [[str(cell) for cell in row] for row in rows]
+    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
+    specs = [f"{'>' if numbers and i else '<'}{width}" for i, width in enumerate(widths)]
+    return ["  ".join(map(format, row, specs)).rstrip() for row in cells]
+
+
+def html_rows(rows: Iterable[Sequence[str]]) -> str:
+    """Returns escaped ``<tr>`` elements."""
+    return "".join(
+        "<tr>" + "".join(f"<td>{html.escape(cell)}</td>" for cell in row) + "</tr>" for row in rows
+    )
+
+
+def print_table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
+    """Prints a header and rows in aligned columns."""
+    print(*aligned([head, *rows]), sep="\n")
+
+
+def print_findings(found: Iterable[Mapping[str, Any]]) -> None:
+    """Prints one line per finding, with the suggested fix below it."""
+    colours = coloured(sys.stdout)
+    for finding in found:
+        level = paint(
+            finding["level"].ljust(_LEVEL_WIDTH), _LEVEL_COLOURS[finding["level"]], colours
+        )
+        print(f"{level}{finding['about']}: {finding['what']}")
+        if finding["todo"]:
+            print(f"{'':{_LEVEL_WIDTH}}-> {finding['todo']}")
