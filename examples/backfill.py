@@ -40,7 +40,7 @@ def trips(day):
 def backfill(killed_in=None):
     done = done_file.read_text().split() if done_file.exists() else []
     left = [day for day in days if str(day) not in done]
-    print(len(done), "of", len(days), "days are done; going on with", left[0])
+    print(len(done), "of", len(days), "days are done; continuing with", left[0])
     for day in left:
         # save() returns when the server has acknowledged all rows of the day, or raises.
         (

@@ -67,5 +67,5 @@ for attempt in (1, 2):
 
 while (rows := sql("SELECT count() FROM rides")[0][0]) < 900:
     time.sleep(0.1)  # visible a moment after they are acknowledged
-print(rows, "rows; the dearest:")
+print(rows, "rows; highest fares:")
 print(*sql("SELECT taxi, city, fare FROM rides ORDER BY fare DESC LIMIT 3"), sep="\n")

@@ -1,4 +1,4 @@
-"""Many tables from one stream: a column says to which table each row goes."""
+"""Many tables from one stream: a column names each row's table."""
 
 import json
 import os

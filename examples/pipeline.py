@@ -1,4 +1,4 @@
-"""Declarative Pipelines of Spark 4.1 and later: QuestDB as a sink that flows go to."""
+"""QuestDB as a sink in Declarative Pipelines (Spark 4.1 and later)."""
 
 import os
 
@@ -20,7 +20,7 @@ dp.create_sink(
 
 @dp.append_flow(target="machines")
 def ovens() -> DataFrame:
-    """1000 rows a run; the next run goes on after them."""
+    """1000 rows per run; each run continues where the last one stopped."""
     return (
         SparkSession.active()
         .readStream.format("rate-micro-batch")

@@ -28,7 +28,7 @@ val query = {
     .option("timestamp", "timestamp")
     .option("create_table", "on")
     .option("dedup_keys", "timestamp,value")
-    .option("commit_on", "store") // a batch ends when its rows are on disk, whether QuestDB is there or not
+    .option("commit_on", "store") // a batch ends when its rows are on disk, whether QuestDB is up or not
     .option("sf_dir", sys.env.getOrElse("SF_DIR", "/var/lib/questdb-sf"))
     .option("checkpointLocation", Files.createTempDirectory("checkpoint").toString)
     .trigger(Trigger.AvailableNow) // stops when caught up; omit to keep running

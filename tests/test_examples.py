@@ -53,7 +53,7 @@ def test_messages_like_kafkas(
     assert said == [
         "attempt 1 sent 900 messages",
         "attempt 2 sent 900 messages",
-        "900 rows; the dearest:",
+        "900 rows; highest fares:",
         "['taxi-3', 'Lyon', 224.75]",
         "['taxi-2', 'Lyon', 224.5]",
         "['taxi-1', 'Lyon', 224.25]",
@@ -91,9 +91,9 @@ def test_a_backfill_goes_on_where_it_was(
 ) -> None:
     example("backfill.py", spark, server, monkeypatch)
     said = capsys.readouterr().out.splitlines()
-    assert said[0] == "0 of 5 days are done; going on with 2026-01-01"
+    assert said[0] == "0 of 5 days are done; continuing with 2026-01-01"
     assert said[1].startswith("killed in 2026-01-03")
-    assert said[2] == "2 of 5 days are done; going on with 2026-01-03"
+    assert said[2] == "2 of 5 days are done; continuing with 2026-01-03"
     server.await_applied("backfill")
     days = server.sql("SELECT ts, count(), sum(fare) FROM backfill SAMPLE BY 1d")
     assert days == [
