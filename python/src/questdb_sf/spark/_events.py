@@ -268,7 +268,7 @@ def _check_handler(function: str, handler: Any, takes: str) -> None:
     except TypeError as error:
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,
-            f"{function}: the handler takes {signature} but must accept one argument, {takes}",
+            f"{function}: the handler takes {signature}; it must accept one argument, {takes}",
         ) from error
 
 
