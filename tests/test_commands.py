@@ -51,7 +51,7 @@ def test_check_looks_at_server_table_and_columns(
     status, said = checked(capsys, server.addr, "checked")
     assert status == 0
     assert any("speaks QWP" in line for line in said)
-    assert "ok table checked: is there: ts TIMESTAMP, city SYMBOL, fare DOUBLE" in said
+    assert "ok table checked: exists: ts TIMESTAMP, city SYMBOL, fare DOUBLE" in said
     assert "ok table checked: its designated timestamp is ts" in said
     assert any(line.startswith("warning table checked: has no DEDUP UPSERT KEYS") for line in said)
     assert "ok table checked: is not suspended" in said
@@ -92,7 +92,7 @@ def test_check_says_what_keeps_rows_away(
     status, said = checked(capsys, f"ws::addr=127.0.0.1:{free_port()},{server.addr};", "checkd")
     assert status == 1
     assert "Connection refused" in said[0]
-    assert said[-1].startswith("error table checkd: is not there")
+    assert said[-1].startswith("error table checkd: does not exist")
     assert checked(capsys, "http://h") == (
         2,
         [

@@ -56,7 +56,7 @@ def test_a_column_called_timestamp_needs_a_table(
 ) -> None:
     table = f"live_timestamp_{way}"
     said = refused(server, make(Timestamp=1), table)
-    assert "is not there" in said
+    assert "does not exist" in said
     assert "'Timestamp'" in said
     server.sql(
         f'CREATE TABLE {table} ("timestamp" LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL'

@@ -89,7 +89,7 @@ WRONG_OPTIONS: dict[str, tuple[dict[str, str | None], list[str]]] = {
     "drop without a place": ({"on_schema_error": "drop"}, ["on_schema_error", "dead_letter_dir"]),
     "a table that is not there": (
         {"create_table": None},
-        ["is not there", "create_table=on"],
+        ["does not exist", "create_table=on"],
     ),
     "user without password": ({"username": "me"}, ["username", "password"]),
     "token and password": (

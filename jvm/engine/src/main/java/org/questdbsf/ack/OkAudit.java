@@ -2,7 +2,7 @@ package org.questdbsf.ack;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
  * Checks whether an OK proves that the rows of its frames were committed. A server may acknowledge

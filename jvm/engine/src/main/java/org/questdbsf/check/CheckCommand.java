@@ -1,7 +1,5 @@
 package org.questdbsf.check;
 
-import java.io.PrintStream;
-import java.util.List;
 import java.util.Optional;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
@@ -18,14 +16,10 @@ public final class CheckCommand {
   private CheckCommand() {}
 
   /** Runs the command line and exits the JVM with its status. */
-  public static void main(String[] args) throws InterruptedException {
+  public static void main(String[] tables) throws InterruptedException {
     String connectString = System.getenv(SenderConfig.ENVIRONMENT_VARIABLE);
-    System.exit(run(List.of(args), connectString, System.out));
-  }
-
-  static int run(List<String> tables, String connectString, PrintStream result)
-      throws InterruptedException {
     CheckReport report = new CheckReport();
+    int status;
     try {
       ServerCheck check = new ServerCheck(SenderConfig.parse(connectString), report);
       Optional<Endpoint> server = check.servers();
@@ -34,12 +28,12 @@ public final class CheckCommand {
           check.table(server.get(), table, false);
         }
       }
+      status = report.hasErrors() ? 1 : 0;
     } catch (SfException e) {
       report.error("connect string", e.getMessage(), "");
-      result.println(report.toJson());
-      return 2;
+      status = 2;
     }
-    result.println(report.toJson());
-    return report.hasErrors() ? 1 : 0;
+    System.out.println(report.toJson());
+    System.exit(status);
   }
 }

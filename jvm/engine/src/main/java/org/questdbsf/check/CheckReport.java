@@ -1,17 +1,20 @@
 package org.questdbsf.check;
 
+import static org.questdbsf.net.JsonString.quote;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.table.TableFacts;
 
 /** The findings of a check, in order. Not thread-safe. */
 public final class CheckReport {
-  /** The severity of a finding. */
-  public enum Level {
+  private enum Level {
     OK,
     WARNING,
     ERROR
@@ -24,7 +27,13 @@ public final class CheckReport {
    * @param what the observation
    * @param todo what to do about it; empty if there is nothing to do
    */
-  public record Finding(Level level, String about, String what, String todo) {}
+  private record Finding(Level level, String about, String what, String todo) {
+    String toJson() {
+      String name = level.name().toLowerCase(Locale.ROOT);
+      return "{\"level\": %s, \"about\": %s, \"what\": %s, \"todo\": %s}"
+          .formatted(quote(name), quote(about), quote(what), quote(todo));
+    }
+  }
 
   private final List<Finding> findings = new ArrayList<>();
   private final Map<String, TableFacts> tables = new LinkedHashMap<>();
@@ -49,10 +58,6 @@ public final class CheckReport {
     tables.put(table, facts);
   }
 
-  public List<Finding> findings() {
-    return List.copyOf(findings);
-  }
-
   /** Whether there is an error among the findings. */
   public boolean hasErrors() {
     return findings.stream().anyMatch(finding -> finding.level() == Level.ERROR);
@@ -63,47 +68,20 @@ public final class CheckReport {
    * name.
    */
   public String toJson() {
-    StringBuilder json = new StringBuilder("{\"findings\": [");
-    for (Finding finding : findings) {
-      json.append(json.charAt(json.length() - 1) == '[' ? "" : ", ");
-      json.append("{\"level\": ");
-      JsonString.quote(json, finding.level().name().toLowerCase(Locale.ROOT));
-      put(json, "about", finding.about());
-      put(json, "what", finding.what());
-      put(json, "todo", finding.todo());
-      json.append('}');
-    }
-    json.append("], \"tables\": {");
-    String separator = "";
-    for (var table : tables.entrySet()) {
-      JsonString.quote(json.append(separator), table.getKey());
-      append(json.append(": "), table.getValue());
-      separator = ", ";
-    }
-    return json.append("}}").toString();
+    String list = findings.stream().map(Finding::toJson).collect(Collectors.joining(", "));
+    return "{\"findings\": [%s], \"tables\": %s}"
+        .formatted(list, jsonObject(tables, CheckReport::tableJson));
   }
 
-  private static void append(StringBuilder json, TableFacts table) {
-    json.append("{\"name\": ");
-    JsonString.quote(json, table.table());
-    json.append(", \"designated\": ");
-    JsonString.quote(json, table.designated().orElse(""));
-    json.append(", \"columns\": {");
-    String separator = "";
-    for (var column : table.columns().entrySet()) {
-      json.append(separator);
-      JsonString.quote(json, column.getKey());
-      json.append(": ");
-      JsonString.quote(json, column.getValue());
-      separator = ", ";
-    }
-    json.append("}}");
+  private static String tableJson(TableFacts table) {
+    String columns = jsonObject(table.columns(), JsonString::quote);
+    return "{\"name\": %s, \"designated\": %s, \"columns\": %s}"
+        .formatted(quote(table.table()), quote(table.designated().orElse("")), columns);
   }
 
-  private static void put(StringBuilder json, String name, String value) {
-    json.append(", ");
-    JsonString.quote(json, name);
-    json.append(": ");
-    JsonString.quote(json, value);
+  private static <V> String jsonObject(Map<String, V> members, Function<V, String> toJson) {
+    return members.entrySet().stream()
+        .map(member -> quote(member.getKey()) + ": " + toJson.apply(member.getValue()))
+        .collect(Collectors.joining(", ", "{", "}"));
   }
 }

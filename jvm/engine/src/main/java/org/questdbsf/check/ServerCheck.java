@@ -1,6 +1,5 @@
 package org.questdbsf.check;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -17,10 +16,10 @@ import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * Checks the servers of a connect string and a table: connects and logs in as a sender does, sends
@@ -41,14 +40,9 @@ public final class ServerCheck {
     this.settings = config.connectSettings().within(ATTEMPT_MILLIS);
     this.sql = new SqlOverHttp(settings);
     this.report = report;
-    this.login =
-        config
-            .username()
-            .map(user -> "user " + user + " is accepted")
-            .orElse(
-                settings.credentials() == Credentials.NONE
-                    ? "it asks for no credentials"
-                    : "the token is accepted");
+    boolean anonymous = settings.credentials() == Credentials.NONE;
+    String withoutUser = anonymous ? "requires no credentials" : "the token is accepted";
+    this.login = config.username().map(user -> "user " + user + " is accepted").orElse(withoutUser);
   }
 
   /**
@@ -57,14 +51,13 @@ public final class ServerCheck {
    * @return the first server that answers SQL, for use in table checks
    */
   public Optional<Endpoint> servers() throws InterruptedException {
-    Optional<Endpoint> answers = Optional.empty();
+    Optional<Endpoint> first = Optional.empty();
     for (Endpoint endpoint : settings.endpoints()) {
-      boolean there = connect(endpoint);
-      if (there && askVersion(endpoint) && answers.isEmpty()) {
-        answers = Optional.of(endpoint);
+      if (connect(endpoint) && queryVersion(endpoint) && first.isEmpty()) {
+        first = Optional.of(endpoint);
       }
     }
-    return answers;
+    return first;
   }
 
   /** Tries to connect and reports the outcome. Returns whether an HTTP server responded. */
@@ -78,15 +71,15 @@ public final class ServerCheck {
       describeTls(about);
       return true;
     } catch (ConnectFailure failure) {
-      report.error(about, failure.getMessage(), todo(failure));
+      report.error(about, failure.getMessage(), advice(failure));
       return failure.httpStatus() != 0;
     }
   }
 
   private static String details(QwpConnection connection) {
     String role = connection.role().isEmpty() ? "" : ", role " + connection.role();
-    int most = connection.maxBatchBytes();
-    return role + (most == 0 ? "" : ", takes messages of up to " + most + " bytes");
+    int cap = connection.maxBatchBytes();
+    return role + (cap == 0 ? "" : ", accepts messages of up to " + cap + " bytes");
   }
 
   private void describeTls(String about) {
@@ -103,29 +96,29 @@ public final class ServerCheck {
       report.warning(
           about,
           "TLS is on, and the certificate is not checked (tls_verify=unsafe_off)",
-          "give the certificate's root in tls_roots");
+          "add the root certificate to tls_roots");
     }
   }
 
-  private String todo(ConnectFailure failure) {
+  private String advice(ConnectFailure failure) {
     return switch (failure.kind()) {
-      case AUTH -> "give username and password, or token, in the connect string";
-      case ROLE_TOPOLOGY, ROLE_TRANSIENT -> "name the primary in addr as well";
-      case VERSION, DURABLE_NOT_GRANTED -> "use another server, or drop the setting";
-      case TRANSPORT, MISCONFIGURED -> todoOfTransport(failure);
+      case AUTH -> "set username and password, or token, in the connect string";
+      case ROLE_TOPOLOGY, ROLE_TRANSIENT -> "add the primary to addr";
+      case VERSION, DURABLE_NOT_GRANTED -> "use another server, or remove the setting";
+      case TRANSPORT, MISCONFIGURED -> transportAdvice(failure);
     };
   }
 
-  private String todoOfTransport(ConnectFailure failure) {
+  private String transportAdvice(ConnectFailure failure) {
     if (failure.httpStatus() == 404) {
       return "use a QuestDB that speaks QWP, and the port of its web console";
     }
     return settings.tls()
-        ? "check host, port and tls_roots; ws:: instead of wss:: if the server has no TLS"
-        : "check host and port, and that the server runs; wss:: instead of ws:: if it has TLS";
+        ? "check host, port and tls_roots; use ws:: instead of wss:: if the server has no TLS"
+        : "check host and port, and that the server is running; use wss:: if it has TLS";
   }
 
-  private boolean askVersion(Endpoint endpoint) throws InterruptedException {
+  private boolean queryVersion(Endpoint endpoint) throws InterruptedException {
     String about = "server " + endpoint;
     try {
       SqlResult build = sql.query(endpoint, "SELECT build()");
@@ -135,7 +128,7 @@ public final class ServerCheck {
       boolean refused = REFUSED.contains(failure.httpStatus());
       report.warning(
           about,
-          failure.getMessage() + ". Version and tables cannot be looked at",
+          failure.getMessage() + ". Version and tables cannot be checked",
           refused ? "give the user access to /exec" : "");
       return false;
     }
@@ -158,9 +151,9 @@ public final class ServerCheck {
       if (denied.error().code() != ErrorCode.TABLE_MISSING) {
         report.error(about, denied.error().detail(), "");
       } else if (createsTable) {
-        report.ok(about, "is not there, and is created with the first rows");
+        report.ok(about, "does not exist and will be created with the first rows");
       } else {
-        report.error(about, "is not there" + nearest(endpoint, table), "create it");
+        report.error(about, "does not exist" + nearest(endpoint, table), "create it");
       }
     }
     Optional<TableFacts> facts = check.facts(table);
@@ -172,25 +165,21 @@ public final class ServerCheck {
   private void describe(String about, TableFacts facts, TableCheck check) {
     StringJoiner columns = new StringJoiner(", ");
     facts.columns().forEach((name, type) -> columns.add(name + " " + type));
-    report.ok(about, "is there: " + columns);
-    facts
-        .designated()
-        .ifPresentOrElse(
-            time -> report.ok(about, "its designated timestamp is " + time),
-            () -> report.error(about, "has no designated timestamp", "create it with TIMESTAMP()"));
+    report.ok(about, "exists: " + columns);
+    if (facts.designated().isPresent()) {
+      report.ok(about, "its designated timestamp is " + facts.designated().get());
+    } else {
+      report.error(about, "has no designated timestamp", "create it with TIMESTAMP()");
+    }
     if (facts.walEnabled()) {
       report.ok(about, "is a WAL table");
     }
     if (facts.dedupKeys().isEmpty()) {
       report.warning(
           about,
-          "has no DEDUP UPSERT KEYS: rows that are sent again, for example after a lost"
-              + " connection, are there twice",
-          "ALTER TABLE "
-              + table(facts)
-              + " DEDUP ENABLE UPSERT KEYS("
-              + facts.designated().orElse("ts")
-              + ", ...)");
+          "has no DEDUP UPSERT KEYS: rows resent after a failure are stored twice",
+          "ALTER TABLE '%s' DEDUP ENABLE UPSERT KEYS(%s, ...)"
+              .formatted(facts.table(), facts.designated().orElse("ts")));
     } else {
       report.ok(about, "has DEDUP UPSERT KEYS " + String.join(", ", facts.dedupKeys()));
     }
@@ -199,26 +188,20 @@ public final class ServerCheck {
     } else {
       report.error(
           about,
-          "is suspended: it takes rows and shows none of them",
-          "fix the cause, which the server's log names, then ALTER TABLE "
-              + table(facts)
-              + " RESUME WAL");
+          "is suspended: it accepts rows, but they stay invisible",
+          "fix the cause (see the server log), then ALTER TABLE '"
+              + facts.table()
+              + "' RESUME WAL");
     }
-  }
-
-  private static String table(TableFacts facts) {
-    return "'" + facts.table() + "'";
   }
 
   private String nearest(Endpoint endpoint, String table) throws InterruptedException {
-    List<String> names = new ArrayList<>();
     try {
-      sql.query(endpoint, "SELECT table_name FROM tables()")
-          .rows()
-          .forEach(row -> names.add(String.valueOf(row.get(0))));
+      SqlResult tables = sql.query(endpoint, "SELECT table_name FROM tables()");
+      List<String> names = tables.rows().stream().map(row -> String.valueOf(row.get(0))).toList();
+      return EditDistance.nearest(table, names).map(near -> "; did you mean " + near).orElse("");
     } catch (SqlFailure failure) {
       return ""; // only the suggestion is lost; the table is known to be missing
     }
-    return EditDistance.nearest(table, names).map(near -> "; did you mean " + near).orElse("");
   }
 }

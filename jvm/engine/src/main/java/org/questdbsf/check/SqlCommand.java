@@ -23,26 +23,23 @@ public final class SqlCommand {
     SenderConfig config = SenderConfig.fromEnvironment();
     Endpoint server = config.endpoints().get(0);
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings());
-    PrintStream answers = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     try (Scanner statements = new Scanner(System.in, StandardCharsets.UTF_8)) {
       statements.useDelimiter("\0");
       while (statements.hasNext()) {
-        answers.println(answer(sql, server, statements.next()));
+        out.println(execute(sql, server, statements.next()));
       }
     }
   }
 
-  private static String answer(SqlOverHttp sql, Endpoint server, String statement)
+  private static String execute(SqlOverHttp sql, Endpoint server, String statement)
       throws InterruptedException {
     try {
       sql.query(server, statement);
       return "{\"status\": 200, \"error\": null}";
-    } catch (SqlFailure failure) {
-      String said =
-          failure.serverMessage() == null ? failure.getMessage() : failure.serverMessage();
-      StringBuilder json = new StringBuilder("{\"status\": ").append(failure.httpStatus());
-      JsonString.quote(json.append(", \"error\": "), said);
-      return json.append('}').toString();
+    } catch (SqlFailure e) {
+      String error = e.serverMessage() == null ? e.getMessage() : e.serverMessage();
+      return "{\"status\": %s, \"error\": %s}".formatted(e.httpStatus(), JsonString.quote(error));
     }
   }
 }

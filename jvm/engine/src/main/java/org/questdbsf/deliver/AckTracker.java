@@ -7,7 +7,7 @@ import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.net.ws.DurableAckLedger;
 import org.questdbsf.net.ws.ServerReply;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;

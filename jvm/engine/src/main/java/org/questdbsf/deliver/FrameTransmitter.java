@@ -151,7 +151,7 @@ final class FrameTransmitter {
         return refusalRetry.closed(closed.info(), admitted.host());
       }
       Mailbox.Reply reply = (Mailbox.Reply) event;
-      admitted.connection().taken(reply.bytes());
+      admitted.connection().replyProcessed(reply.bytes());
       Disconnect disconnect = read(reply.reply());
       if (disconnect != null) {
         return disconnect;
@@ -275,7 +275,7 @@ final class FrameTransmitter {
     }
     boolean quiet = inFlight.okFsn() + 1 >= inFlight.nextFsn();
     return context.admission().isDue(quiet, now)
-        ? lookSince(now - context.admission().mayBeOld(quiet))
+        ? lookSince(now - context.admission().maxLookupAge(quiet))
         : null;
   }
 
@@ -286,7 +286,8 @@ final class FrameTransmitter {
   }
 
   private Disconnect askAdmission(
-      StopSignal.Interruptible<AdmissionCheck.LookResult, AdmissionDenied> question, Runnable same)
+      StopSignal.Interruptible<AdmissionCheck.LookupResult, AdmissionDenied> question,
+      Runnable same)
       throws TerminalFailure, InterruptedException {
     try {
       switch (stopSignal.interruptibly(question)) {

@@ -66,7 +66,7 @@ final class NackHandler {
     }
     ReplayPlan.Unit unit = context.plan().unitOf(fsn);
     Category category = Category.ofStatus(nack.status());
-    Refusal refusal = Refusal.of(category, nack.words());
+    Refusal refusal = Refusal.of(category, nack.rawMessage());
     Policy policy = errorPolicy.of(category, refusal.hope());
     if (ofDictionary && policy == Policy.DROP) {
       // Dropping the frame would not help: the next one needs the same symbols.

@@ -8,81 +8,79 @@ package org.questdbsf.error;
 public enum ErrorCode {
   // Settings
   CONFIG_UNKNOWN_KEY(
-      "An option or connect-string key that does not exist.",
-      "Take the spelling that the message suggests; `options.md` lists all of them."),
+      "An option or connect-string key is unknown.",
+      "Use the spelling that the message suggests; `options.md` lists all keys."),
   CONFIG_INVALID_VALUE(
-      "A value of the wrong type, out of range, or naming a column that is not there.",
-      "The message says what is accepted."),
+      "A value has the wrong type, is out of range, or names a missing column.",
+      "The message lists the accepted values."),
   CONFIG_CONFLICT(
-      "Two settings that exclude each other, or one that has no effect beside the others.",
-      "The message names both; drop one."),
-  CONFIG_MISSING("A setting that is needed is not there.", "The message names it."),
+      "Two settings conflict, or one has no effect when combined with the others.",
+      "The message names both; remove one."),
+  CONFIG_MISSING("A required setting is missing.", "The message names it."),
   SECRET_UNRESOLVED(
-      "A `${env:NAME}` or `${file:/path}` that cannot be resolved on this host.",
+      "A `${env:NAME}` or `${file:/path}` reference cannot be resolved on this host.",
       "Set the variable, or make the file readable, on the driver and every executor. Files are"
-          + " read at each connect, so that a new secret in one needs no restart."),
+          + " read at each connect, so rotating a secret in a file needs no restart."),
 
   // Rows
   NAME_INVALID(
-      "A table or column name that QuestDB cannot hold.",
-      "Rename the column (`withColumnRenamed`), or the table."),
+      "A table or column name is not valid in QuestDB.",
+      "Rename the column (`withColumnRenamed`) or the table."),
   VALUE_INVALID(
-      "A value that the column cannot hold unchanged.",
-      "Fix the value, or say what shall happen: `on_row_error`, `nulls_*`, `sentinel_values`;"
-          + " see `types.md`."),
-  TYPE_CONFLICT(
-      "A column was written with two types.", "Keep to one type for each column of a table."),
+      "The column cannot store a value unchanged.",
+      "Fix the value, or set `on_row_error`, `nulls_*` or `sentinel_values`; see `types.md`."),
+  TYPE_CONFLICT("A column was written with two types.", "Use one type for each column of a table."),
   TYPE_UNSUPPORTED(
-      "A column whose type has no counterpart, or not the one that was asked for.",
-      "Cast or drop the column, name a type in `column_types`, or set `unsupported`."),
+      "A column's type has no QuestDB equivalent, or cannot be converted to the requested type.",
+      "Cast or drop the column, specify a type in `column_types`, or set `unsupported`."),
   FRAME_TOO_LARGE(
-      "One row, or one frame that waits, is larger than a segment or than every server takes.",
+      "A row or a pending frame exceeds the segment size or the limit of every server.",
       "Make the row smaller, raise `sf_max_segment_bytes`, or raise the server's receive buffer"
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
-      "A limit of the wire format: columns, rows, dimensions, bytes of a name.",
+      "The data exceeds a limit of the wire format: columns, rows, dimensions or name length.",
       "Select fewer columns, or split the rows."),
   MESSAGE_MALFORMED(
-      "Bytes that are no QWP message, or a dead letter that is none.",
-      "Only tools that decode frames and dead letters raise it. For a frame of a slot: `questdb-sf"
+      "A QWP message or a dead letter is malformed.",
+      "Only tools that decode frames and dead letters raise it. To inspect a slot, run `questdb-sf"
           + " slots show`."),
   SYMBOLS_EXHAUSTED(
       "The symbol dictionary of a connection or slot is full.",
-      "Write columns of very many distinct values as VARCHAR: take them out of `symbols`."),
+      "Write high-cardinality columns as VARCHAR: remove them from `symbols`."),
 
   // Slots and disks
   SLOT_LOCKED(
       "Another process holds the slot.",
-      "Give the second sender a `sender_id` of its own, or end the process that is named."),
+      "Give the second sender its own `sender_id`, or stop the process that the message names."),
   SLOT_REFUSED(
-      "The slot is damaged, or does not belong to the server it would be sent to. Nothing was"
-          + " changed.",
-      "`questdb-sf slots show SLOT`, `slots extract SLOT FILE`, then `slots repair SLOT`; see"
+      "The slot is damaged, or was written for a different server. Nothing was changed.",
+      "Run `questdb-sf slots show SLOT`, `slots extract SLOT FILE`, then `slots repair SLOT`; see"
           + " `operating.md`."),
   SLOT_NEWER_FORMAT(
-      "A newer version, or another client, wrote the slot in a format that this one does not know."
-          + " Nothing was changed.",
+      "A newer version or another client wrote the slot in an unknown format. Nothing was changed.",
       "Drain it with the program that wrote it, or use another `sender_id`."),
   SLOT_FILESYSTEM(
-      "The file system below `sf_dir` cannot be used, for example NFS; or the native library for"
-          + " locks cannot be loaded.",
-      "Use a local disk. JNA needs a directory it may run code from: `-Djna.tmpdir=DIR`."),
+      "`sf_dir` is on an unsupported file system, such as NFS, or the native locking library cannot"
+          + " be loaded.",
+      "Use a local disk. JNA needs a directory that allows execution: `-Djna.tmpdir=DIR`."),
   DISK_FULL(
-      "No room for another segment, or less free than `sf_min_free_bytes`.",
-      "Make room, or bring the server back so that slots empty. Rows already in slots are safe."),
+      "There is no space for another segment, or free space is below `sf_min_free_bytes`.",
+      "Free disk space, or restore the server so that slots drain. Rows already in slots are"
+          + " safe."),
   DISK_FAILED(
-      "Reading, writing or forcing a file failed.",
-      "Look at the kernel's log for the disk. After a failed force a slot takes no more frames and"
-          + " is still sent from."),
+      "Reading, writing or syncing a file failed.",
+      "Check the kernel log for disk errors. After a failed sync, a slot accepts no new frames, but"
+          + " its existing frames are still sent."),
   BACKPRESSURE_TIMEOUT(
       "The budget (`sf_max_total_bytes`) stayed full for longer than `sf_append_deadline_millis`."
           + " Only the plain `Sender` raises it; a Spark task waits.",
-      "The message says which server is away and since when. Bring it back, or raise the budget."),
+      "The message says which server is down and since when. Restore it, or raise the budget."),
 
   // Servers
   CONNECT_FAILED(
       "No server accepted a connection.",
-      "The message has each server's cause: refused, time-out, unknown name, certificate, role."),
+      "The message gives the cause per server: refused, timeout, unknown host, certificate or"
+          + " role."),
   AUTH_FAILED(
       "Every server answered 401 or 403.",
       "Check `username` and `password`, or `token`, and the user's permissions."),
@@ -90,41 +88,39 @@ public enum ErrorCode {
       "No server grants durable acknowledgements.",
       "Use `commit_on=ack`, or servers with replication to an object store."),
   OUTAGE_BUDGET_EXHAUSTED(
-      "No server was there, or none took the next frame, for `reconnect_max_duration_millis`.",
-      "Bring a server back, or fix what its words in the message name, and start again; with a"
-          + " slot, its rows are still there."),
+      "No server was reachable or accepted the next frame within `reconnect_max_duration_millis`.",
+      "Restore a server or fix the error that it reported, then restart. Rows in a slot are kept."),
   SERVER_REJECTED(
-      "The server refused a frame, and sending it again cannot help, or is not wanted"
-          + " (`on_*_error`).",
-      "Read the server's words in the message, and [what they"
-          + " mean](operating.md#what-the-server-refuses). Fix the table, the rows or the server;"
-          + " or have such frames kept aside with `on_*_error=drop` and a place for them"
-          + " (`dead_letter_dir`, or `sf_dir` of a plain `Sender`)."),
+      "The server rejected a frame, and a retry cannot succeed or is disabled (`on_*_error`).",
+      "Read the server's error in the message, and [what it"
+          + " means](operating.md#what-the-server-refuses). Fix the table, the rows or the server."
+          + " To save such frames as dead letters, set `on_*_error=drop` and `dead_letter_dir` (or"
+          + " `sf_dir` for a plain `Sender`)."),
   POISON_FRAME(
-      "The same frame was refused again and again, while others went through or though nothing"
-          + " about it can pass.",
-      "As for `SERVER_REJECTED`; the message has the server's last words."),
+      "The same frame was rejected repeatedly, with a permanent error or while others succeeded.",
+      "See `SERVER_REJECTED`; the message includes the server's last error."),
   PROTOCOL_VIOLATION(
-      "The server answered what the protocol does not allow, or closed for such a reason.",
-      "Check that `addr` is a QuestDB that speaks QWP, with no proxy that changes WebSocket"
-          + " traffic; then report it."),
+      "The server sent an invalid reply, or closed the connection with a protocol error.",
+      "Check that `addr` points to a QuestDB that supports QWP, and that no proxy alters WebSocket"
+          + " traffic. If the error persists, report it."),
 
   // Tables
   TABLE_MISSING(
-      "The table is not there, and may not be created.",
-      "Create it, or set `create_table=on`, or correct `table`."),
+      "The table does not exist and cannot be created.",
+      "Create it, set `create_table=on`, or correct `table`."),
   TABLE_MISMATCH(
-      "The table does not fit the rows, or lacks what was asked for (keys, designated timestamp).",
+      "The table is incompatible with the rows, or lacks the required keys or designated"
+          + " timestamp.",
       "Change the table or the option that the message names."),
 
   // Lifecycle
   SENDER_CLOSED("The sender is closed.", "Open a new one."),
-  INTERNAL_FAULT("A fault in this library.", "Please report it, with the whole message."),
+  INTERNAL_FAULT("A bug in this library.", "Please report it with the full message."),
   SPARK_UNSUPPORTED(
-      "A use of Spark that this sink does not support.", "The message says what to use instead."),
+      "The sink does not support this Spark feature.", "The message says what to use instead."),
   VERSION_MISMATCH(
-      "Two versions of this library meet: Python package and jar, or driver and executor.",
-      "The message names both versions and where they were loaded from; leave one of them.");
+      "The library version differs between Python package and jar, or between driver and executor.",
+      "The message names both versions and where they were loaded from; keep only one.");
 
   private final String meaning;
   private final String advice;

@@ -23,8 +23,6 @@ public final class Channels {
       ((SocketChannel) channel).config().setSoLinger(0);
     } catch (ChannelException e) {
       // The socket is already shut down, so just close the channel.
-      channel.pipeline().firstContext().close();
-      return;
     }
     // from the first context: SslHandler would wait for its close_notify to be flushed
     channel.pipeline().firstContext().close();

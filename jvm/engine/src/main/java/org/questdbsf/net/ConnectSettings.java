@@ -41,24 +41,17 @@ public record ConnectSettings(
     Objects.requireNonNull(clientId, "clientId");
     if (connectTimeoutMillis <= 0 || authTimeoutMillis <= 0) {
       throw new IllegalArgumentException(
-          "time-outs must be above 0 ms: connect "
-              + connectTimeoutMillis
-              + ", auth "
-              + authTimeoutMillis);
+          "timeouts must be above 0 ms: connect %s, auth %s"
+              .formatted(connectTimeoutMillis, authTimeoutMillis));
     }
   }
 
   /** Returns a copy with timeouts capped at {@code millis}, which must be at least 1. */
   public ConnectSettings within(long millis) {
+    int connect = (int) Math.min(millis, connectTimeoutMillis);
+    int auth = (int) Math.min(millis, authTimeoutMillis);
     return new ConnectSettings(
-        endpoints,
-        tls,
-        tlsSettings,
-        credentials,
-        (int) Math.min(millis, connectTimeoutMillis),
-        (int) Math.min(millis, authTimeoutMillis),
-        requestDurableAck,
-        clientId);
+        endpoints, tls, tlsSettings, credentials, connect, auth, requestDurableAck, clientId);
   }
 
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */

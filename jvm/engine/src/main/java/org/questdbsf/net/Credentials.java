@@ -18,6 +18,26 @@ public interface Credentials {
    */
   String authorization();
 
+  /** Resolves the header for one connect. Fails if it is unavailable or invalid in a header. */
+  default String resolve(Endpoint endpoint) throws ConnectFailure {
+    String prefix = "cannot log in to " + endpoint + ": ";
+    String value;
+    try {
+      value = authorization();
+    } catch (RuntimeException e) {
+      throw ConnectFailure.misconfigured(endpoint, prefix + Channels.describe(e), e);
+    }
+    // checked here, because Netty's own message would show the value
+    for (int i = 0; value != null && i < value.length(); i++) {
+      if (value.charAt(i) < ' ' || value.charAt(i) > '~') {
+        String problem = "the Authorization header has an invalid character at index " + i;
+        throw ConnectFailure.misconfigured(
+            endpoint, prefix + problem + "; check the token file for a trailing line break", null);
+      }
+    }
+    return value;
+  }
+
   /** The header's value for a user and a password (RFC 7617, UTF-8). */
   static String basic(String username, String password) {
     byte[] pair = (username + ":" + password).getBytes(StandardCharsets.UTF_8);

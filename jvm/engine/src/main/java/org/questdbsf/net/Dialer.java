@@ -13,12 +13,20 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -49,10 +57,22 @@ public final class Dialer implements AutoCloseable {
   private final EventLoopGroup eventLoops =
       new NioEventLoopGroup(THREADS, new DefaultThreadFactory("questdb-sf-net", true));
 
-  private final HostLookup hosts = new HostLookup();
+  /** The system resolver supports neither interrupts nor timeouts, so it has its own threads. */
+  private final ThreadPoolExecutor resolvers =
+      new ThreadPoolExecutor(
+          2,
+          2,
+          10,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          new DefaultThreadFactory("questdb-sf-lookup", true));
+
+  /** Running lookups by host name. Concurrent callers share the result. */
+  private final Map<String, CompletableFuture<InetAddress[]>> lookups = new ConcurrentHashMap<>();
 
   private Dialer(EngineContext context) {
     this.clock = context.clock();
+    resolvers.allowCoreThreadTimeOut(true);
   }
 
   /** Returns the context's dialer. */
@@ -66,7 +86,7 @@ public final class Dialer implements AutoCloseable {
    * @param exchanges creates an exchange for each address tried
    * @return the exchange that connected; it handles TLS and HTTP
    */
-  public <X extends HttpExchange<?>> X dial(
+  public <X extends HttpExchange<?, ?>> X dial(
       Endpoint endpoint, ConnectSettings settings, Supplier<X> exchanges)
       throws ConnectFailure, InterruptedException {
     SslContext tls = settings.tls() ? tls(endpoint, settings.tlsSettings()) : null;
@@ -78,7 +98,7 @@ public final class Dialer implements AutoCloseable {
       long left = TimeUnit.NANOSECONDS.toMillis(deadline - clock.nanoTime());
       int share = (int) Math.max(1, left / (addresses.length - i));
       X exchange = exchanges.get();
-      Bootstrap bootstrap = bootstrap(endpoint, settings, tls, exchange, share);
+      Bootstrap bootstrap = bootstrap(tls, exchange, share);
       ChannelFuture connected =
           bootstrap.connect(new InetSocketAddress(addresses[i], endpoint.port()));
       awaitConnected(connected, exchange);
@@ -91,7 +111,7 @@ public final class Dialer implements AutoCloseable {
         endpoint, "cannot connect to " + endpoint + ": " + Channels.describe(cause), cause);
   }
 
-  private static void awaitConnected(ChannelFuture connected, HttpExchange<?> exchange)
+  private static void awaitConnected(ChannelFuture connected, HttpExchange<?, ?> exchange)
       throws InterruptedException {
     try {
       connected.await(); // bounded by CONNECT_TIMEOUT_MILLIS
@@ -109,40 +129,50 @@ public final class Dialer implements AutoCloseable {
     try {
       return TlsContexts.build(settings);
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      throw ConnectFailure.misconfigured(
-          endpoint,
-          "cannot prepare TLS for "
-              + endpoint
-              + ", "
-              + (settings.roots() == null ? "system roots" : "tls_roots " + settings.roots())
-              + ": "
-              + Channels.describe(e),
-          e);
+      String roots = settings.roots() == null ? "system roots" : "tls_roots " + settings.roots();
+      String message = "cannot prepare TLS for " + endpoint + ", " + roots;
+      throw ConnectFailure.misconfigured(endpoint, message + ": " + Channels.describe(e), e);
     }
   }
 
+  /** Returns all addresses of the host. Does not block for an IP literal. */
   private InetAddress[] lookup(Endpoint endpoint, int timeout)
       throws ConnectFailure, InterruptedException {
     String host = endpoint.host();
+    String prefix = "cannot connect to " + endpoint + ": ";
     try {
-      return hosts.lookup(host, timeout);
-    } catch (UnknownHostException e) {
-      throw ConnectFailure.misconfigured(
-          endpoint, "cannot connect to " + endpoint + ": unknown host " + host, e);
+      byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
+      return literal == null
+          ? startLookup(host).get(timeout, TimeUnit.MILLISECONDS)
+          : new InetAddress[] {InetAddress.getByAddress(literal)};
+    } catch (ExecutionException | UnknownHostException e) {
+      if (Channels.root(e) instanceof UnknownHostException unknown) {
+        throw ConnectFailure.misconfigured(endpoint, prefix + "unknown host " + host, unknown);
+      }
+      throw new IllegalStateException("DNS lookup of " + host + " failed", e.getCause());
     } catch (TimeoutException e) {
       throw ConnectFailure.transport(
-          endpoint,
-          "cannot connect to " + endpoint + ": no answer to the name look-up in " + timeout + " ms",
-          e);
+          endpoint, prefix + "DNS lookup timed out after " + timeout + " ms", e);
     }
   }
 
-  private Bootstrap bootstrap(
-      Endpoint endpoint,
-      ConnectSettings settings,
-      SslContext tls,
-      HttpExchange<?> exchange,
-      int connectMillis) {
+  private CompletableFuture<InetAddress[]> startLookup(String host) {
+    CompletableFuture<InetAddress[]> lookup =
+        lookups.computeIfAbsent(
+            host, h -> CompletableFuture.supplyAsync(() -> allAddresses(h), resolvers));
+    lookup.whenComplete((found, failure) -> lookups.remove(host, lookup));
+    return lookup;
+  }
+
+  private static InetAddress[] allAddresses(String host) {
+    try {
+      return InetAddress.getAllByName(host);
+    } catch (UnknownHostException e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  private Bootstrap bootstrap(SslContext tls, HttpExchange<?, ?> exchange, int connectMillis) {
     return new Bootstrap()
         .group(eventLoops)
         .channel(NioSocketChannel.class)
@@ -156,10 +186,10 @@ public final class Dialer implements AutoCloseable {
               protected void initChannel(Channel channel) {
                 ChannelPipeline pipeline = channel.pipeline();
                 if (tls != null) {
+                  boolean verify = exchange.settings.tlsSettings().verify();
                   pipeline.addLast(
                       "tls",
-                      TlsContexts.newHandler(
-                          tls, channel.alloc(), endpoint, settings.tlsSettings().verify()));
+                      TlsContexts.newHandler(tls, channel.alloc(), exchange.endpoint, verify));
                 }
                 pipeline.addLast(
                     "flush", new FlushConsolidationHandler(MAX_WRITES_PER_FLUSH, true));

@@ -14,7 +14,7 @@ import java.util.List;
 public final class HostTracker {
 
   /** The last known state of an endpoint, in order of preference. */
-  public enum State {
+  enum State {
     /** The last connection to it succeeded. */
     HEALTHY,
     /** Not tried since the last round. */
@@ -43,18 +43,13 @@ public final class HostTracker {
     this.tried = new boolean[states.length];
   }
 
-  /** The number of endpoints. */
-  public int size() {
-    return states.length;
-  }
-
   /** The endpoint with this index in the list. */
   public Endpoint endpoint(int index) {
     return endpoints.get(index);
   }
 
   /** The last known state of an endpoint. */
-  public State state(int index) {
+  State state(int index) {
     return states[index];
   }
 

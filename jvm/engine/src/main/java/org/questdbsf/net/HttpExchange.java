@@ -1,10 +1,14 @@
 package org.questdbsf.net;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
@@ -14,7 +18,6 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -28,61 +31,66 @@ import javax.net.ssl.SSLHandshakeException;
  * (including its TLS handshake). Runs on the event loop; the dialing thread calls {@link #await}.
  *
  * @param <T> the result type
+ * @param <E> the failure type
  */
-public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpObject> {
+public abstract class HttpExchange<T, E extends Exception>
+    extends SimpleChannelInboundHandler<HttpObject> {
 
   /** A response, whose body may be truncated. */
-  public record Answer(
+  public record Response(
       HttpResponseStatus status, HttpHeaders headers, byte[] body, boolean complete) {}
 
-  private static final int EXCERPT = 300;
+  private static final int MAX_EXCERPT_LENGTH = 300;
 
+  protected final Endpoint endpoint;
+  protected final ConnectSettings settings;
+  protected final ResponseSanitizer sanitizer;
+  private final String authorization;
   private final CompletableFuture<T> result = new CompletableFuture<>();
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
-  private final boolean tls;
-  private final int timeoutMillis;
   private final int maxBodyBytes;
-  private final ForeignText foreign;
   private ChannelHandlerContext context;
   private ScheduledFuture<?> timer;
   private boolean secured;
   private HttpResponse head;
   private volatile boolean timedOut;
 
-  public HttpExchange(boolean tls, int timeoutMillis, int maxBodyBytes, ForeignText foreign) {
-    this.tls = tls;
-    this.timeoutMillis = timeoutMillis;
+  protected HttpExchange(
+      Endpoint endpoint, ConnectSettings settings, String authorization, int maxBodyBytes) {
+    this.endpoint = endpoint;
+    this.settings = settings;
+    this.sanitizer = ResponseSanitizer.of(authorization);
+    this.authorization = authorization;
     this.maxBodyBytes = maxBodyBytes;
-    this.foreign = foreign;
   }
 
-  /** Sends the request. */
-  protected abstract void begin(ChannelHandlerContext ctx);
+  /** Adds its own headers to Host and Authorization, and sends the request. */
+  protected abstract ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers);
 
   /** Whether the status and headers alone decide the result. */
   protected abstract boolean decidedByHead(HttpResponse response);
 
   /** Handles the response. Must call {@link #succeed} or {@link #fail}. */
-  protected abstract void answered(ChannelHandlerContext ctx, Answer answer);
+  protected abstract void onResponse(ChannelHandlerContext ctx, Response response);
 
   /** Creates the exception for {@link #await}'s caller; {@code what} is part of its message. */
-  protected abstract Exception failure(String what, Throwable cause);
+  protected abstract E failure(String what, Throwable cause);
 
   /** Like {@link #failure}, for errors that need a change of the settings or the server. */
-  protected Exception misconfigured(String what, Throwable cause) {
+  protected E misconfigured(String what, Throwable cause) {
     return failure(what, cause);
   }
 
   /**
    * Waits for the result, at most until the timeout.
    *
-   * @throws ExecutionException with the exception that {@link #failure} made
+   * @throws E if the exchange fails
    * @throws InterruptedException if interrupted before there is a result; the connection is then
    *     reset
    */
-  public final T await() throws ExecutionException, InterruptedException {
+  public final T await() throws E, InterruptedException {
     try {
-      return result.get();
+      return outcome();
     } catch (InterruptedException e) {
       if (abandon()) {
         Channels.reset(context.channel());
@@ -90,10 +98,19 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
       }
       // The exchange completed first, so its result or failure wins.
       try {
-        return result.get();
+        return outcome();
       } finally {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  @SuppressWarnings("unchecked") // every failure is an E; get() does not wrap a cancellation
+  private T outcome() throws E, InterruptedException {
+    try {
+      return result.get();
+    } catch (ExecutionException e) {
+      throw (E) e.getCause();
     }
   }
 
@@ -109,14 +126,10 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   }
 
   /** Ends the exchange without a result and closes the connection. */
-  protected final void fail(Exception failure) {
+  protected final void fail(E failure) {
     cancelTimer();
     result.completeExceptionally(failure);
     context.close();
-  }
-
-  protected final boolean isOver() {
-    return result.isDone();
   }
 
   /** The connection that {@link Dialer#dial} made. */
@@ -138,7 +151,7 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   public final void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
     if (ctx.channel().isActive()) { // a reused connection
-      secured = tls;
+      secured = settings.tls();
       start(ctx);
     }
   }
@@ -150,20 +163,31 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   }
 
   private void start(ChannelHandlerContext ctx) {
-    timer = ctx.executor().schedule(this::onTimeout, timeoutMillis, TimeUnit.MILLISECONDS);
-    begin(ctx);
+    int timeout = settings.authTimeoutMillis();
+    timer = ctx.executor().schedule(this::onTimeout, timeout, TimeUnit.MILLISECONDS);
+    HttpHeaders headers = new DefaultHttpHeaders().set(HttpHeaderNames.HOST, endpoint.toString());
+    if (authorization != null) {
+      headers.set(HttpHeaderNames.AUTHORIZATION, authorization);
+    }
+    sendRequest(ctx, headers)
+        .addListener(
+            sent -> {
+              if (!sent.isSuccess() && !result.isDone()) {
+                failWithCause(sent.cause());
+              }
+            });
   }
 
   @Override
   protected final void channelRead0(ChannelHandlerContext ctx, HttpObject message) {
-    if (isOver()) {
+    if (result.isDone()) {
       return;
     }
     if (message.decoderResult().isFailure()) {
       Throwable cause = message.decoderResult().cause();
-      String what = "the answer is not HTTP" + orTls() + ": ";
+      String what = "the response is not HTTP" + tlsHint() + ": ";
       // Omit the cause: its message contains unsanitized server text.
-      fail(misconfigured(what + clean(Channels.describe(cause)), null));
+      fail(misconfigured(what + sanitizer.clean(Channels.describe(cause)), null));
       return;
     }
     if (message instanceof HttpResponse response && !isInterim(response)) {
@@ -174,7 +198,9 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
       }
     }
     if (head != null && message instanceof HttpContent content) {
-      keep(content.content());
+      ByteBuf chunk = content.content();
+      int bytes = Math.min(chunk.readableBytes(), maxBodyBytes - body.size());
+      body.writeBytes(ByteBufUtil.getBytes(chunk, chunk.readerIndex(), bytes));
       if (message instanceof LastHttpContent) {
         finish(true);
       } else if (body.size() >= maxBodyBytes) {
@@ -183,24 +209,16 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     }
   }
 
-  /** The server's text, sanitized for display. */
-  protected final String clean(String said) {
-    return foreign.clean(said);
-  }
-
-  /** The start of the body as one line for display; empty if there is none. */
-  protected final String excerpt(Answer answer) {
-    return excerpt(answer, foreign);
-  }
-
   /** The start of a body as one line for display. An HTML page is only identified as such. */
-  public static String excerpt(Answer answer, ForeignText foreign) {
-    String text = foreign.clean(new String(answer.body(), StandardCharsets.UTF_8));
+  protected final String excerpt(Response response) {
+    String text = sanitizer.clean(new String(response.body(), StandardCharsets.UTF_8));
     text = text.replaceAll("\\s+", " ").strip();
     if (text.startsWith("<")) {
-      return "an HTML page, so a web server or a proxy answers there";
+      return "an HTML page, probably from a web server or a proxy";
     }
-    return text.length() <= EXCERPT ? text : text.substring(0, EXCERPT).strip() + "...";
+    return text.length() <= MAX_EXCERPT_LENGTH
+        ? text
+        : text.substring(0, MAX_EXCERPT_LENGTH).strip() + "...";
   }
 
   private static boolean isInterim(HttpResponse response) {
@@ -208,30 +226,22 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
     return code >= 100 && code < 200 && code != HttpResponseStatus.SWITCHING_PROTOCOLS.code();
   }
 
-  private void keep(ByteBuf content) {
-    int bytes = Math.min(content.readableBytes(), maxBodyBytes - body.size());
-    try {
-      content.readBytes(body, bytes);
-    } catch (IOException e) {
-      throw new IllegalStateException("a ByteArrayOutputStream does not throw", e);
-    }
-  }
-
   private void finish(boolean complete) {
-    answered(context, new Answer(head.status(), head.headers(), body.toByteArray(), complete));
+    onResponse(context, new Response(head.status(), head.headers(), body.toByteArray(), complete));
   }
 
   private void onTimeout() {
-    if (isOver()) {
+    if (result.isDone()) {
       return;
     }
     timedOut = true;
     if (head != null) {
       finish(false); // the status is known, only the end of the body is missing
     } else {
-      String what = tls && !secured ? "no TLS handshake" : "no answer";
+      String what = settings.tls() && !secured ? "no TLS handshake" : "no response";
       result.completeExceptionally(
-          failure(what + " within " + timeoutMillis + " ms (auth_timeout_ms)", null));
+          failure(
+              what + " within " + settings.authTimeoutMillis() + " ms (auth_timeout_ms)", null));
       Channels.reset(context.channel()); // an unresponsive peer may stall a graceful close
     }
   }
@@ -244,10 +254,10 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
 
   @Override
   public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event instanceof SslHandshakeCompletionEvent handshake && !isOver()) {
+    if (event instanceof SslHandshakeCompletionEvent handshake && !result.isDone()) {
       secured = handshake.isSuccess();
       if (!secured) {
-        failBy(handshake.cause());
+        failWithCause(handshake.cause());
       }
     }
     ctx.fireUserEventTriggered(event);
@@ -256,46 +266,44 @@ public abstract class HttpExchange<T> extends SimpleChannelInboundHandler<HttpOb
   @Override
   public final void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     // After completion the channel is just closing, so ignore errors.
-    if (!isOver() && head != null) {
+    if (!result.isDone() && head != null) {
       finish(false); // the status is known; a later reset does not change it
-    } else if (!isOver()) {
-      failBy(cause);
+    } else if (!result.isDone()) {
+      failWithCause(cause);
     }
   }
 
   @Override
   public final void channelInactive(ChannelHandlerContext ctx) {
     cancelTimer();
-    if (isOver()) {
+    if (result.isDone()) {
       return;
     }
     if (head != null) {
       finish(false);
     } else {
-      String when = tls && !secured ? "the TLS handshake" : "an answer" + orTls();
+      String when = settings.tls() && !secured ? "the TLS handshake" : "responding" + tlsHint();
       fail(failure("the server closed the connection before " + when, null));
     }
   }
 
   /** A TLS server answers plain text with an alert, or not at all. */
-  private String orTls() {
-    return tls ? "" : "; if this port speaks TLS, use wss:: (tls=on)";
+  private String tlsHint() {
+    return settings.tls() ? "" : "; if this port speaks TLS, use wss:: (tls=on)";
   }
 
   /** Fails the exchange after a socket, TLS or codec error. */
-  protected final void failBy(Throwable cause) {
+  private void failWithCause(Throwable cause) {
     Throwable root = Channels.root(cause);
     if (root instanceof NotSslRecordException) { // its message is a dump of the input
-      String what =
-          "the server does not speak TLS at this port; use ws:: (tls=off), or the TLS port";
-      fail(misconfigured(what, root));
-      return;
+      String advice = "use ws:: (tls=off), or the TLS port";
+      fail(misconfigured("the server does not speak TLS at this port; " + advice, root));
+    } else if (root instanceof SSLHandshakeException) {
+      String reason = sanitizer.clean(TlsContexts.describe(root));
+      fail(misconfigured("TLS handshake failed: " + reason, root));
+    } else {
+      String when = settings.tls() && !secured ? "TLS handshake failed: " : "connection failed: ";
+      fail(failure(when + sanitizer.clean(Channels.describe(cause)), root));
     }
-    if (root instanceof SSLHandshakeException) {
-      fail(misconfigured("TLS handshake failed: " + clean(TlsContexts.describe(root)), root));
-      return;
-    }
-    String when = tls && !secured ? "TLS handshake failed: " : "connection failed: ";
-    fail(failure(when + clean(Channels.describe(cause)), root));
   }
 }

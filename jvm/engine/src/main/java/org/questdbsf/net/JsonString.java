@@ -4,6 +4,13 @@ package org.questdbsf.net;
 public final class JsonString {
   private JsonString() {}
 
+  /** Returns a quoted, escaped string. */
+  public static String quote(String text) {
+    StringBuilder json = new StringBuilder();
+    quote(json, text);
+    return json.toString();
+  }
+
   /** Appends a quoted, escaped string. Lone surrogates are escaped too. */
   public static void quote(StringBuilder to, String text) {
     to.append('"');

@@ -9,8 +9,8 @@ import java.io.ByteArrayInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
@@ -23,6 +23,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Builds TLS contexts and handlers from {@link TlsSettings}, using the JDK provider. */
 final class TlsContexts {
+  private static final int JKS_MAGIC = 0xfeedfeed;
+
   private TlsContexts() {}
 
   /** Builds a context. Blocks while it reads the trusted roots. */
@@ -65,23 +67,29 @@ final class TlsContexts {
         ? Channels.describe(failure)
         : "the server's certificate is not trusted ("
             + Channels.describe(last)
-            + "); name a file with its root in tls_roots and a host of the certificate in addr,"
-            + " or give up the check with tls_verify=unsafe_off";
+            + "); add its root to tls_roots and use one of its host names in addr,"
+            + " or disable the check with tls_verify=unsafe_off";
   }
 
   private static void trust(SslContextBuilder builder, TlsSettings settings)
       throws IOException, GeneralSecurityException {
-    byte[] content = read(settings.roots());
+    byte[] content;
+    // Avoid FileChannel: an interrupt of the connecting thread would close it mid-read.
+    try (FileInputStream in = new FileInputStream(settings.roots().toFile())) {
+      content = in.readAllBytes();
+    }
     if (new String(content, StandardCharsets.ISO_8859_1).contains("-----BEGIN CERTIFICATE")) {
       builder.trustManager(new ByteArrayInputStream(content));
       return;
     }
     char[] password = settings.rootsPassword().get();
     try {
-      KeyStore store = load(content, password);
+      boolean jks = content.length > 4 && ByteBuffer.wrap(content).getInt() == JKS_MAGIC;
+      KeyStore store = KeyStore.getInstance(jks ? "JKS" : "PKCS12");
+      store.load(new ByteArrayInputStream(content), password);
       if (store.size() == 0) {
         throw new GeneralSecurityException(
-            "it holds no certificate that can be read; is tls_roots_password missing?");
+            "the file contains no readable certificate; is tls_roots_password missing?");
       }
       TrustManagerFactory factory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -92,26 +100,6 @@ final class TlsContexts {
         Arrays.fill(password, '\0');
       }
     }
-  }
-
-  // Avoid FileChannel: an interrupt of the connecting thread would close it mid-read.
-  private static byte[] read(Path file) throws IOException {
-    try (FileInputStream in = new FileInputStream(file.toFile())) {
-      return in.readAllBytes();
-    }
-  }
-
-  private static KeyStore load(byte[] content, char[] password)
-      throws IOException, GeneralSecurityException {
-    boolean jks =
-        content.length > 4
-            && content[0] == (byte) 0xfe
-            && content[1] == (byte) 0xed
-            && content[2] == (byte) 0xfe
-            && content[3] == (byte) 0xed;
-    KeyStore store = KeyStore.getInstance(jks ? "JKS" : "PKCS12");
-    store.load(new ByteArrayInputStream(content), password);
-    return store;
   }
 
   /**

@@ -1,10 +1,10 @@
 /**
  * Protocol-independent access to a server: {@link org.questdbsf.net.Endpoint}, {@link
  * org.questdbsf.net.ConnectSettings}, {@link org.questdbsf.net.Credentials}, and one HTTP request
- * with its response ({@code Dialer} with {@code HostLookup} and {@code TlsContexts}, then {@code
- * HttpExchange}). {@link org.questdbsf.net.HostTracker} and {@link org.questdbsf.net.Backoff}
- * decide which host to try and when. {@code ForeignText} removes credentials and control characters
- * from responses. {@code JsonString} writes JSON strings.
+ * with its response ({@code Dialer} with {@code TlsContexts}, then {@code HttpExchange}). {@link
+ * org.questdbsf.net.HostTracker} and {@link org.questdbsf.net.Backoff} decide which host to try and
+ * when. {@code ResponseSanitizer} removes credentials and control characters from responses. {@code
+ * JsonString} writes JSON strings.
  *
  * <p>Two rooms build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.
  *

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 

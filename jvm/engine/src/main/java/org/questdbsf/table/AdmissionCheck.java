@@ -29,7 +29,7 @@ public interface AdmissionCheck {
   void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException;
 
   /** The result of a table lookup. */
-  enum LookResult {
+  enum LookupResult {
     /** All tables are unchanged. */
     SAME,
     /**
@@ -49,9 +49,9 @@ public interface AdmissionCheck {
    * @return whether a table that was checked before has been replaced
    * @throws AdmissionDenied if nothing more may be sent
    */
-  default LookResult admitMore(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
+  default LookupResult admitMore(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     admit(endpoint);
-    return LookResult.SAME;
+    return LookupResult.SAME;
   }
 
   /**
@@ -81,7 +81,7 @@ public interface AdmissionCheck {
    *
    * @param quiet whether all sent frames are acknowledged
    */
-  default long mayBeOld(boolean quiet) {
+  default long maxLookupAge(boolean quiet) {
     return 0;
   }
 
@@ -91,9 +91,9 @@ public interface AdmissionCheck {
    * @param since the earliest acceptable start of the lookup, in clock nanoseconds
    * @throws AdmissionDenied if nothing more may be sent
    */
-  default LookResult admitAgain(Endpoint endpoint, long since)
+  default LookupResult admitAgain(Endpoint endpoint, long since)
       throws AdmissionDenied, InterruptedException {
-    return LookResult.SAME;
+    return LookupResult.SAME;
   }
 
   /** Sets the listener for notices. Called once, before the first {@link #admit}. */

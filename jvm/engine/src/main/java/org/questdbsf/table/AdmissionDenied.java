@@ -2,6 +2,7 @@ package org.questdbsf.table;
 
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.Endpoint;
 
 /**
  * Thrown when an {@link AdmissionCheck} refuses a connection. A terminal denial, such as an
@@ -24,9 +25,15 @@ public final class AdmissionDenied extends Exception {
     this.table = table;
   }
 
-  /** Creates a denial caused by a table. */
+  /** Creates a denial with the message "table 'NAME' on ENDPOINT", followed by the problem. */
   static AdmissionDenied of(
-      boolean terminal, ErrorCode code, String table, String message, Exception cause) {
+      boolean terminal,
+      ErrorCode code,
+      Endpoint endpoint,
+      String table,
+      String problem,
+      Exception cause) {
+    String message = "table '%s' on %s %s.".formatted(table, endpoint, problem);
     return new AdmissionDenied(terminal, table, new SfException(code, message, cause));
   }
 

@@ -1,11 +1,9 @@
 package org.questdbsf.table;
 
 import java.util.LinkedHashSet;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +13,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * Restores the dedup keys of a table that was dropped and that the server recreated from in-flight
@@ -26,41 +25,40 @@ import org.questdbsf.runtime.PerContext;
  * first to meet the new table. Any thread.
  */
 final class DedupKeyRepair {
-  private record At(Endpoint endpoint, String table) {}
 
-  private static final PerContext<Map<At, String>> HAD_KEYS = PerContext.of(ConcurrentHashMap::new);
-  private static final long SHOW_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long LOOK_MILLIS = 20;
+  private static final PerContext<Map<TableKey, String>> HAD_KEYS =
+      PerContext.of(ConcurrentHashMap::new);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long POLL_MILLIS = 20;
 
   private final SqlOverHttp sql;
-  private final TableLookup lookup;
   private final Clock clock;
-  private final Map<At, String> hadKeys;
+  private final Map<TableKey, String> hadKeys;
 
-  DedupKeyRepair(SqlOverHttp sql, TableLookup lookup) {
+  DedupKeyRepair(SqlOverHttp sql) {
     this.sql = sql;
-    this.lookup = lookup;
     this.clock = sql.context().clock();
     this.hadKeys = HAD_KEYS.in(sql.context());
   }
 
   /** Records the table's identity if it has the requested keys. */
-  void note(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
-    if (isAskedFor(spec) && TableCompatibility.sameNames(wanted(spec, found), found.dedupKeys())) {
-      hadKeys.put(at(endpoint, spec), found.identity());
+  void remember(Endpoint endpoint, TableSpec spec, TableFacts found) {
+    if (requestsKeys(spec)
+        && TableCompatibility.sameNames(requestedKeys(spec, found), found.dedupKeys())) {
+      hadKeys.put(new TableKey(endpoint, spec.table()), found.identity());
     }
   }
 
   /** Whether the table lost its keys when it was recreated. */
-  boolean isDue(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
-    String keyed = hadKeys.get(at(endpoint, spec));
-    return isAskedFor(spec)
+  boolean isDue(Endpoint endpoint, TableSpec spec, TableFacts found) {
+    String keyed = hadKeys.get(new TableKey(endpoint, spec.table()));
+    return requestsKeys(spec)
         && found.dedupKeys().isEmpty()
         && keyed != null
         && !keyed.equals(found.identity());
   }
 
-  private static boolean isAskedFor(TableSpec spec) {
+  private static boolean requestsKeys(TableSpec spec) {
     return spec.onMissing() == OnMissingTable.CREATE && !spec.dedupKeys().isEmpty();
   }
 
@@ -68,14 +66,14 @@ final class DedupKeyRepair {
    * The requested keys, using the existing table's column names, since the server picks its own
    * name for the designated timestamp. Empty until every key has a column.
    */
-  static Set<String> wanted(TableSpec spec, TableLookup.Found found) {
-    Set<String> there = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    there.addAll(found.columns().keySet());
+  static Set<String> requestedKeys(TableSpec spec, TableFacts found) {
+    Set<String> columns = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    columns.addAll(found.columns().keySet());
     Set<String> keys = new LinkedHashSet<>();
     for (String key : spec.dedupKeys()) {
-      keys.add(there.contains(key) || found.designated() == null ? key : found.designated());
+      keys.add(columns.contains(key) ? key : found.designated().orElse(key));
     }
-    return keys.size() == spec.dedupKeys().size() && there.containsAll(keys) ? keys : Set.of();
+    return keys.size() == spec.dedupKeys().size() && columns.containsAll(keys) ? keys : Set.of();
   }
 
   /**
@@ -85,71 +83,63 @@ final class DedupKeyRepair {
    * @return the updated table metadata
    * @throws AdmissionDenied if the server refuses, or the keys are not visible within 10 s
    */
-  TableLookup.Found enable(Endpoint endpoint, TableSpec spec, TableLookup.Found found)
+  TableFacts enable(Endpoint endpoint, TableSpec spec, TableFacts found)
       throws AdmissionDenied, InterruptedException {
-    TableLookup.Found now = found;
+    TableFacts current = found;
     String statement = null;
     try {
-      long end = clock.nanoTime() + SHOW_NANOS;
+      long end = clock.nanoTime() + TIMEOUT_NANOS;
       while (clock.nanoTime() - end < 0) {
-        Set<String> keys = wanted(spec, now);
-        if (!keys.isEmpty() && TableCompatibility.sameNames(keys, now.dedupKeys())) {
-          return now;
+        Set<String> keys = requestedKeys(spec, current);
+        if (!keys.isEmpty() && TableCompatibility.sameNames(keys, current.dedupKeys())) {
+          return current;
         }
         if (statement == null && !keys.isEmpty()) {
-          statement = statement(now.table(), keys);
+          statement = statement(current.table(), keys);
           sql.query(endpoint, statement);
         }
-        TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-        Optional<TableLookup.Found> next = lookup.find(endpoint, spec.table());
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        Optional<TableFacts> next = TableLookup.find(sql, endpoint, spec.table());
         if (next.isEmpty() || !next.get().identity().equals(found.identity())) {
-          throw denied(false, endpoint, spec, "it was dropped once more", null);
+          throw denied(false, endpoint, spec, "it was dropped again", null);
         }
-        now = next.get();
+        current = next.get();
       }
     } catch (SqlFailure e) {
-      throw denied(SqlErrors.isFinal(e) || SqlErrors.isDenied(e), endpoint, spec, statement, e);
+      throw denied(e.isPermanent(), endpoint, spec, statement, e);
     }
-    String why =
+    String detail =
         statement == null
-            ? "it has only the columns " + now.columns().keySet()
+            ? "it has only the columns " + current.columns().keySet()
             : statement + " has had no effect yet";
-    throw denied(false, endpoint, spec, why, null);
+    throw denied(false, endpoint, spec, detail, null);
   }
 
   /** The notice to report after a repair. */
-  static String notice(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
-    return ("table '%s' on %s was dropped while rows were on the way, and the server recreated"
+  static String notice(Endpoint endpoint, TableSpec spec, TableFacts found) {
+    return ("table '%s' on %s was dropped while rows were in flight, and the server recreated"
             + " it without the keys; they were enabled with %s. Names, partitioning and TTL"
-            + " are the server's choice: to have the table as asked for, stop the senders, drop"
-            + " it once more, and start them again.")
-        .formatted(found.table(), endpoint, statement(found.table(), wanted(spec, found)));
+            + " are the server's defaults. To get the configured ones, stop the senders, drop"
+            + " the table again, and restart them.")
+        .formatted(found.table(), endpoint, statement(found.table(), requestedKeys(spec, found)));
   }
 
   private static String statement(String table, Set<String> keys) {
-    StringJoiner list = new StringJoiner(", ", "(", ")");
-    keys.forEach(key -> list.add(CreateTable.identifier(key)));
-    return "ALTER TABLE " + CreateTable.identifier(table) + " DEDUP ENABLE UPSERT KEYS" + list;
+    return "ALTER TABLE "
+        + TableDdl.identifier(table)
+        + " DEDUP ENABLE "
+        + TableDdl.upsertKeys(keys);
   }
 
   private static AdmissionDenied denied(
-      boolean terminal, Endpoint endpoint, TableSpec spec, String why, SqlFailure cause) {
+      boolean terminal, Endpoint endpoint, TableSpec spec, String detail, SqlFailure cause) {
+    String reason = cause == null ? detail : detail + ": " + cause.describe();
+    String problem =
+        ("was dropped while rows were in flight, and the server recreated it without the dedup keys"
+             + " %s, which cannot be enabled: %s; drop the table or enable the keys by hand before"
+             + " you restart the query")
+            .formatted(String.join(", ", spec.dedupKeys()), reason);
     return AdmissionDenied.of(
-        terminal,
-        ErrorCode.TABLE_MISMATCH,
-        spec.table(),
-        ("table '%s' on %s was dropped while rows were on the way, and the server recreated it"
-             + " without the dedup keys %s, which cannot be enabled: %s; drop the table or enable"
-             + " the keys by hand before the query is started again.")
-            .formatted(
-                spec.table(),
-                endpoint,
-                String.join(", ", spec.dedupKeys()),
-                cause == null ? why : why + ": " + SqlErrors.of(cause)),
-        cause);
-  }
-
-  private static At at(Endpoint endpoint, TableSpec spec) {
-    return new At(endpoint, spec.table().toLowerCase(Locale.ROOT));
+        terminal, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, cause);
   }
 }

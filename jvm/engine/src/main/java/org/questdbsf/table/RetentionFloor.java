@@ -29,7 +29,7 @@ public final class RetentionFloor {
    * @param unitName HOUR, DAY, WEEK, MONTH or YEAR
    * @param newestMicros newest row of the table, or {@link #NONE}
    */
-  void found(int value, String unitName, long newestMicros) {
+  void update(int value, String unitName, long newestMicros) {
     unit = ChronoUnit.valueOf(unitName.toUpperCase(Locale.ROOT) + "S");
     amount = value;
     observe(newestMicros);

@@ -1,6 +1,5 @@
 package org.questdbsf.table;
 
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,13 +18,11 @@ import org.slf4j.LoggerFactory;
 public final class SuspendedTables {
   private static final Logger LOG = LoggerFactory.getLogger(SuspendedTables.class);
 
-  private record At(Endpoint endpoint, String table) {}
-
   /** The last status and when it was observed. */
   private record Status(boolean suspended, long observedAt) {}
 
   /** Tables that were suspended at some time. */
-  private final Map<At, Status> words = new ConcurrentHashMap<>();
+  private final Map<TableKey, Status> statuses = new ConcurrentHashMap<>();
 
   private final Consumer<String> noticeListener;
 
@@ -46,16 +43,16 @@ public final class SuspendedTables {
   /**
    * Records the status that a server reported for a table.
    *
-   * @param asked when the lookup began; only one of two overlapping lookups counts
+   * @param began when the lookup began; only one of two overlapping lookups counts
    * @param now when the response arrived, on the same clock
    */
-  void observe(Endpoint endpoint, String table, boolean suspended, long asked, long now) {
+  void observe(Endpoint endpoint, String table, boolean suspended, long began, long now) {
     AtomicBoolean changed = new AtomicBoolean();
-    words.compute(
-        new At(endpoint, key(table)),
-        (at, before) -> {
+    statuses.compute(
+        new TableKey(endpoint, table),
+        (key, before) -> {
           boolean known = before == null ? !suspended : before.suspended == suspended;
-          if (known || before != null && asked - before.observedAt < 0) {
+          if (known || before != null && began - before.observedAt < 0) {
             return before;
           }
           changed.set(true);
@@ -64,16 +61,14 @@ public final class SuspendedTables {
     if (!changed.get()) {
       return;
     }
-    String text =
-        suspended
-            ? "Table '%s' on %s is suspended: what it is sent is acknowledged but does not show until"
-                    .formatted(table, endpoint)
-                + " ALTER TABLE %s RESUME WAL.".formatted(CreateTable.identifier(table))
-            : "Table '%s' on %s is no longer suspended: what it was sent shows when it is applied."
-                .formatted(table, endpoint);
+    String text = "Table '%s' on %s ".formatted(table, endpoint);
     if (suspended) {
+      text +=
+          "is suspended: rows are acknowledged but stay invisible until ALTER TABLE %s RESUME WAL."
+              .formatted(TableDdl.identifier(table));
       LOG.warn("{}", text);
     } else {
+      text += "is no longer suspended: its rows become visible as the server applies them.";
       LOG.info("{}", text);
     }
     noticeListener.accept(text);
@@ -81,14 +76,10 @@ public final class SuspendedTables {
 
   /** Returns the given tables that are suspended on a server. All names are in lower case. */
   Set<String> among(Set<String> tables, Endpoint endpoint) {
-    return words.entrySet().stream()
-        .filter(one -> one.getValue().suspended && one.getKey().endpoint.equals(endpoint))
-        .map(one -> one.getKey().table)
+    return statuses.entrySet().stream()
+        .filter(entry -> entry.getValue().suspended && entry.getKey().endpoint().equals(endpoint))
+        .map(entry -> entry.getKey().table())
         .filter(tables::contains)
         .collect(Collectors.toSet());
-  }
-
-  private static String key(String table) {
-    return table.toLowerCase(Locale.ROOT);
   }
 }

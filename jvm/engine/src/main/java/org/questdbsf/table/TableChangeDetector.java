@@ -3,7 +3,6 @@ package org.questdbsf.table;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -19,21 +18,17 @@ import org.questdbsf.runtime.Clock;
  */
 final class TableChangeDetector {
   /** The result of a table's last check. */
-  record Seen(String identity, String designated, List<String> dedupKeys) {
-    static Seen of(TableLookup.Found found) {
-      return new Seen(found.identity(), found.designated(), List.copyOf(found.dedupKeys()));
+  record Snapshot(String identity, String designated, List<String> dedupKeys) {
+    static Snapshot of(TableFacts found) {
+      return new Snapshot(found.identity(), found.designated().orElse(null), found.dedupKeys());
     }
 
     /** A server-created table has no keys and the default name for its designated timestamp. */
-    boolean maybeMadeByServer() {
-      return dedupKeys.isEmpty() && SERVERS_DESIGNATED.equalsIgnoreCase(designated);
+    boolean mayBeAutoCreated() {
+      return dedupKeys.isEmpty()
+          && TableCompatibility.DEFAULT_TIMESTAMP.equalsIgnoreCase(designated);
     }
   }
-
-  /** The name of the designated timestamp in a server-created table. */
-  private static final String SERVERS_DESIGNATED = "timestamp";
-
-  private record At(Endpoint endpoint, String table) {}
 
   /** After a pause this long, the next frame waits for a lookup. */
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -46,12 +41,12 @@ final class TableChangeDetector {
   private final long quietNanos;
   private final long busyNanos;
   private final int costFactor;
-  private final Map<At, Seen> seen = new HashMap<>();
-  private final Set<At> absent = new HashSet<>();
-  private final Set<At> doubts = new HashSet<>();
+  private final Map<TableKey, Snapshot> snapshots = new HashMap<>();
+  private final Set<TableKey> absent = new HashSet<>();
+  private final Set<TableKey> auditFailures = new HashSet<>();
   private final Clock clock;
   private long checkedAt;
-  private long lookedAt;
+  private long lastLookupAt;
   private long cost;
 
   TableChangeDetector(Clock clock) {
@@ -72,29 +67,27 @@ final class TableChangeDetector {
   }
 
   /** Records that a table passed its check. */
-  void checked(Endpoint endpoint, String table, Seen found) {
-    At at = at(endpoint, table);
-    seen.put(at, found);
-    absent.remove(at);
-    doubts.remove(at);
+  void checked(Endpoint endpoint, String table, Snapshot found) {
+    forget(endpoint, table);
+    snapshots.put(new TableKey(endpoint, table), found);
     checkedAt = clock.nanoTime();
   }
 
   /** Records that a table is missing and that the server may create it. */
   void absent(Endpoint endpoint, String table) {
-    unknown(endpoint, table);
-    absent.add(at(endpoint, table));
+    forget(endpoint, table);
+    absent.add(new TableKey(endpoint, table));
     checkedAt = clock.nanoTime();
   }
 
   /** Whether the last check found no table. */
   boolean isAbsent(Endpoint endpoint, String table) {
-    return absent.contains(at(endpoint, table));
+    return absent.contains(new TableKey(endpoint, table));
   }
 
   /** Whether a lookup can detect that the table was replaced since its check. */
   boolean identifies(Endpoint endpoint, String table) {
-    return seen(endpoint, table) != null || isAbsent(endpoint, table);
+    return snapshot(endpoint, table) != null || isAbsent(endpoint, table);
   }
 
   /** Returns the later of {@code since} and the last check, which supersedes older lookups. */
@@ -107,35 +100,35 @@ final class TableChangeDetector {
     return checkedAt;
   }
 
-  /** Records that the server provides no metadata for the table. */
-  void unknown(Endpoint endpoint, String table) {
-    At at = at(endpoint, table);
-    seen.remove(at);
-    absent.remove(at);
-    doubts.remove(at);
+  /** Forgets a table, for example because the server provides no metadata for it. */
+  void forget(Endpoint endpoint, String table) {
+    TableKey key = new TableKey(endpoint, table);
+    snapshots.remove(key);
+    absent.remove(key);
+    auditFailures.remove(key);
   }
 
   /** The result of the table's last check, or null. */
-  Seen seen(Endpoint endpoint, String table) {
-    return seen.get(at(endpoint, table));
+  Snapshot snapshot(Endpoint endpoint, String table) {
+    return snapshots.get(new TableKey(endpoint, table));
   }
 
   /** Names of the tables that a lookup can identify on a server. */
   List<String> tables(Endpoint endpoint) {
-    return Stream.concat(seen.keySet().stream(), absent.stream())
-        .filter(at -> at.endpoint.equals(endpoint))
-        .map(At::table)
+    return Stream.concat(snapshots.keySet().stream(), absent.stream())
+        .filter(key -> key.endpoint().equals(endpoint))
+        .map(TableKey::table)
         .toList();
   }
 
   /** Records that an acknowledgement did not account for a table's rows. */
-  void doubt(Endpoint endpoint, String table) {
-    doubts.add(at(endpoint, table));
+  void recordAuditFailure(Endpoint endpoint, String table) {
+    auditFailures.add(new TableKey(endpoint, table));
   }
 
   /** Whether an acknowledgement has failed the audit for this table since its last check. */
-  boolean doubted(Endpoint endpoint, String table) {
-    return doubts.contains(at(endpoint, table));
+  boolean failedAudit(Endpoint endpoint, String table) {
+    return auditFailures.contains(new TableKey(endpoint, table));
   }
 
   /**
@@ -144,8 +137,8 @@ final class TableChangeDetector {
    * @param began when the lookup began, in clock nanoseconds
    * @param nanos the estimated duration of a lookup
    */
-  void looked(long began, long nanos) {
-    lookedAt = began;
+  void recordLookup(long began, long nanos) {
+    lastLookupAt = began;
     cost = nanos;
   }
 
@@ -155,19 +148,15 @@ final class TableChangeDetector {
    * @param quiet whether nothing is in flight
    */
   boolean isDue(boolean quiet, long now) {
-    if (seen.isEmpty() && absent.isEmpty()) {
+    if (snapshots.isEmpty() && absent.isEmpty()) {
       return false;
     }
-    long age = now - lookedAt;
-    return age >= mayBeOld(quiet) && age >= costFactor * cost;
+    long age = now - lastLookupAt;
+    return age >= maxLookupAge(quiet) && age >= costFactor * cost;
   }
 
   /** The maximum age of a lookup reused from another loop. */
-  long mayBeOld(boolean quiet) {
+  long maxLookupAge(boolean quiet) {
     return quiet ? quietNanos : busyNanos;
-  }
-
-  private static At at(Endpoint endpoint, String table) {
-    return new At(endpoint, table.toLowerCase(Locale.ROOT));
   }
 }

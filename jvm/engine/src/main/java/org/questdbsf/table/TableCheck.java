@@ -1,7 +1,6 @@
 package org.questdbsf.table;
 
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,6 +15,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.table.TableChangeDetector.Snapshot;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,8 +43,6 @@ public final class TableCheck implements AdmissionCheck {
 
   private final SqlOverHttp sql;
   private final Clock clock;
-  private final TableLookup lookup;
-  private final TableCreator creator;
   private final SuspendedTables suspended;
   private final Map<String, Required> required = new ConcurrentHashMap<>();
   private final Map<String, TableFacts> facts = new ConcurrentHashMap<>();
@@ -72,9 +71,7 @@ public final class TableCheck implements AdmissionCheck {
     this.changes = changes;
     this.sql = sql;
     this.clock = sql.context().clock();
-    this.lookup = new TableLookup(sql);
-    this.creator = new TableCreator(sql, lookup);
-    this.repair = new DedupKeyRepair(sql, lookup);
+    this.repair = new DedupKeyRepair(sql);
   }
 
   /**
@@ -129,17 +126,17 @@ public final class TableCheck implements AdmissionCheck {
   public void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     check(endpoint, 0);
     admitted = endpoint;
-    changes.looked(clock.nanoTime(), 0);
+    changes.recordLookup(clock.nanoTime(), 0);
   }
 
   @Override
-  public LookResult admitMore(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
+  public LookupResult admitMore(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     return check(endpoint, checkedVersion);
   }
 
   @Override
   public void unproven(Endpoint endpoint, String table) {
-    changes.doubt(endpoint, table);
+    changes.recordAuditFailure(endpoint, table);
   }
 
   @Override
@@ -153,31 +150,28 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
-  public long mayBeOld(boolean quiet) {
-    return changes.mayBeOld(quiet);
+  public long maxLookupAge(boolean quiet) {
+    return changes.maxLookupAge(quiet);
   }
 
   @Override
-  public LookResult admitAgain(Endpoint endpoint, long since)
+  public LookupResult admitAgain(Endpoint endpoint, long since)
       throws AdmissionDenied, InterruptedException {
     long began = clock.nanoTime();
     long cost = 0;
-    LookResult result = LookResult.SAME;
+    LookupResult result = LookupResult.SAME;
     try {
-      TableLooks.Answer answer =
-          TableLooks.look(
-              sql,
-              endpoint,
-              changes.tables(endpoint),
-              changes.notBefore(since),
-              changes.checkedAt());
-      began = answer.began();
-      cost = answer.nanos();
-      Map<String, TableLookup.TableSummary> there = answer.tables();
+      List<String> names = changes.tables(endpoint);
+      SharedTableLookup.Result lookup =
+          SharedTableLookup.lookup(
+              sql, endpoint, names, changes.notBefore(since), changes.checkedAt());
+      began = lookup.began();
+      cost = lookup.nanos();
+      Map<String, TableLookup.TableSummary> current = lookup.tables();
       for (Required table : List.copyOf(required.values())) {
         String name = table.spec.table();
-        TableChangeDetector.Seen before = changes.seen(endpoint, name);
-        TableLookup.TableSummary now = there.get(key(name));
+        Snapshot before = changes.snapshot(endpoint, name);
+        TableLookup.TableSummary now = current.get(key(name));
         if (before == null) {
           if (now != null && changes.isAbsent(endpoint, name)) {
             check(endpoint, table.spec); // created since the last check: track it from now on
@@ -190,28 +184,28 @@ public final class TableCheck implements AdmissionCheck {
           }
         } else {
           check(endpoint, table.spec);
-          result = LookResult.REPLACED;
+          result = LookupResult.REPLACED;
         }
       }
     } catch (SqlFailure e) {
       // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
-      LOG.debug("Tables on {} are not looked at again now: {}", endpoint, SqlErrors.of(e));
+      LOG.debug("Cannot recheck the tables on {}: {}", endpoint, e.describe());
       cost = clock.nanoTime() - began;
-      result = LookResult.UNKNOWN;
+      result = LookupResult.UNKNOWN;
     } finally {
-      changes.looked(began, cost);
+      changes.recordLookup(began, cost);
     }
     return result;
   }
 
-  private LookResult check(Endpoint endpoint, long above)
+  private LookupResult check(Endpoint endpoint, long above)
       throws AdmissionDenied, InterruptedException {
     // Read the version first: a table added concurrently has a higher one and is checked next time.
     long upTo = version.get();
-    LookResult result = LookResult.SAME;
+    LookupResult result = LookupResult.SAME;
     for (Required table : List.copyOf(required.values())) {
       if (table.version > above && check(endpoint, table.spec)) {
-        result = LookResult.REPLACED;
+        result = LookupResult.REPLACED;
       }
     }
     checkedVersion = upTo;
@@ -221,44 +215,46 @@ public final class TableCheck implements AdmissionCheck {
   /** Returns whether the table was checked before and has been replaced since. */
   private boolean check(Endpoint endpoint, TableSpec spec)
       throws AdmissionDenied, InterruptedException {
-    TableChangeDetector.Seen before = changes.seen(endpoint, spec.table());
-    long asked = clock.nanoTime();
-    Optional<TableLookup.Found> found;
+    Snapshot before = changes.snapshot(endpoint, spec.table());
+    long began = clock.nanoTime();
+    Optional<TableFacts> found;
     try {
-      found = lookup.find(endpoint, spec.table());
+      found = TableLookup.find(sql, endpoint, spec.table());
     } catch (SqlFailure e) {
-      withoutCheck(endpoint, spec, e);
+      onLookupFailure(endpoint, spec, e);
       return false;
     }
     if (found.isEmpty() && spec.onMissing() == OnMissingTable.BY_SERVER) {
-      TableCompatibility.refuseSecondTimestamp(endpoint, spec, "is not there");
+      TableCompatibility.refuseSecondTimestamp(endpoint, spec, "does not exist");
       facts.remove(key(spec.table()));
       changes.absent(endpoint, spec.table());
       return before != null;
     }
-    if (found.isEmpty()) {
-      found = Optional.of(creator.create(endpoint, spec));
-    }
-    TableLookup.Found there = found.get();
-    boolean replaced = before != null && !before.identity().equals(there.identity());
+    TableFacts current = found.isPresent() ? found.get() : TableDdl.create(sql, endpoint, spec);
+    boolean replaced = before != null && !before.identity().equals(current.identity());
     if (replaced && spec.onMissing() == OnMissingTable.FAIL) {
-      refuseServersOwn(endpoint, spec, before, there);
+      refuseAutoCreated(endpoint, spec, before, current);
     }
-    boolean repaired = repair.isDue(endpoint, spec, there);
+    boolean repaired = repair.isDue(endpoint, spec, current);
     if (repaired) {
-      there = repair.enable(endpoint, spec, there);
+      current = repair.enable(endpoint, spec, current);
     }
-    TableFacts current = remember(endpoint, spec, there);
-    TableCompatibility.verify(endpoint, spec, current, there);
-    changes.checked(endpoint, spec.table(), TableChangeDetector.Seen.of(there));
-    repair.note(endpoint, spec, there);
+    RetentionFloor floor = retentionFloor(spec.table());
+    if (replaced) {
+      floor.forget();
+    }
+    floor.update(current.ttl().value(), current.ttl().unit(), current.ttl().newestMicros());
+    facts.put(key(spec.table()), current);
+    TableCompatibility.verify(endpoint, spec, current);
+    changes.checked(endpoint, spec.table(), Snapshot.of(current));
+    repair.remember(endpoint, spec, current);
     if (repaired) {
-      String text = DedupKeyRepair.notice(endpoint, spec, there);
+      String text = DedupKeyRepair.notice(endpoint, spec, current);
       LOG.warn("{}", text);
       noticeListener.accept(text);
     }
-    suspended.observe(endpoint, there.table(), there.suspended(), asked, clock.nanoTime());
-    warnAboutKeys(endpoint, spec, there);
+    suspended.observe(endpoint, current.table(), current.suspended(), began, clock.nanoTime());
+    warnAboutKeys(endpoint, spec, current);
     return replaced || repaired;
   }
 
@@ -267,104 +263,65 @@ public final class TableCheck implements AdmissionCheck {
    * if the server recreated it from in-flight rows. A table that a user dropped and recreated is
    * written to as usual.
    */
-  private void refuseServersOwn(
-      Endpoint endpoint, TableSpec spec, TableChangeDetector.Seen before, TableLookup.Found found)
-      throws AdmissionDenied {
-    TableChangeDetector.Seen now = TableChangeDetector.Seen.of(found);
+  private void refuseAutoCreated(
+      Endpoint endpoint, TableSpec spec, Snapshot before, TableFacts found) throws AdmissionDenied {
+    Snapshot now = Snapshot.of(found);
     boolean lostKeys = !before.dedupKeys().isEmpty() && now.dedupKeys().isEmpty();
     boolean byServer =
-        now.maybeMadeByServer()
-            && (changes.doubted(endpoint, spec.table()) || !before.maybeMadeByServer());
+        now.mayBeAutoCreated()
+            && (changes.failedAudit(endpoint, spec.table()) || !before.mayBeAutoCreated());
     if (lostKeys || byServer) {
+      String keys =
+          lostKeys ? ", without the dedup keys " + String.join(", ", before.dedupKeys()) : "";
+      String problem =
+          ("was dropped mid-stream and recreated by the server or another client%s; restore the"
+                  + " correct table before you restart the query, or set create_table=on"
+                  + " (on_missing_table=create)")
+              .formatted(keys);
       throw AdmissionDenied.of(
-          true,
-          ErrorCode.TABLE_MISSING,
-          found.table(),
-          ("table '%s' on %s was dropped in mid-stream, and there is another one now, made by the"
-                  + " server for rows on the way or by somebody else%s; put the right table in its"
-                  + " place before the query is started again, or set create_table=on"
-                  + " (on_missing_table=create) to have it created.")
-              .formatted(
-                  found.table(),
-                  endpoint,
-                  lostKeys
-                      ? ", without the dedup keys " + String.join(", ", before.dedupKeys())
-                      : ""),
-          null);
+          true, ErrorCode.TABLE_MISSING, endpoint, found.table(), problem, null);
     }
   }
 
-  private TableFacts remember(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
-    RetentionFloor floor = retentionFloor(spec.table());
-    TableChangeDetector.Seen before = changes.seen(endpoint, spec.table());
-    if (before != null && !before.identity().equals(found.identity())) {
-      floor.forget();
-    }
-    floor.found(found.ttlValue(), found.ttlUnit(), found.newestMicros());
-    TableFacts current =
-        new TableFacts(
-            found.table(),
-            Collections.unmodifiableMap(found.columns()),
-            Optional.ofNullable(found.designated()),
-            List.copyOf(found.dedupKeys()),
-            found.walEnabled(),
-            floor);
-    facts.put(key(spec.table()), current);
-    return current;
-  }
-
-  private void withoutCheck(Endpoint endpoint, TableSpec spec, SqlFailure e)
+  private void onLookupFailure(Endpoint endpoint, TableSpec spec, SqlFailure e)
       throws AdmissionDenied {
-    if (SqlErrors.isFinal(e)) {
-      throw AdmissionDenied.of(
-          true,
-          ErrorCode.TABLE_MISMATCH,
-          spec.table(),
-          ("table '%s' on %s cannot be read, and would not show the rows sent to it: %s. Where"
-                  + " its metadata is invalid, nothing but DROP TABLE helps; then create it.")
-              .formatted(spec.table(), endpoint, SqlErrors.of(e)),
-          e);
+    if (e.isStatementError()) {
+      String problem =
+          ("cannot be read, so rows sent to it would be lost: %s. If its metadata is invalid, run"
+                  + " DROP TABLE and create it again")
+              .formatted(e.describe());
+      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
     boolean noSql = NO_SQL.contains(e.httpStatus());
     if (!noSql || spec.mustBeChecked()) {
-      throw AdmissionDenied.of(
-          noSql,
-          noSql ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
-          spec.table(),
-          "table '%s' cannot be checked through SQL on %s: %s%s"
-              .formatted(
-                  spec.table(),
-                  endpoint,
-                  SqlErrors.of(e),
-                  noSql
-                      ? "; give the user access to /exec, or drop create_table,"
-                          + " on_missing_table=create, require_dedup and update_keys, which need"
-                          + " it."
-                      : "; tried again at the next connect."),
-          e);
+      String advice =
+          noSql
+              ? "give the user access to /exec, or remove create_table, on_missing_table=create,"
+                  + " require_dedup and update_keys, which need it"
+              : "will retry at the next connect";
+      String problem = "cannot be checked through SQL: " + e.describe() + "; " + advice;
+      ErrorCode code = noSql ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED;
+      throw AdmissionDenied.of(noSql, code, endpoint, spec.table(), problem, e);
     }
-    String answer = "cannot be looked at, since SQL answers " + SqlErrors.of(e);
-    TableCompatibility.refuseSecondTimestamp(endpoint, spec, answer);
-    unchecked(endpoint, spec);
+    String state = "cannot be checked through SQL (" + e.describe() + ")";
+    TableCompatibility.refuseSecondTimestamp(endpoint, spec, state);
+    facts.remove(key(spec.table()));
+    changes.forget(endpoint, spec.table());
     warnOnce(
         "unchecked " + endpoint,
-        "Tables are not checked on {} before rows are sent, neither types nor designated timestamp,"
-            + " dedup keys or TTL: SQL answers {}.",
+        "Tables are not checked on {} (types, designated timestamp, dedup keys, TTL) because SQL"
+            + " failed: {}.",
         endpoint,
-        SqlErrors.of(e));
+        e.describe());
   }
 
-  private void unchecked(Endpoint endpoint, TableSpec spec) {
-    facts.remove(key(spec.table()));
-    changes.unknown(endpoint, spec.table());
-  }
-
-  private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableLookup.Found found) {
+  private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableFacts found) {
     if (!spec.dedupKeys().isEmpty()
-        && !TableCompatibility.sameNames(DedupKeyRepair.wanted(spec, found), found.dedupKeys())) {
+        && !TableCompatibility.sameNames(
+            DedupKeyRepair.requestedKeys(spec, found), found.dedupKeys())) {
       warnOnce(
           "keys " + endpoint + " " + found.table() + " " + found.dedupKeys(),
-          "Table '{}' on {} was there before, with dedup keys {} and not {} as asked for.",
+          "Table '{}' on {} already exists with dedup keys {} instead of the requested {}.",
           found.table(),
           endpoint,
           found.dedupKeys(),

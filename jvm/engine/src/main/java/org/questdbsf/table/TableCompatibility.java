@@ -16,7 +16,7 @@ import org.questdbsf.qwp.QwpType;
 /** Compares a table with its requirements. Every mismatch is terminal, because it will persist. */
 final class TableCompatibility {
   /** The name of the designated timestamp in a server-created table. */
-  private static final String SERVERS_TIMESTAMP = "timestamp";
+  static final String DEFAULT_TIMESTAMP = "timestamp";
 
   private TableCompatibility() {}
 
@@ -29,81 +29,69 @@ final class TableCompatibility {
   static void refuseSecondTimestamp(Endpoint endpoint, TableSpec spec, String state)
       throws AdmissionDenied {
     for (TableSpec.Column column : spec.columns()) {
-      if (Names.fold(column.name()).equals(SERVERS_TIMESTAMP)) {
+      if (Names.fold(column.name()).equals(DEFAULT_TIMESTAMP)) {
+        String problem =
+            ("%s, and the rows have an ordinary column '%s'. If the server creates the table, it"
+                 + " uses that name for the designated timestamp, and the duplicate makes the table"
+                 + " unreadable. Rename the column, make it the designated timestamp, or create the"
+                 + " table first with another name for its designated timestamp")
+                .formatted(state, column.name());
         throw AdmissionDenied.of(
-            true,
-            ErrorCode.TABLE_MISMATCH,
-            spec.table(),
-            ("table '%s' on %s %s, and the rows have an ordinary column '%s': where the server"
-                 + " makes the table, it gives that name to the designated timestamp, and a table"
-                 + " with two columns of one name cannot be read. Rename the column, or give it as"
-                 + " the designated timestamp, or create the table first, with a designated"
-                 + " timestamp of another name.")
-                .formatted(spec.table(), endpoint, state, column.name()),
-            null);
+            true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, null);
       }
     }
   }
 
-  static void verify(Endpoint endpoint, TableSpec spec, TableFacts facts, TableLookup.Found found)
-      throws AdmissionDenied {
+  static void verify(Endpoint endpoint, TableSpec spec, TableFacts facts) throws AdmissionDenied {
     List<String> problems = new ArrayList<>();
-    if (found.view() != null) {
-      problems.add("it is " + found.view() + ", which takes no rows; name a table");
+    if (facts.view() != null) {
+      problems.add("it is " + facts.view() + ", which is read-only; specify a table");
     } else {
-      wal(found, problems);
-      designated(spec, found, problems);
-      columns(spec, facts, found, problems);
+      if (!facts.walEnabled()) {
+        problems.add(
+            "it is not a WAL table, which QWP requires; if it is partitioned, run ALTER TABLE … SET"
+                + " TYPE WAL and restart the server, otherwise recreate it with TIMESTAMP(column)"
+                + " PARTITION BY … WAL");
+      }
+      designated(spec, facts, problems);
+      columns(spec, facts, problems);
       keys(spec, facts, problems);
     }
     if (!problems.isEmpty()) {
+      String problem = "is incompatible: " + String.join("; ", problems);
       throw AdmissionDenied.of(
-          true,
-          ErrorCode.TABLE_MISMATCH,
-          facts.table(),
-          "table '%s' on %s does not fit: %s."
-              .formatted(facts.table(), endpoint, String.join("; ", problems)),
-          null);
+          true, ErrorCode.TABLE_MISMATCH, endpoint, facts.table(), problem, null);
     }
   }
 
-  private static void wal(TableLookup.Found found, List<String> problems) {
-    if (!found.walEnabled()) {
-      problems.add(
-          "it is no WAL table, and only those take rows this way; ALTER TABLE … SET TYPE WAL and a"
-              + " restart of the server make it one if it has partitions, else create it with"
-              + " TIMESTAMP(column) PARTITION BY … WAL");
-    }
-  }
-
-  private static void designated(TableSpec spec, TableLookup.Found found, List<String> problems) {
-    if (found.designated() == null) {
+  private static void designated(TableSpec spec, TableFacts facts, List<String> problems) {
+    String name = facts.designated().orElse(null);
+    if (name == null) {
       problems.add("it has no designated timestamp; create it with TIMESTAMP(column)");
     } else if (spec.designatedType() == QwpType.TIMESTAMP_NANOS
-        && !found.designatedType().equals("TIMESTAMP_NS")) {
+        && !facts.columns().get(name).equals("TIMESTAMP_NS")) {
       problems.add(
           ("its designated timestamp '%s' is %s and the rows carry TIMESTAMP_NS, which would"
                   + " lose digits; send microseconds")
-              .formatted(found.designated(), found.designatedType()));
+              .formatted(name, facts.columns().get(name)));
     }
   }
 
-  private static void columns(
-      TableSpec spec, TableFacts facts, TableLookup.Found found, List<String> problems) {
+  private static void columns(TableSpec spec, TableFacts facts, List<String> problems) {
     Map<String, String> types = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     types.putAll(facts.columns());
     for (TableSpec.Column column : spec.columns()) {
-      String there = types.get(column.name());
-      if (column.name().equalsIgnoreCase(found.designated())) {
+      String tableType = types.get(column.name());
+      if (column.name().equalsIgnoreCase(facts.designated().orElse(null))) {
         problems.add(
-            ("column '%s' is its designated timestamp and the rows carry it as an ordinary"
-                    + " one; name it as the timestamp")
+            ("column '%s' is its designated timestamp but an ordinary column in the rows; make it"
+                    + " the timestamp")
                 .formatted(column.name()));
-      } else if (there != null && !TableTypes.fits(column, there)) {
+      } else if (tableType != null && !TableTypes.fits(column, tableType)) {
         problems.add(
             ("column '%s' is %s and the rows carry %s; change one of them (column_types, a"
                     + " cast, or ALTER TABLE)")
-                .formatted(column.name(), there, column.sqlType()));
+                .formatted(column.name(), tableType, column.sqlType()));
       }
     }
   }
@@ -116,8 +104,8 @@ final class TableCompatibility {
               .formatted(names(facts.dedupKeys()), names(spec.updateKeys())));
     } else if (spec.requireDedup() && facts.dedupKeys().isEmpty()) {
       problems.add(
-          "it has no dedup keys and require_dedup is on; ALTER TABLE … DEDUP ENABLE UPSERT KEYS(…)"
-              + " or drop the option");
+          "it has no dedup keys and require_dedup is on; run ALTER TABLE … DEDUP ENABLE UPSERT"
+              + " KEYS(…) or remove the option");
     }
   }
 

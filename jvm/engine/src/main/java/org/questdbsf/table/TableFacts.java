@@ -8,16 +8,26 @@ import java.util.Optional;
  * A table's metadata as of its last check.
  *
  * @param table its name as the server spells it
+ * @param identity changes when the table is dropped and recreated
+ * @param view the kind of view, for display; null for a table
  * @param columns type by column name, as the server spells them, in the table's order
  * @param designated its designated timestamp; empty if there is none
  * @param dedupKeys columns of its DEDUP UPSERT KEYS; empty if there are none
  * @param walEnabled whether it is a WAL table
- * @param retentionFloor the time before which the server discards rows
+ * @param suspended whether its WAL is suspended
+ * @param ttl the input of its {@link RetentionFloor}
  */
 public record TableFacts(
     String table,
+    String identity,
+    String view,
     Map<String, String> columns,
     Optional<String> designated,
     List<String> dedupKeys,
     boolean walEnabled,
-    RetentionFloor retentionFloor) {}
+    boolean suspended,
+    Ttl ttl) {
+
+  /** A time to live, 0 for none, and the time of the table's newest row. */
+  public record Ttl(int value, String unit, long newestMicros) {}
+}

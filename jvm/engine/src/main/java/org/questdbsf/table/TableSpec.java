@@ -11,8 +11,8 @@ import org.questdbsf.qwp.QwpType;
  * @param table name of the table
  * @param columns columns that the rows carry, without the designated timestamp
  * @param designatedType TIMESTAMP or TIMESTAMP_NANOS; null if the server assigns the time
- * @param createDdl statement that creates the table, built by {@link CreateTable}; null if it may
- *     not be created
+ * @param createDdl statement that creates the table, built by {@code TableDdl}; null if it may not
+ *     be created
  * @param dedupKeys keys that {@code createDdl} gives the table; an existing table with different
  *     keys causes a warning
  * @param requireDedup whether a table without dedup keys is refused
@@ -42,6 +42,18 @@ public record TableSpec(
     }
   }
 
+  /** How to handle a missing table: {@code on_missing_table}. */
+  public enum OnMissingTable {
+    /** Nothing is sent; the sender fails with an error that names the table. */
+    FAIL,
+    /** The table is created with the requested DDL. */
+    CREATE,
+    /**
+     * The server creates the table from the first rows. Plain senders use this; the sink does not.
+     */
+    BY_SERVER
+  }
+
   public TableSpec {
     Objects.requireNonNull(table, "table");
     Objects.requireNonNull(onMissing, "onMissing");
@@ -55,15 +67,7 @@ public record TableSpec(
 
   /** A spec without requirements; the server creates the table if it is missing. */
   public static TableSpec leftToServer(String table, List<Column> columns, QwpType designatedType) {
-    return new TableSpec(
-        table,
-        columns,
-        designatedType,
-        null,
-        List.of(),
-        false,
-        List.of(),
-        OnMissingTable.BY_SERVER);
+    return builder(table).onMissing(OnMissingTable.BY_SERVER).build().with(columns, designatedType);
   }
 
   /** Returns a copy with different columns and designated timestamp type. */
@@ -83,13 +87,13 @@ public record TableSpec(
 
   /** Builds a {@link TableSpec}, including its CREATE TABLE statement. */
   public static final class Builder {
-    private final String table;
-    private final List<Column> columns = new ArrayList<>();
-    private String designated;
-    private QwpType designatedType;
-    private int designatedAt;
-    private String partitionBy = "DAY";
-    private String ttl;
+    final String table;
+    final List<Column> columns = new ArrayList<>();
+    String designated;
+    QwpType designatedType;
+    int designatedAt;
+    String partitionBy = "DAY";
+    String ttl;
     private List<String> dedupKeys = List.of();
     private boolean requireDedup;
     private List<String> updateKeys = List.of();
@@ -160,11 +164,7 @@ public record TableSpec(
      */
     public TableSpec build() {
       List<String> keys = withDesignated(dedupKeys);
-      String ddl =
-          onMissing == OnMissingTable.CREATE
-              ? CreateTable.statement(
-                  table, columns, designated, designatedType, designatedAt, partitionBy, ttl, keys)
-              : null;
+      String ddl = onMissing == OnMissingTable.CREATE ? TableDdl.statement(this, keys) : null;
       return new TableSpec(
           table, columns, designatedType, ddl, keys, requireDedup, updateKeys, onMissing);
     }

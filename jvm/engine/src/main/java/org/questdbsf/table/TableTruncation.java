@@ -16,7 +16,7 @@ public final class TableTruncation {
   private static final Logger LOG = LoggerFactory.getLogger(TableTruncation.class);
 
   /** The maximum number of polls for the truncation to be applied. */
-  private static final int LOOKS = 200;
+  private static final int MAX_POLLS = 200;
 
   private static final long PAUSE_MILLIS = 50;
 
@@ -32,29 +32,25 @@ public final class TableTruncation {
    */
   public static void run(SqlOverHttp sql, List<Endpoint> hosts, String table)
       throws InterruptedException {
-    String statement = "TRUNCATE TABLE " + CreateTable.identifier(table);
+    String statement = "TRUNCATE TABLE " + TableDdl.identifier(table);
     List<String> failures = new ArrayList<>();
     boolean refused = false;
     for (Endpoint host : hosts) {
       try {
         sql.query(host, statement);
-        LOG.info("Table '{}' was emptied on {}: {}", table, host, statement);
+        LOG.info("Table '{}' was truncated on {}: {}", table, host, statement);
         awaitApplied(sql, host, table);
         return;
       } catch (SqlFailure e) {
-        failures.add(host + ": " + SqlErrors.of(e));
+        failures.add(host + ": " + e.describe());
         refused |= e.httpStatus() != 0;
       }
     }
     throw new SfException(
         refused ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
-        "table '"
-            + table
-            + "' could not be emptied with "
-            + statement
-            + ": "
-            + String.join("; ", failures)
-            + ". No row was written; use mode(\"append\"), or run the statement yourself.");
+        ("cannot truncate table '%s' with %s: %s. No row was written; use mode(\"append\"), or run"
+                + " the statement yourself.")
+            .formatted(table, statement, String.join("; ", failures)));
   }
 
   /**
@@ -64,25 +60,25 @@ public final class TableTruncation {
   private static void awaitApplied(SqlOverHttp sql, Endpoint host, String table)
       throws InterruptedException {
     String query =
-        "SELECT writerTxn, sequencerTxn FROM wal_tables() WHERE name = " + CreateTable.text(table);
-    Long emptied = null;
-    for (int look = 0; look < LOOKS; look++) {
+        "SELECT writerTxn, sequencerTxn FROM wal_tables() WHERE name = " + TableDdl.literal(table);
+    Long target = null;
+    for (int poll = 0; poll < MAX_POLLS; poll++) {
       try {
         SqlResult found = sql.query(host, query);
         if (found.rows().isEmpty()) {
           return; // not a WAL table: applied immediately
         }
         long applied = ((Number) found.value(0, "writerTxn")).longValue();
-        emptied = emptied == null ? ((Number) found.value(0, "sequencerTxn")).longValue() : emptied;
-        if (applied >= emptied) {
+        target = target == null ? ((Number) found.value(0, "sequencerTxn")).longValue() : target;
+        if (applied >= target) {
           return;
         }
       } catch (SqlFailure e) {
-        LOG.warn("Whether table '{}' is empty yet cannot be seen: {}", table, e.getMessage());
+        LOG.warn("Cannot check whether table '{}' is empty yet: {}", table, e.getMessage());
         return;
       }
       Thread.sleep(PAUSE_MILLIS);
     }
-    LOG.warn("Table '{}' is not empty yet; is it suspended? Its rows follow all the same.", table);
+    LOG.warn("Table '{}' is not empty yet and may be suspended. Sending rows anyway.", table);
   }
 }

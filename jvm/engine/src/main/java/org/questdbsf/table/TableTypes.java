@@ -34,7 +34,7 @@ public final class TableTypes {
       case DOUBLE_ARRAY -> "DOUBLE[]";
       case LONG_ARRAY ->
           throw new SfException(
-              ErrorCode.TYPE_UNSUPPORTED, "QuestDB has no LONG[]; write DOUBLE[], or texts.");
+              ErrorCode.TYPE_UNSUPPORTED, "QuestDB has no LONG[]; write DOUBLE[] or VARCHAR.");
       case DECIMAL64 -> "DECIMAL(18,3)";
       case DECIMAL128 -> "DECIMAL(38,10)";
       case DECIMAL256 -> "DECIMAL(76,10)";
@@ -69,66 +69,67 @@ public final class TableTypes {
    * types for a wire type. The comments show what the server does with other column types.
    */
   static boolean fits(TableSpec.Column column, String tableType) {
-    String there = tableType.toUpperCase(Locale.ROOT);
+    String type = tableType.toUpperCase(Locale.ROOT);
     return switch (column.type()) {
-      case BOOLEAN -> isOne(there, "BOOLEAN"); // as numbers: 1; as text: true
+      case BOOLEAN -> isOneOf(type, "BOOLEAN"); // as numbers: 1; as text: true
       // Integers as times: units since 1970; INT as IPV4: its bits; all convert to text.
       case BYTE ->
-          isOne(there, "BYTE", "SHORT", "INT", "LONG", "FLOAT", "DOUBLE") || whole(there, 3);
-      case SHORT -> isOne(there, "SHORT", "INT", "LONG", "FLOAT", "DOUBLE") || whole(there, 5);
-      case INT -> isOne(there, "INT", "LONG", "DOUBLE") || whole(there, 10); // as FLOAT: rounded
-      case LONG -> longFits(column.sqlType(), there);
-      case FLOAT -> isOne(there, "FLOAT", "DOUBLE"); // as integers: NaN is 0; DECIMAL: inf is null
-      case DOUBLE -> isOne(there, "DOUBLE"); // as FLOAT: rounded, 1e300 is null
-      case SYMBOL -> isOne(there, "SYMBOL", "VARCHAR", "STRING");
+          isOneOf(type, "BYTE", "SHORT", "INT", "LONG", "FLOAT", "DOUBLE") || hasDigits(type, 3);
+      case SHORT -> isOneOf(type, "SHORT", "INT", "LONG", "FLOAT", "DOUBLE") || hasDigits(type, 5);
+      case INT ->
+          isOneOf(type, "INT", "LONG", "DOUBLE") || hasDigits(type, 10); // as FLOAT: rounded
+      case LONG -> longFits(column.sqlType(), type);
+      case FLOAT -> isOneOf(type, "FLOAT", "DOUBLE"); // as integers: NaN is 0; DECIMAL: inf is null
+      case DOUBLE -> isOneOf(type, "DOUBLE"); // as FLOAT: rounded, 1e300 is null
+      case SYMBOL -> isOneOf(type, "SYMBOL", "VARCHAR", "STRING");
       // As CHAR and GEOHASH: truncated; as numbers, times, UUID, LONG256: parsed; as BINARY: its
       // bytes.
-      case VARCHAR -> isOne(there, "VARCHAR", "STRING", "SYMBOL");
-      case CHAR -> isOne(there, "CHAR"); // as text: a null, which is sent as 0, becomes U+0000
-      case BINARY -> isOne(there, "BINARY"); // as numbers, DATE and GEOHASH: parsed as text
+      case VARCHAR -> isOneOf(type, "VARCHAR", "STRING", "SYMBOL");
+      case CHAR -> isOneOf(type, "CHAR"); // as text: a null, which is sent as 0, becomes U+0000
+      case BINARY -> isOneOf(type, "BINARY"); // as numbers, DATE and GEOHASH: parsed as text
       // As text: truncated to milliseconds. TIMESTAMP_NS ends in 2262; servers refuse later times.
-      case TIMESTAMP -> isOne(there, "TIMESTAMP", "TIMESTAMP_NS");
-      case TIMESTAMP_NANOS -> isOne(there, "TIMESTAMP_NS"); // as TIMESTAMP: truncated to micros
-      case DATE -> isOne(there, "DATE"); // as TIMESTAMP: refused
-      case UUID -> isOne(there, "UUID");
-      case LONG256 -> isOne(there, "LONG256");
-      case IPV4 -> isOne(there, "IPV4");
-      case GEOHASH -> geohashFits(column.sqlType(), there); // as text: its bits
-      case DECIMAL64, DECIMAL128, DECIMAL256 -> decimalFits(column.sqlType(), there);
-      case DOUBLE_ARRAY -> arrayFits(column.sqlType(), there);
+      case TIMESTAMP -> isOneOf(type, "TIMESTAMP", "TIMESTAMP_NS");
+      case TIMESTAMP_NANOS -> isOneOf(type, "TIMESTAMP_NS"); // as TIMESTAMP: truncated to micros
+      case DATE -> isOneOf(type, "DATE"); // as TIMESTAMP: refused
+      case UUID -> isOneOf(type, "UUID");
+      case LONG256 -> isOneOf(type, "LONG256");
+      case IPV4 -> isOneOf(type, "IPV4");
+      case GEOHASH -> geohashFits(column.sqlType(), type); // as text: its bits
+      case DECIMAL64, DECIMAL128, DECIMAL256 -> decimalFits(column.sqlType(), type);
+      case DOUBLE_ARRAY -> arrayFits(column.sqlType(), type);
       case LONG_ARRAY -> false; // as DOUBLE[]: the bits of the longs read as doubles
     };
   }
 
-  private static boolean isOne(String type, String... types) {
+  private static boolean isOneOf(String type, String... types) {
     return List.of(types).contains(type);
   }
 
   /** Whether the type is a decimal with at least {@code digits} digits before the point. */
-  private static boolean whole(String type, int digits) {
+  private static boolean hasDigits(String type, int digits) {
     Matcher m = DECIMAL.matcher(type);
     return m.matches() && Integer.parseInt(m.group(1)) - Integer.parseInt(m.group(2)) >= digits;
   }
 
   /** An INT column turns -2^31 into null, and a DOUBLE column rounds values beyond 2^53. */
-  private static boolean longFits(String carried, String there) {
-    return isOne(there, "LONG")
-        || whole(there, 19)
-        || carried.equals(WHOLE_NUMBERS) && isOne(there, "BYTE", "SHORT", "INT", "DOUBLE");
+  private static boolean longFits(String rowType, String type) {
+    return isOneOf(type, "LONG")
+        || hasDigits(type, 19)
+        || rowType.equals(WHOLE_NUMBERS) && isOneOf(type, "BYTE", "SHORT", "INT", "DOUBLE");
   }
 
-  private static boolean arrayFits(String carried, String there) {
-    return there.startsWith("DOUBLE[")
-        && (carried.equals("DOUBLE_ARRAY") || dimensions(carried) == dimensions(there));
+  private static boolean arrayFits(String rowType, String type) {
+    return type.startsWith("DOUBLE[")
+        && (rowType.equals("DOUBLE_ARRAY") || dimensions(rowType) == dimensions(type));
   }
 
   private static long dimensions(String type) {
     return type.chars().filter(c -> c == '[').count();
   }
 
-  private static boolean geohashFits(String carried, String there) {
-    int bits = geohashBits(there);
-    return bits > 0 && (carried.equals("GEOHASH") || bits == geohashBits(carried));
+  private static boolean geohashFits(String rowType, String type) {
+    int bits = geohashBits(type);
+    return bits > 0 && (rowType.equals("GEOHASH") || bits == geohashBits(rowType));
   }
 
   private static int geohashBits(String type) {
@@ -136,14 +137,14 @@ public final class TableTypes {
     return m.matches() ? Integer.parseInt(m.group(1)) * (m.group(2).equals("C") ? 5 : 1) : -1;
   }
 
-  private static boolean decimalFits(String carried, String there) {
-    Matcher to = DECIMAL.matcher(there);
-    if (!to.matches() || carried.equals("DECIMAL")) {
+  private static boolean decimalFits(String rowType, String type) {
+    Matcher to = DECIMAL.matcher(type);
+    if (!to.matches() || rowType.equals("DECIMAL")) {
       return to.matches();
     }
-    Matcher from = DECIMAL.matcher(carried.toUpperCase(Locale.ROOT));
+    Matcher from = DECIMAL.matcher(rowType.toUpperCase(Locale.ROOT));
     return from.matches()
         && Integer.parseInt(to.group(2)) >= Integer.parseInt(from.group(2))
-        && whole(there, Integer.parseInt(from.group(1)) - Integer.parseInt(from.group(2)));
+        && hasDigits(type, Integer.parseInt(from.group(1)) - Integer.parseInt(from.group(2)));
   }
 }

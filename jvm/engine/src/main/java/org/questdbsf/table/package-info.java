@@ -3,14 +3,13 @@
  *
  * <p>Read in this order: {@link org.questdbsf.table.AdmissionCheck} (called by the send loop) and
  * {@link org.questdbsf.table.AdmissionDenied}, {@link org.questdbsf.table.TableSpec} (the
- * requirements) with {@link org.questdbsf.table.OnMissingTable}, {@link
- * org.questdbsf.table.TableCheck} with {@code TableLookup}, {@code TableCompatibility} and {@link
- * org.questdbsf.table.TableTypes}; {@link org.questdbsf.table.TableFacts} and {@link
- * org.questdbsf.table.RetentionFloor} (the results); {@code TableCreator} with {@link
- * org.questdbsf.table.CreateTable}; then {@code TableChangeDetector}, {@code TableLooks} and {@code
+ * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableLookup}, {@code
+ * TableCompatibility} and {@link org.questdbsf.table.TableTypes}; {@link
+ * org.questdbsf.table.TableFacts} and {@link org.questdbsf.table.RetentionFloor} (the results);
+ * {@code TableDdl}; then {@code TableChangeDetector}, {@code SharedTableLookup} and {@code
  * DedupKeyRepair} for tables that are dropped while rows are in flight, {@link
  * org.questdbsf.table.SuspendedTables}, and {@link org.questdbsf.table.TableTruncation} for a write
- * that replaces all rows. {@code SqlErrors} classifies SQL errors.
+ * that replaces all rows.
  *
  * <p>May depend on: {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code error},
  * {@code runtime}. Must not depend on: settings, slots, a loop.

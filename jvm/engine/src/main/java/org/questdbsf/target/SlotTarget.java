@@ -1,7 +1,10 @@
 package org.questdbsf.target;
 
 import java.net.InetAddress;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -9,14 +12,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.questdbsf.config.Addresses;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * The destination of a slot's frames, stored in {@code .target}. It is written and forced before
@@ -50,19 +54,11 @@ public record SlotTarget(
   /** The target of a sender with these settings. */
   public static SlotTarget of(
       SenderConfig config, Collection<TableSpec> tables, String application) {
-    String user =
-        config
-            .username()
-            .map(name -> "basic:" + name)
-            .orElse(config.isSet(ConnectKey.TOKEN) ? "token" : "none");
+    String withoutUser = config.isSet(ConnectKey.TOKEN) ? "token" : "none";
+    String user = config.username().map(name -> "basic:" + name).orElse(withoutUser);
+    List<TableSpec> specs = List.copyOf(tables);
     return new SlotTarget(
-        config.targetId(),
-        user,
-        config.endpoints(),
-        List.copyOf(tables),
-        0,
-        application,
-        hostName());
+        config.targetId(), user, config.endpoints(), specs, 0, application, hostName());
   }
 
   /** Returns a copy with the given batch cap. */
@@ -90,12 +86,13 @@ public record SlotTarget(
     if (!user.equals(other.user)) {
       return Optional.of("user " + user + ", not " + other.user);
     }
-    boolean common = hosts.stream().anyMatch(host -> other.hosts.stream().anyMatch(same(host)));
+    boolean common = hosts.stream().anyMatch(other::hasHost);
     return common ? Optional.empty() : Optional.of("hosts " + hosts + ", none of " + other.hosts);
   }
 
-  private static Predicate<Endpoint> same(Endpoint a) {
-    return b -> a.port() == b.port() && a.host().equalsIgnoreCase(b.host());
+  private boolean hasHost(Endpoint other) {
+    return hosts.stream()
+        .anyMatch(h -> h.port() == other.port() && h.host().equalsIgnoreCase(other.host()));
   }
 
   /** The content of {@code .target}. */
@@ -104,9 +101,7 @@ public record SlotTarget(
     map.put("format", FORMAT);
     targetId.ifPresent(id -> map.put("target_id", id));
     map.put("user", user);
-    List<String> names = new ArrayList<>();
-    hosts.forEach(host -> names.add(host.toString()));
-    map.put("hosts", String.join(",", names));
+    map.put("hosts", String.join(",", hosts.stream().map(Endpoint::toString).toList()));
     if (batchCap > 0) {
       map.put("batch_cap", Integer.toString(batchCap));
     }
@@ -114,7 +109,7 @@ public record SlotTarget(
     map.put("written_on", writtenOn);
     map.put("tables", Integer.toString(tables.size()));
     for (int i = 0; i < tables.size(); i++) {
-      TableSpecCodec.write(tables.get(i), "table." + i + ".", map);
+      writeTable(tables.get(i), "table." + i + ".", map);
     }
     return map;
   }
@@ -130,19 +125,19 @@ public record SlotTarget(
     if (!FORMAT.equals(format)) {
       throw new SfException(
           ErrorCode.SLOT_NEWER_FORMAT,
-          ".target of slot %s has format %s, only 1 is known; use the version that wrote it."
+          ".target of slot %s has format %s, expected 1; use the version that wrote it."
               .formatted(slot, format));
     }
     try {
       List<TableSpec> tables = new ArrayList<>();
-      int count = Integer.parseInt(needed(map, "tables"));
+      int count = Integer.parseInt(required(map, "tables"));
       for (int i = 0; i < count; i++) {
-        tables.add(TableSpecCodec.read("table." + i + ".", map));
+        tables.add(readTable("table." + i + ".", map));
       }
       return new SlotTarget(
           Optional.ofNullable(map.get("target_id")),
-          needed(map, "user"),
-          Addresses.parse(List.of(needed(map, "hosts").split(","))),
+          required(map, "user"),
+          Addresses.parse(List.of(required(map, "hosts").split(","))),
           tables,
           Integer.parseInt(map.getOrDefault("batch_cap", "0")),
           map.getOrDefault("application", ""),
@@ -157,7 +152,7 @@ public record SlotTarget(
     }
   }
 
-  static String needed(Map<String, String> map, String key) {
+  private static String required(Map<String, String> map, String key) {
     String value = map.get(key);
     if (value == null) {
       throw new IllegalArgumentException(key + " is missing");
@@ -175,5 +170,66 @@ public record SlotTarget(
     } catch (UnknownHostException e) {
       return "unknown (" + e.getMessage().toLowerCase(Locale.ROOT) + ")";
     }
+  }
+
+  private static void writeTable(TableSpec spec, String prefix, Map<String, String> map) {
+    map.put(prefix + "name", spec.table());
+    List<String> columns = new ArrayList<>();
+    for (TableSpec.Column column : spec.columns()) {
+      columns.add(encode(column.name()) + ":" + column.type() + ":" + encode(column.sqlType()));
+    }
+    map.put(prefix + "columns", String.join(",", columns));
+    if (spec.designatedType() != null) {
+      map.put(prefix + "designated", spec.designatedType().name());
+    }
+    if (spec.createDdl() != null) {
+      map.put(prefix + "ddl", spec.createDdl());
+    }
+    map.put(prefix + "dedup_keys", list(spec.dedupKeys()));
+    map.put(prefix + "require_dedup", Boolean.toString(spec.requireDedup()));
+    map.put(prefix + "update_keys", list(spec.updateKeys()));
+    map.put(prefix + "on_missing", spec.onMissing().name());
+  }
+
+  private static TableSpec readTable(String prefix, Map<String, String> map) {
+    List<TableSpec.Column> columns = new ArrayList<>();
+    for (String part : parts(required(map, prefix + "columns"))) {
+      String[] fields = part.split(":");
+      if (fields.length != 3) {
+        throw new IllegalArgumentException(prefix + "columns has the invalid entry '" + part + "'");
+      }
+      columns.add(
+          new TableSpec.Column(decode(fields[0]), QwpType.valueOf(fields[1]), decode(fields[2])));
+    }
+    String designated = map.get(prefix + "designated");
+    return new TableSpec(
+        required(map, prefix + "name"),
+        columns,
+        designated == null ? null : QwpType.valueOf(designated),
+        map.get(prefix + "ddl"),
+        names(required(map, prefix + "dedup_keys")),
+        Boolean.parseBoolean(required(map, prefix + "require_dedup")),
+        names(required(map, prefix + "update_keys")),
+        OnMissingTable.valueOf(required(map, prefix + "on_missing")));
+  }
+
+  private static String list(List<String> names) {
+    return String.join(",", names.stream().map(SlotTarget::encode).toList());
+  }
+
+  private static List<String> names(String text) {
+    return parts(text).stream().map(SlotTarget::decode).toList();
+  }
+
+  private static List<String> parts(String text) {
+    return text.isEmpty() ? List.of() : List.of(text.split(",", -1));
+  }
+
+  private static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8);
+  }
+
+  private static String decode(String text) {
+    return URLDecoder.decode(text, StandardCharsets.UTF_8);
   }
 }

@@ -28,17 +28,17 @@ public final class SlotTargetFile {
   public SlotTargetFile(Slot slot, SlotTarget target) {
     this.slot = slot;
     SlotTarget earlier = null;
-    boolean understood = true;
+    boolean parsed = true;
     Map<String, String> stored = slot.startedEmpty() ? Map.of() : slot.info().target();
     if (!stored.isEmpty()) {
       try {
         earlier = SlotTarget.fromMap(slot.name(), stored);
       } catch (SfException e) {
-        LOG.warn("slot '{}': its .target is left as it is: {}", slot.name(), e.getMessage());
-        understood = false;
+        LOG.warn("slot '{}': leaving its .target unchanged: {}", slot.name(), e.getMessage());
+        parsed = false;
       }
     }
-    this.readable = understood;
+    this.readable = parsed;
     this.target = earlier == null ? target : earlier;
     if (stored.isEmpty()) {
       slot.writeTarget(target.toMap());
@@ -63,9 +63,9 @@ public final class SlotTargetFile {
     if (!readable) {
       return;
     }
-    SlotTarget wider = target.withTables(tables);
-    slot.writeTarget(wider.toMap());
-    target = wider;
+    SlotTarget updated = target.withTables(tables);
+    slot.writeTarget(updated.toMap());
+    target = updated;
   }
 
   /** Records a batch cap. A failure here loses no rows. */
@@ -77,7 +77,7 @@ public final class SlotTargetFile {
     try {
       slot.writeTarget(target.toMap());
     } catch (SfException e) {
-      LOG.warn("slot '{}': the server's cap cannot be noted", slot.name(), e);
+      LOG.warn("slot '{}': cannot save the server's batch size limit", slot.name(), e);
     }
   }
 }

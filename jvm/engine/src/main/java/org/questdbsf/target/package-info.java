@@ -1,7 +1,7 @@
 /**
  * Records the destination of a slot's frames: {@link org.questdbsf.target.SlotTarget}, the content
- * of {@code .target} ({@code TableSpecCodec} encodes the table specs), and {@code SlotTargetFile},
- * which writes it for the slot that this process has open.
+ * of {@code .target}, and {@code SlotTargetFile}, which writes it for the slot that this process
+ * has open.
  *
  * <p>May depend on: {@code config}, {@code table}, {@code slot.dir} and what they build on ({@code
  * RoomsTest} has the list). Must not depend on: anything that sends.

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.ack.OkAudit.Verdict;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.MessageEncoder;

@@ -19,7 +19,7 @@ import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
@@ -35,7 +35,7 @@ class AckAuditTest {
   private static class Looks implements AdmissionCheck {
     final AtomicInteger asked = new AtomicInteger();
     final List<String> unproven = new CopyOnWriteArrayList<>();
-    volatile LookResult found = LookResult.SAME;
+    volatile LookupResult found = LookupResult.SAME;
 
     @Override
     public void admit(Endpoint endpoint) {}
@@ -56,7 +56,7 @@ class AckAuditTest {
     }
 
     @Override
-    public LookResult admitAgain(Endpoint endpoint, long since) {
+    public LookupResult admitAgain(Endpoint endpoint, long since) {
       asked.incrementAndGet();
       return found;
     }
@@ -206,7 +206,7 @@ class AckAuditTest {
   @Test
   void anOpenOkWaitsForALook() throws Exception {
     Looks admission = new Looks();
-    admission.found = AdmissionCheck.LookResult.UNKNOWN;
+    admission.found = AdmissionCheck.LookupResult.UNKNOWN;
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     try (ScriptServer server = new ScriptServer(self[0]);
@@ -214,7 +214,7 @@ class AckAuditTest {
       Senders.publish(sender, "t", 0, 1);
       assertTrueEventually(() -> admission.asked.get() >= 2, "asked again");
       assertEquals(-1, sender.ackedFsn());
-      admission.found = AdmissionCheck.LookResult.SAME;
+      admission.found = AdmissionCheck.LookupResult.SAME;
       sender.awaitAcked(0);
       assertEquals(1, self[0].connections.size());
     }
@@ -233,20 +233,20 @@ class AckAuditTest {
           }
 
           @Override
-          public long mayBeOld(boolean quiet) {
+          public long maxLookupAge(boolean quiet) {
             return TimeUnit.HOURS.toNanos(1);
           }
 
           @Override
-          public LookResult admitAgain(Endpoint endpoint, long since) {
+          public LookupResult admitAgain(Endpoint endpoint, long since) {
             if (since - began >= 0) {
               return super.admitAgain(endpoint, since);
             }
             old.incrementAndGet();
-            return LookResult.SAME;
+            return LookupResult.SAME;
           }
         };
-    admission.found = AdmissionCheck.LookResult.UNKNOWN;
+    admission.found = AdmissionCheck.LookupResult.UNKNOWN;
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     try (ScriptServer server = new ScriptServer(self[0]);
@@ -260,7 +260,7 @@ class AckAuditTest {
         assertTrueEventually(() -> sender.counters().framesSent() == sent, "sent");
       }
       assertEquals(-1, sender.ackedFsn());
-      admission.found = AdmissionCheck.LookResult.SAME;
+      admission.found = AdmissionCheck.LookupResult.SAME;
       sender.awaitAcked(n - 1);
     }
   }
@@ -291,13 +291,13 @@ class AckAuditTest {
   @Test
   void anOpenOkOfAReplacedTableCountsNothing() throws Exception {
     Looks admission = new Looks();
-    admission.found = AdmissionCheck.LookResult.REPLACED;
+    admission.found = AdmissionCheck.LookupResult.REPLACED;
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(
             (session, sequence, n, message) -> {
               if (self[0].connection() > 0) {
-                admission.found = AdmissionCheck.LookResult.SAME;
+                admission.found = AdmissionCheck.LookupResult.SAME;
               }
               self[0].accept(session, sequence, message);
             });

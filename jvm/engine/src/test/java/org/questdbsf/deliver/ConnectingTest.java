@@ -264,9 +264,9 @@ class ConnectingTest {
           }
 
           @Override
-          public LookResult admitMore(Endpoint endpoint) {
+          public LookupResult admitMore(Endpoint endpoint) {
             log.add("more after " + script.all());
-            return LookResult.SAME;
+            return LookupResult.SAME;
           }
 
           @Override

@@ -18,7 +18,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;

@@ -16,7 +16,7 @@ import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.sender.Sender;

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RawServer.Frame;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.decode.ConnectionSymbols;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.qwp.decode.DecodedTable;

@@ -5,7 +5,7 @@ import static org.questdbsf.hostile.Mode.again;
 import java.io.IOException;
 import java.util.List;
 import org.questdbsf.fixture.RawServer;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** As much as the client takes, as fast as it takes it, beside a message that is not answered. */
 final class FloodModes {

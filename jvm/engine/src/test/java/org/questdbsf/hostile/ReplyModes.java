@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fixture.RawServer;
-import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** Well-formed frames with replies that are wrong, or that refuse. */
 final class ReplyModes {

@@ -22,8 +22,8 @@ import org.questdbsf.fixture.OrphanSlots;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.dir.Slot;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.target.SlotTarget;
 
 /** Which slots are adopted, by whom, and how that ends. */

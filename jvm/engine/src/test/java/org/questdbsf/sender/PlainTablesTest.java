@@ -28,9 +28,9 @@ import org.questdbsf.orphan.DrainCommand;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Plain rows are not sent where a table would change or lose them. */
 @Timeout(300)
@@ -68,7 +68,7 @@ class PlainTablesTest extends WithTestServer {
   void aColumnWithTheNameOfTheServersTimestampIsNotSent(String name) throws Exception {
     try (Sender sender = open()) {
       sender.table(table).longColumn("n", 1).stringColumn(name, "x").at(1, MICROS);
-      refused(sender, "'" + table + "'", "is not there", "'" + name + "'", "Rename");
+      refused(sender, "'" + table + "'", "does not exist", "'" + name + "'", "Rename");
       assertEquals(0, sender.counters().framesSent());
     }
     run("CREATE TABLE " + table + " (n LONG, \"timestamp\" VARCHAR" + DESIGNATED);
@@ -198,7 +198,7 @@ class PlainTablesTest extends WithTestServer {
   void framesOfAnEarlierProcessAreCheckedToo() throws Exception {
     leaveFrames("127.0.0.1:1");
     try (Sender sender = onDisk(here()).build()) {
-      refused(sender, "'" + table + "'", "is not there", "'timestamp'");
+      refused(sender, "'" + table + "'", "does not exist", "'timestamp'");
       assertEquals(0, sender.counters().framesSent());
     }
     run("CREATE TABLE " + table + " (n LONG, \"timestamp\" LONG" + DESIGNATED);
@@ -230,7 +230,7 @@ class PlainTablesTest extends WithTestServer {
       Senders.writeRow(sender, "t", 0);
       assertTrue(sender.drain(120_000));
       sender.table("u").longColumn("TimeStamp", 1).at(1, MICROS);
-      refused(sender, "'u'", "cannot be looked at", "HTTP 404", "'TimeStamp'", "Rename");
+      refused(sender, "'u'", "cannot be checked", "HTTP 404", "'TimeStamp'", "Rename");
       assertEquals(1, sender.counters().framesSent());
     }
     database.assertComplete("t", 1);

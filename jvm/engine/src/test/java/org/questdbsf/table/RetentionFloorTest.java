@@ -16,7 +16,7 @@ class RetentionFloorTest {
 
   private static long floor(int value, String unit, Instant newest) {
     RetentionFloor floor = new RetentionFloor();
-    floor.found(value, unit, newest == null ? RetentionFloor.NONE : micros(newest));
+    floor.update(value, unit, newest == null ? RetentionFloor.NONE : micros(newest));
     return floor.micros(micros(NOW));
   }
 
@@ -47,11 +47,11 @@ class RetentionFloorTest {
   @Test
   void rowsWrittenRaiseIt() {
     RetentionFloor floor = new RetentionFloor();
-    floor.found(1, "HOUR", RetentionFloor.NONE);
+    floor.update(1, "HOUR", RetentionFloor.NONE);
     floor.observe(micros(Instant.parse("2013-01-01T10:00:00Z")));
     floor.observe(micros(Instant.parse("2013-01-01T08:00:00Z")));
     assertEquals(micros(Instant.parse("2013-01-01T09:00:00Z")), floor.micros(micros(NOW)));
-    floor.found(1, "HOUR", micros(Instant.parse("2012-01-01T00:00:00Z")));
+    floor.update(1, "HOUR", micros(Instant.parse("2012-01-01T00:00:00Z")));
     assertEquals(micros(Instant.parse("2013-01-01T09:00:00Z")), floor.micros(micros(NOW)));
     floor.forget();
     assertEquals(RetentionFloor.NONE, floor.micros(micros(NOW)));

@@ -20,6 +20,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * Which refusals of SQL are final; the texts are those that a server built from QuestDB's source
@@ -62,7 +63,7 @@ class SqlErrorsTest {
     said = text;
     SqlFailure refused = assertThrows(SqlFailure.class, () -> sql.query(endpoint, "CREATE"));
     assertEquals(text, refused.serverMessage());
-    return SqlErrors.isFinal(refused);
+    return refused.isStatementError();
   }
 
   /** A word in the name of a table or column makes no refusal a passing one. */

@@ -28,6 +28,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Against a real QuestDB, embedded. */
 class TableCheckTest {
@@ -98,7 +99,7 @@ class TableCheckTest {
             .partitionBy("hour")
             .ttl("36 hours")
             .dedupKeys(List.of("dev id"));
-    assertHas(refusal(ErrorCode.TABLE_MISSING, spec.build()), "not there", "create_table=on");
+    assertHas(refusal(ErrorCode.TABLE_MISSING, spec.build()), "does not exist", "create_table=on");
 
     TableSpec create = spec.onMissing(OnMissingTable.CREATE).requireDedup(true).build();
     TableCheck check = check(create);
@@ -111,7 +112,7 @@ class TableCheckTest {
     assertEquals("DOUBLE[][]", facts.columns().get("grid"));
     assertTrue(facts.walEnabled());
     assertEquals(Set.of(), check.suspendedTables());
-    assertEquals("36 HOURS", facts.retentionFloor().toString());
+    assertEquals("36 HOURS", check.retentionFloor(facts.table()).toString());
     check.admit(endpoint);
     check(create).admit(endpoint);
   }
@@ -179,7 +180,7 @@ class TableCheckTest {
             .column("TimeStamp", QwpType.VARCHAR)
             .onMissing(OnMissingTable.BY_SERVER);
     assertHas(
-        refusal(ErrorCode.TABLE_MISMATCH, spec.build()), "not there", "'TimeStamp'", "Rename");
+        refusal(ErrorCode.TABLE_MISMATCH, spec.build()), "does not exist", "'TimeStamp'", "Rename");
     check(spec.designated("ts", QwpType.TIMESTAMP).onMissing(OnMissingTable.CREATE).build())
         .admit(endpoint);
     check(spec.onMissing(OnMissingTable.BY_SERVER).build()).admit(endpoint);
@@ -202,10 +203,10 @@ class TableCheckTest {
     assertHas(
         refusal(ErrorCode.TABLE_MISMATCH, TableSpec.builder("timeless").build()),
         "no designated timestamp",
-        "no WAL table");
+        "not a WAL table");
     run("CREATE TABLE direct (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY BYPASS WAL");
     String direct = refusal(ErrorCode.TABLE_MISMATCH, TableSpec.builder("direct").build());
-    assertHas(direct, "no WAL table", "SET TYPE WAL");
+    assertHas(direct, "not a WAL table", "SET TYPE WAL");
     run("CREATE TABLE base (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     run("CREATE MATERIALIZED VIEW seen AS (SELECT ts, max(a) top FROM base SAMPLE BY 1h)");
     assertHas(

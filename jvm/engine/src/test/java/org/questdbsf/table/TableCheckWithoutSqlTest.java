@@ -26,6 +26,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Against a server whose /exec answers with a status. */
 class TableCheckWithoutSqlTest {
@@ -129,7 +130,7 @@ class TableCheckWithoutSqlTest {
             AdmissionDenied.class, () -> check(TableSpec.builder("t").build()).admit(endpoint));
     assertFalse(e.terminal());
     assertTrue(e.getMessage().contains(words), e.getMessage());
-    assertTrue(e.getMessage().contains("tried again"), e.getMessage());
+    assertTrue(e.getMessage().contains("will retry"), e.getMessage());
   }
 
   /** Rows sent to it would be acknowledged and lost. */
@@ -182,7 +183,7 @@ class TableCheckWithoutSqlTest {
               check.admitMore(endpoint);
             });
     assertEquals(2, said.split("Tables are not checked on " + endpoint, -1).length, said);
-    assertTrue(said.contains("neither types nor designated timestamp"), said);
+    assertTrue(said.contains("types, designated timestamp"), said);
   }
 
   private static final String NOT_THERE =
@@ -250,7 +251,7 @@ class TableCheckWithoutSqlTest {
     assertTrue(e.terminal());
     assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
     assertTrue(
-        e.getMessage().endsWith("it is " + called + ", which takes no rows; name a table."),
+        e.getMessage().endsWith("it is " + called + ", which is read-only; specify a table."),
         e.getMessage());
   }
 }

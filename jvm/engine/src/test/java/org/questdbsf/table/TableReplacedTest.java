@@ -31,6 +31,7 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.testserver.CutRule;
 
 /** A table is dropped under a live connection. The server recreates it for the next frame. */
@@ -139,7 +140,7 @@ class TableReplacedTest extends WithTestServer {
       publish(sender, 0, 10);
       drop();
       Senders.publish(sender, table, 100, 110);
-      assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "'" + table + "'", "not there"));
+      assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "'" + table + "'", "does not exist"));
       assertEquals(
           List.of(), server.query("SELECT id FROM tables() WHERE table_name='" + table + "'"));
     }
@@ -174,7 +175,8 @@ class TableReplacedTest extends WithTestServer {
       assertTrueEventually(() -> told.size() == 2, "the rejection, and the keys");
       assertTrue(told.get(0).message().contains("proves nothing"), told.get(0).message());
       String message = told.get(1).message();
-      for (String word : List.of("'" + table + "'", "dropped", "DEDUP ENABLE", "drop it once")) {
+      for (String word :
+          List.of("'" + table + "'", "dropped", "DEDUP ENABLE", "drop the table again")) {
         assertTrue(message.contains(word), message);
       }
       assertFalse(sender.terminalError().isPresent());
@@ -250,7 +252,7 @@ class TableReplacedTest extends WithTestServer {
       publish(sender, 0, 20);
       drop();
       Senders.publish(sender, table, 200, 210);
-      assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "'" + table + "'", "not there"));
+      assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "'" + table + "'", "does not exist"));
       assertEquals(1, sender.counters().acksRejected());
     }
   }

@@ -19,6 +19,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** A table is suspended and resumed under a live connection: rows are acknowledged all the time. */
 @Timeout(300)

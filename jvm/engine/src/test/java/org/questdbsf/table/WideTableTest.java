@@ -14,6 +14,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Tables of so many columns that a statement with all of them is too long for a request. */
 class WideTableTest extends WithTestServer {
@@ -92,8 +93,8 @@ class WideTableTest extends WithTestServer {
   @Test
   void aLongStatementIsCutInMessages() {
     String statement = "CREATE TABLE " + "x".repeat(5_000);
-    assertEquals(CreateTable.shown("SELECT 1"), "SELECT 1");
-    assertTrue(CreateTable.shown(statement).length() < 250);
-    assertTrue(CreateTable.shown(statement).endsWith("… (5013 characters)"));
+    assertEquals(TableDdl.abbreviate("SELECT 1"), "SELECT 1");
+    assertTrue(TableDdl.abbreviate(statement).length() < 250);
+    assertTrue(TableDdl.abbreviate(statement).endsWith("… (5013 characters)"));
   }
 }

@@ -15,8 +15,8 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 class SlotTargetTest {
   private static SlotTarget target(String keys) {

@@ -42,8 +42,8 @@ import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Pools without Spark; their server is away for good. */
 @Timeout(300)

@@ -23,8 +23,8 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.TestServer;
 

@@ -39,7 +39,7 @@ public final class JsonReader {
     Object value = reader.readValue();
     reader.skipSpace();
     if (reader.at < text.length()) {
-      throw reader.malformed("text behind the value");
+      throw reader.malformed("unexpected text after the value");
     }
     return value;
   }
@@ -49,9 +49,9 @@ public final class JsonReader {
       case '{' -> readObject();
       case '[' -> readArray();
       case '"' -> readString();
-      case 't' -> readWord("true", true);
-      case 'f' -> readWord("false", false);
-      case 'n' -> readWord("null", null);
+      case 't' -> readLiteral("true", true);
+      case 'f' -> readLiteral("false", false);
+      case 'n' -> readLiteral("null", null);
       default -> readNumber();
     };
   }
@@ -59,10 +59,10 @@ public final class JsonReader {
   private Map<String, Object> readObject() throws MalformedJsonException {
     enter();
     Map<String, Object> object = new LinkedHashMap<>();
-    boolean more = !closes('}');
+    boolean more = !skip('}');
     while (more) {
       if (peek() != '"') {
-        throw malformed("a name expected");
+        throw malformed("expected a name");
       }
       int nameAt = at;
       String name = readString();
@@ -71,7 +71,7 @@ public final class JsonReader {
       skipSpace();
       if (object.containsKey(name)) {
         at = nameAt;
-        throw malformed("the name " + name + " again");
+        throw malformed("duplicate name " + name);
       }
       object.put(name, readValue());
       more = continues('}');
@@ -83,7 +83,7 @@ public final class JsonReader {
   private List<Object> readArray() throws MalformedJsonException {
     enter();
     List<Object> array = new ArrayList<>();
-    boolean more = !closes(']');
+    boolean more = !skip(']');
     while (more) {
       array.add(readValue());
       more = continues(']');
@@ -100,18 +100,10 @@ public final class JsonReader {
     skipSpace();
   }
 
-  private boolean closes(char end) throws MalformedJsonException {
-    if (peek() == end) {
-      at++;
-      return true;
-    }
-    return false;
-  }
-
   /** Consumes the delimiter after an element: true for a comma, false for {@code end}. */
   private boolean continues(char end) throws MalformedJsonException {
     skipSpace();
-    if (closes(end)) {
+    if (skip(end)) {
       return false;
     }
     expect(',');
@@ -123,33 +115,21 @@ public final class JsonReader {
     int start = at;
     expect('"');
     StringBuilder s = new StringBuilder();
-    for (; ; ) {
-      char c = next();
-      if (c == '"') {
-        break;
-      } else if (c == '\\') {
+    for (char c = next(); c != '"'; c = next()) {
+      if (c == '\\') {
         s.append(readEscape());
       } else if (c < ' ') {
         at--;
-        throw malformed("a control character in a string");
+        throw malformed("control character in a string");
       } else {
         s.append(c);
       }
     }
-    String value = s.toString();
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      boolean pair =
-          Character.isHighSurrogate(c)
-              && i + 1 < value.length()
-              && Character.isLowSurrogate(value.charAt(i + 1));
-      if (Character.isSurrogate(c) && !pair) {
-        at = start;
-        throw malformed("a lone surrogate in a string");
-      }
-      i += pair ? 1 : 0;
+    if (s.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+      at = start;
+      throw malformed("lone surrogate in a string");
     }
-    return value;
+    return s.toString();
   }
 
   private char readEscape() throws MalformedJsonException {
@@ -164,7 +144,7 @@ public final class JsonReader {
       case 'u' -> readUnit();
       default -> {
         at--;
-        throw malformed("an unknown escape");
+        throw malformed("unknown escape");
       }
     };
   }
@@ -176,7 +156,7 @@ public final class JsonReader {
       int value = digit < 128 ? Character.digit(digit, 16) : -1;
       if (value < 0) {
         at--;
-        throw malformed("four hexadecimal digits expected");
+        throw malformed("expected four hexadecimal digits");
       }
       unit = unit << 4 | value;
     }
@@ -189,27 +169,21 @@ public final class JsonReader {
     if (!skip('0')) {
       skipDigits();
     }
-    boolean whole = true;
     if (skip('.')) {
-      whole = false;
       skipDigits();
     }
     if (skip('e') || skip('E')) {
-      whole = false;
       if (!skip('+')) {
         skip('-');
       }
       skipDigits();
     }
     String number = text.substring(start, at);
-    if (whole) {
-      try {
-        return Long.valueOf(number);
-      } catch (NumberFormatException e) {
-        return Double.valueOf(number); // well-formed, but too large for a long
-      }
+    try {
+      return Long.valueOf(number);
+    } catch (NumberFormatException e) {
+      return Double.valueOf(number); // has a fraction or an exponent, or is too large for a long
     }
-    return Double.valueOf(number);
   }
 
   private void skipDigits() throws MalformedJsonException {
@@ -218,15 +192,15 @@ public final class JsonReader {
       at++;
     }
     if (at == start) {
-      throw malformed("a digit or a value expected");
+      throw malformed("expected a digit or a value");
     }
   }
 
-  private Object readWord(String word, Object value) throws MalformedJsonException {
-    if (!text.startsWith(word, at)) {
-      throw malformed("a value expected");
+  private Object readLiteral(String literal, Object value) throws MalformedJsonException {
+    if (!text.startsWith(literal, at)) {
+      throw malformed("expected a value");
     }
-    at += word.length();
+    at += literal.length();
     return value;
   }
 
@@ -240,7 +214,7 @@ public final class JsonReader {
 
   private void expect(char c) throws MalformedJsonException {
     if (peek() != c) {
-      throw malformed("'" + c + "' expected");
+      throw malformed("expected '" + c + "'");
     }
     at++;
   }
@@ -253,7 +227,7 @@ public final class JsonReader {
 
   private char peek() throws MalformedJsonException {
     if (at >= text.length()) {
-      throw malformed("the text ends too early");
+      throw malformed("unexpected end of input");
     }
     return text.charAt(at);
   }

@@ -1,34 +1,45 @@
 package org.questdbsf.net.sql;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringEncoder;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.net.Channels;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.ForeignText;
 import org.questdbsf.net.HttpExchange;
+import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 
-/** The request of {@link SqlOverHttp}; its result is the raw answer. */
-final class SqlExchange extends HttpExchange<HttpExchange.Answer> {
+/** One request of {@link SqlOverHttp}, and the parsing of its response. */
+final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> {
   /** Ample for the expected responses: lists of tables and columns. */
-  static final int MAX_BODY_BYTES = 16 << 20;
+  private static final int MAX_BODY_BYTES = 16 << 20;
 
-  private final Endpoint endpoint;
-  private final String authorization;
   private final String sql;
-  private final String clientId;
-  private final boolean keep;
+  private final boolean keepAlive;
 
   /**
    * Creates the exchange for one statement.
    *
-   * @param keep whether to keep the connection if the server allows it; a {@link ParkedHandler}
+   * @param keepAlive whether to keep the connection if the server allows it; an {@link IdleHandler}
    *     then replaces this handler
    */
   SqlExchange(
@@ -36,40 +47,23 @@ final class SqlExchange extends HttpExchange<HttpExchange.Answer> {
       ConnectSettings settings,
       String authorization,
       String sql,
-      ForeignText foreign,
-      boolean keep) {
-    super(settings.tls(), settings.authTimeoutMillis(), MAX_BODY_BYTES, foreign);
-    this.endpoint = endpoint;
-    this.authorization = authorization;
+      boolean keepAlive) {
+    super(endpoint, settings, authorization, MAX_BODY_BYTES);
     this.sql = sql;
-    this.clientId = settings.clientId();
-    this.keep = keep;
+    this.keepAlive = keepAlive;
   }
 
   @Override
-  protected void begin(ChannelHandlerContext ctx) {
+  protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
+    headers.set(HttpHeaderNames.CONNECTION, keepAlive ? "keep-alive" : "close");
+    headers.set(HttpHeaderNames.ACCEPT, "application/json");
+    headers.set(HttpHeaderNames.USER_AGENT, settings.clientId());
     QueryStringEncoder uri = new QueryStringEncoder("/exec");
     uri.addParam("query", sql);
     FullHttpRequest request =
         new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri.toString());
-    request.headers().set(HttpHeaderNames.HOST, endpoint.toString());
-    request
-        .headers()
-        .set(
-            HttpHeaderNames.CONNECTION,
-            keep ? HttpHeaderValues.KEEP_ALIVE : HttpHeaderValues.CLOSE);
-    request.headers().set(HttpHeaderNames.ACCEPT, HttpHeaderValues.APPLICATION_JSON);
-    request.headers().set(HttpHeaderNames.USER_AGENT, clientId);
-    if (authorization != null) {
-      request.headers().set(HttpHeaderNames.AUTHORIZATION, authorization);
-    }
-    ctx.writeAndFlush(request)
-        .addListener(
-            sent -> {
-              if (!sent.isSuccess() && !isOver()) {
-                failBy(sent.cause());
-              }
-            });
+    request.headers().set(headers);
+    return ctx.writeAndFlush(request);
   }
 
   @Override
@@ -78,18 +72,151 @@ final class SqlExchange extends HttpExchange<HttpExchange.Answer> {
   }
 
   @Override
-  protected void answered(ChannelHandlerContext ctx, Answer answer) {
-    if (keep && answer.complete() && keepsAlive()) {
-      ctx.pipeline().replace(this, ParkedHandler.NAME, new ParkedHandler());
-      succeed(answer);
+  protected void onResponse(ChannelHandlerContext ctx, Response response) {
+    if (keepAlive && response.complete() && keepsAlive()) {
+      ctx.pipeline().replace(this, IdleHandler.NAME, new IdleHandler());
+      succeed(response);
     } else {
-      succeed(answer);
+      succeed(response);
       ctx.close();
     }
   }
 
   @Override
   protected SqlFailure failure(String what, Throwable cause) {
-    return new SqlFailure(0, null, null, -1, "cannot ask " + endpoint + " by SQL: " + what, cause);
+    return new SqlFailure(0, "cannot run SQL on " + endpoint + ": " + what, cause);
+  }
+
+  /** Starts this exchange on an idle connection. Returns false if it is no longer usable. */
+  boolean startOn(Channel channel) {
+    return channel.eventLoop().submit(() -> replaceIdle(channel)).syncUninterruptibly().getNow();
+  }
+
+  private boolean replaceIdle(Channel channel) {
+    boolean usable = channel.isActive() && channel.pipeline().get(IdleHandler.NAME) != null;
+    if (usable) {
+      channel.pipeline().replace(IdleHandler.NAME, "exchange", this);
+    }
+    return usable;
+  }
+
+  /** Waits for the response and parses it. */
+  SqlResult read() throws SqlFailure, InterruptedException {
+    Response response = await();
+    if (response.status().code() != 200) {
+      throw refused(response);
+    }
+    if (!response.complete()) {
+      int size = response.body().length;
+      String problem = size >= MAX_BODY_BYTES ? "it is larger than " : "it ends after ";
+      throw unreadable(problem + size + " bytes", null);
+    }
+    try {
+      return parse(text(response.body()));
+    } catch (MalformedJsonException | CharacterCodingException e) {
+      throw unreadable(Channels.describe(e), e);
+    }
+  }
+
+  private SqlFailure refused(Response response) {
+    String raw = null;
+    int position = -1;
+    try {
+      if (JsonReader.read(text(response.body())) instanceof Map<?, ?> body) {
+        position = body.get("position") instanceof Long p ? Math.toIntExact(p) : -1;
+        raw = body.get("error") instanceof String error ? error : null;
+      }
+    } catch (MalformedJsonException | CharacterCodingException | ArithmeticException e) {
+      // perhaps a proxy's page: fall back to the excerpt
+    }
+    String clean = sanitizer.clean(raw);
+    String excerpt = excerpt(response);
+    if (raw == null && !excerpt.isEmpty()) {
+      raw = clean = excerpt;
+    }
+    String message =
+        "%s refused the SQL with HTTP %s%s%s"
+            .formatted(
+                endpoint,
+                sanitizer.clean(response.status().toString()),
+                clean == null ? "" : ": " + clean,
+                position < 0 ? "" : " (at character " + position + ")");
+    return new SqlFailure(response.status().code(), message, raw, clean);
+  }
+
+  private SqlFailure unreadable(String reason, Throwable cause) {
+    return new SqlFailure(
+        200, "the SQL response from " + endpoint + " cannot be read: " + reason, cause);
+  }
+
+  private static String text(byte[] utf8) throws CharacterCodingException {
+    return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
+  }
+
+  private static SqlResult parse(String json) throws MalformedJsonException {
+    if (!(JsonReader.read(json) instanceof Map<?, ?> body)) {
+      throw new MalformedJsonException("expected an object");
+    }
+    if (!body.containsKey("columns") && !body.containsKey("dataset")) {
+      return new SqlResult(List.of(), List.of(), List.of()); // such as {"ddl":"OK"}
+    }
+    List<String> names = new ArrayList<>();
+    List<String> types = new ArrayList<>();
+    for (Object column : list(body, "columns")) {
+      if (!(column instanceof Map<?, ?> c)
+          || !(c.get("name") instanceof String name)
+          || !(c.get("type") instanceof String type)) {
+        throw new MalformedJsonException("a column lacks its name or type");
+      }
+      names.add(name);
+      types.add(type);
+    }
+    List<List<Object>> rows = new ArrayList<>();
+    for (Object row : list(body, "dataset")) {
+      if (!(row instanceof List<?> values) || values.size() != names.size()) {
+        throw new MalformedJsonException(
+            "row " + rows.size() + " does not have " + names.size() + " values");
+      }
+      rows.add(Collections.unmodifiableList(new ArrayList<Object>(values)));
+    }
+    return new SqlResult(List.copyOf(names), List.copyOf(types), List.copyOf(rows));
+  }
+
+  private static List<?> list(Map<?, ?> body, String name) throws MalformedJsonException {
+    if (body.get(name) instanceof List<?> list) {
+      return list;
+    }
+    throw new MalformedJsonException("missing array " + name);
+  }
+
+  /** Watches a kept connection between exchanges, and closes it after an idle timeout. */
+  private static final class IdleHandler extends ChannelInboundHandlerAdapter {
+    static final String NAME = "idle";
+
+    private static final long IDLE_SECONDS = 10;
+
+    private ScheduledFuture<?> idle;
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+      idle = ctx.executor().schedule((Runnable) ctx::close, IDLE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+      idle.cancel(false);
+    }
+
+    /** Unsolicited data must not be mistaken for the next response. */
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+      ReferenceCountUtil.release(message);
+      ctx.close();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+      ctx.close();
+    }
   }
 }

@@ -13,20 +13,15 @@ import java.util.List;
 public record SqlResult(List<String> columns, List<String> types, List<List<Object>> rows) {
 
   /**
-   * Index of a column by name.
+   * The value in a row of the column with this name.
    *
-   * @throws IllegalArgumentException when there is none
+   * @throws IllegalArgumentException if there is no such column
    */
-  public int column(String name) {
-    int i = columns.indexOf(name);
-    if (i < 0) {
-      throw new IllegalArgumentException("no column " + name + " in " + columns);
-    }
-    return i;
-  }
-
-  /** The value in a row of the column with this name. */
   public Object value(int row, String column) {
-    return rows.get(row).get(column(column));
+    int i = columns.indexOf(column);
+    if (i < 0) {
+      throw new IllegalArgumentException("no column " + column + " in " + columns);
+    }
+    return rows.get(row).get(i);
   }
 }

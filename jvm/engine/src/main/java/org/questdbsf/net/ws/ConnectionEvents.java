@@ -23,9 +23,9 @@ public interface ConnectionEvents {
 
   /**
    * Delivers a reply, in arrival order. Reading pauses while too many reply bytes await {@link
-   * QwpConnection#taken}.
+   * QwpConnection#replyProcessed}.
    *
-   * @param bytes its size, for {@link QwpConnection#taken}
+   * @param bytes its size, for {@link QwpConnection#replyProcessed}
    */
   void onReply(ServerReply reply, int bytes);
 

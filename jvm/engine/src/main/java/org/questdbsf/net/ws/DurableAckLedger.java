@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
  * Tracks which frames of a connection are durable (docs/protocol.md, "Order"). An OK does not
@@ -19,9 +20,9 @@ import java.util.Map;
  */
 public final class DurableAckLedger {
   /** Transactions by table; names in lower case. */
-  private record Waiting(long sequence, Map<String, Long> tables) {}
+  private record PendingOk(long sequence, Map<String, Long> tables) {}
 
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+  private final ArrayDeque<PendingOk> waiting = new ArrayDeque<>();
   private final Map<String, Long> watermarks = new HashMap<>();
   private final Map<String, Long> acknowledged = new HashMap<>(); // last transaction of an OK
   private long covered = -1;
@@ -33,21 +34,21 @@ public final class DurableAckLedger {
    * @return the highest sequence that is durable, −1 for none
    */
   public long onOk(long sequence, List<TableTxn> tables) {
-    Waiting last = waiting.peekLast();
+    PendingOk last = waiting.peekLast();
     if (last != null && sequence <= last.sequence()) {
       // A repeated OK: its transactions must also be durable before the frames are released.
       tables.forEach(table -> last.tables().merge(fold(table), table.seqTxn(), Math::max));
     } else if (sequence > covered) {
-      Map<String, Long> named = new HashMap<>();
+      Map<String, Long> transactions = new HashMap<>();
       for (TableTxn table : tables) {
         String name = fold(table);
-        named.merge(name, table.seqTxn(), Math::max);
+        transactions.merge(name, table.seqTxn(), Math::max);
         Long before = acknowledged.put(name, table.seqTxn());
         if (before != null && table.seqTxn() < before) {
           watermarks.remove(name);
         }
       }
-      waiting.addLast(new Waiting(sequence, named));
+      waiting.addLast(new PendingOk(sequence, transactions));
     }
     return release();
   }
@@ -73,11 +74,6 @@ public final class DurableAckLedger {
     return waiting.size();
   }
 
-  /** The highest sequence that is durable, −1 for none. */
-  public long covered() {
-    return covered;
-  }
-
   /** Clears sequences and watermarks for a new connection. */
   public void reset() {
     waiting.clear();
@@ -87,16 +83,13 @@ public final class DurableAckLedger {
   }
 
   private long release() {
-    Waiting head = waiting.peekFirst();
-    while (head != null && isDurable(head)) {
-      covered = head.sequence();
-      waiting.removeFirst();
-      head = waiting.peekFirst();
+    while (!waiting.isEmpty() && isDurable(waiting.peekFirst())) {
+      covered = waiting.removeFirst().sequence();
     }
     return covered;
   }
 
-  private boolean isDurable(Waiting ok) {
+  private boolean isDurable(PendingOk ok) {
     return ok.tables().entrySet().stream()
         .allMatch(table -> isDurable(table.getKey(), table.getValue()));
   }

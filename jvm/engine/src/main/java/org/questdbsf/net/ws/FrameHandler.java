@@ -16,7 +16,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.Channels;
-import org.questdbsf.net.ForeignText;
+import org.questdbsf.net.ResponseSanitizer;
 
 /**
  * Handles the WebSocket after the upgrade: turns replies into events, answers PING and CLOSE, and
@@ -24,14 +24,14 @@ import org.questdbsf.net.ForeignText;
  */
 final class FrameHandler extends ChannelDuplexHandler {
   /** How long the final close frame may take to send before the connection is reset. */
-  private static final long FAREWELL_MILLIS = 2000;
+  private static final long CLOSE_FRAME_MILLIS = 2000;
 
   /** The maximum number of queued PONGs. Further PINGs go unanswered. */
   private static final int MAX_PONGS = 16;
 
   private final QwpConnection connection;
   private final ConnectionEvents events;
-  private final ForeignText foreign;
+  private final ResponseSanitizer sanitizer;
   private final ChannelFutureListener written = this::onWritten;
   private final ChannelFutureListener messageWritten = this::onMessageWritten;
   private ChannelHandlerContext context;
@@ -43,10 +43,10 @@ final class FrameHandler extends ChannelDuplexHandler {
   private Throwable failure;
   private boolean ended;
 
-  FrameHandler(QwpConnection connection, ConnectionEvents events, ForeignText foreign) {
+  FrameHandler(QwpConnection connection, ConnectionEvents events, ResponseSanitizer sanitizer) {
     this.connection = connection;
     this.events = events;
-    this.foreign = foreign;
+    this.sanitizer = sanitizer;
   }
 
   @Override
@@ -65,11 +65,11 @@ final class FrameHandler extends ChannelDuplexHandler {
           onBinary(frame);
         }
       } else if (message instanceof PingWebSocketFrame frame) {
-        answer(frame);
+        onPing(frame);
       } else if (message instanceof CloseWebSocketFrame frame) {
         onClose(frame);
       } else if (message instanceof TextWebSocketFrame) {
-        giveUp(1003, new MalformedReplyException("a text frame, where replies are binary"));
+        closeWithError(1003, new MalformedReplyException("unexpected text frame"));
       }
     } finally {
       ReferenceCountUtil.release(message);
@@ -80,38 +80,36 @@ final class FrameHandler extends ChannelDuplexHandler {
     int bytes = frame.content().readableBytes();
     ServerReply reply;
     try {
-      reply = clean(ReplyDecoder.decode(frame.content()));
-      checkSent(reply);
+      reply = validate(ReplyDecoder.decode(frame.content()));
     } catch (MalformedReplyException e) {
-      giveUp(1002, e);
+      closeWithError(1002, e);
       return;
     }
-    connection.replyCame(bytes);
+    connection.replyReceived(bytes);
     events.onReply(reply, bytes);
   }
 
-  private ServerReply clean(ServerReply reply) {
-    return reply instanceof ServerReply.Nack nack
-        ? new ServerReply.Nack(
-            nack.status(), nack.sequence(), nack.words(), foreign.clean(nack.words()))
-        : reply;
+  /** Checks the sequence of a reply and sanitizes its text. */
+  private ServerReply validate(ServerReply reply) throws MalformedReplyException {
+    if (reply instanceof ServerReply.Ok ok) {
+      checkSent(ok.sequence());
+    } else if (reply instanceof ServerReply.Nack nack) {
+      checkSent(nack.sequence());
+      String raw = nack.rawMessage();
+      return new ServerReply.Nack(nack.status(), nack.sequence(), raw, sanitizer.clean(raw));
+    }
+    return reply;
   }
 
-  /** Rejects a reply to a message that has not been sent. */
-  private void checkSent(ServerReply reply) throws MalformedReplyException {
-    long sequence = -1;
-    if (reply instanceof ServerReply.Ok ok) {
-      sequence = ok.sequence();
-    } else if (reply instanceof ServerReply.Nack nack) {
-      sequence = nack.sequence();
-    }
+  private void checkSent(long sequence) throws MalformedReplyException {
     if (sequence >= messages) {
       throw new MalformedReplyException(
-          "an answer to message " + sequence + " where " + messages + " were sent, counted from 0");
+          "reply to message %s (counted from 0), but only %s were sent"
+              .formatted(sequence, messages));
     }
   }
 
-  private void answer(PingWebSocketFrame ping) {
+  private void onPing(PingWebSocketFrame ping) {
     if (closeSent || pongs >= MAX_PONGS) {
       return;
     }
@@ -123,31 +121,31 @@ final class FrameHandler extends ChannelDuplexHandler {
 
   private void onClose(CloseWebSocketFrame frame) {
     if (failure == null) { // otherwise this echoes our error close; keep that cause
-      serverClose = CloseInfo.ofFrame(frame.statusCode(), foreign.clean(frame.reasonText()));
+      serverClose = CloseInfo.ofFrame(frame.statusCode(), sanitizer.clean(frame.reasonText()));
     }
     connection.closing();
     if (closeSent) {
       context.close();
     } else {
-      sayGoodbye(frame.retainedDuplicate());
+      sendCloseFrame(frame.retainedDuplicate());
     }
   }
 
   /** Closes the connection with an error code after a malformed reply. */
-  private void giveUp(int closeCode, MalformedReplyException cause) {
+  private void closeWithError(int closeCode, MalformedReplyException cause) {
     failure = cause;
     connection.closing();
     if (closeSent) {
       Channels.reset(context.channel());
     } else {
-      sayGoodbye(new CloseWebSocketFrame(closeCode, ""));
+      sendCloseFrame(new CloseWebSocketFrame(closeCode, ""));
     }
   }
 
-  private void sayGoodbye(CloseWebSocketFrame last) {
+  private void sendCloseFrame(CloseWebSocketFrame last) {
     closeSent = true;
     context.writeAndFlush(last).addListener(ChannelFutureListener.CLOSE);
-    resetIn(FAREWELL_MILLIS);
+    resetIn(CLOSE_FRAME_MILLIS);
   }
 
   /** Sends a close frame and allows {@code waitMillis} for late replies and the echo. */

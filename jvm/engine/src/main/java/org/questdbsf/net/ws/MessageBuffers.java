@@ -18,15 +18,13 @@ final class MessageBuffers {
   private static final int STEP = 64 * 1024;
 
   /** Larger messages are rare, so their arrays are not pooled. */
-  private static final int LARGEST_KEPT = 2 * 1024 * 1024;
+  private static final int MAX_POOLED_BYTES = 2 * 1024 * 1024;
 
-  private static final int MOST_KEPT = 8;
+  private static final int MAX_POOLED_ARRAYS = 8;
 
   private static final PerContext<MessageBuffers> SHARED = PerContext.of(MessageBuffers::new);
 
-  private final BlockingQueue<byte[]> kept = new ArrayBlockingQueue<>(MOST_KEPT);
-
-  MessageBuffers() {}
+  private final BlockingQueue<byte[]> arrays = new ArrayBlockingQueue<>(MAX_POOLED_ARRAYS);
 
   /** Returns the context's pool. */
   static MessageBuffers of(EngineContext context) {
@@ -35,11 +33,11 @@ final class MessageBuffers {
 
   /** Returns an array-backed buffer with at least the given capacity. */
   ByteBuf allocate(int bytes) {
-    return new Reused(this, Math.max(1, bytes)).clear();
+    return new PooledBuffer(this, Math.max(1, bytes)).clear();
   }
 
   private byte[] take(int bytes) {
-    byte[] array = kept.poll();
+    byte[] array = arrays.poll();
     if (array != null && array.length >= bytes) {
       return array;
     }
@@ -47,28 +45,28 @@ final class MessageBuffers {
     return new byte[(int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP)];
   }
 
-  private void giveBack(byte[] array) {
-    if (array.length <= LARGEST_KEPT) {
-      kept.offer(array);
+  private void recycle(byte[] array) {
+    if (array.length <= MAX_POOLED_BYTES) {
+      arrays.offer(array);
     }
   }
 
-  private static final class Reused extends UnpooledHeapByteBuf {
-    private final MessageBuffers from;
+  private static final class PooledBuffer extends UnpooledHeapByteBuf {
+    private final MessageBuffers pool;
 
-    Reused(MessageBuffers from, int bytes) {
-      super(UnpooledByteBufAllocator.DEFAULT, from.take(bytes), Integer.MAX_VALUE);
-      this.from = from;
+    PooledBuffer(MessageBuffers pool, int bytes) {
+      super(UnpooledByteBufAllocator.DEFAULT, pool.take(bytes), Integer.MAX_VALUE);
+      this.pool = pool;
     }
 
     @Override
     protected byte[] allocateArray(int bytes) {
-      return from.take(bytes);
+      return pool.take(bytes);
     }
 
     @Override
     protected void freeArray(byte[] array) {
-      from.giveBack(array);
+      pool.recycle(array);
     }
   }
 }

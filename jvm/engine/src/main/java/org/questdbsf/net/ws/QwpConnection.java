@@ -5,11 +5,10 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.questdbsf.net.Authorization;
+import java.util.function.Supplier;
 import org.questdbsf.net.Channels;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
@@ -31,11 +30,11 @@ public final class QwpConnection implements AutoCloseable {
   private static final long SLACK_MILLIS = 2000;
 
   /** Reading pauses while more than this many reply bytes are unprocessed. */
-  private static final int MOST_WAITING = 1 << 20;
+  private static final int MAX_UNPROCESSED_BYTES = 1 << 20;
 
   private final Channel channel;
   private final MessageBuffers buffers;
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final AtomicInteger unprocessedBytes = new AtomicInteger();
   private final Endpoint endpoint;
   private final int maxBatchBytes;
   private final boolean durableAck;
@@ -82,23 +81,11 @@ public final class QwpConnection implements AutoCloseable {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
-    String authorization = Authorization.resolve(endpoint, settings.credentials());
+    String authorization = settings.credentials().resolve(endpoint);
     MessageBuffers buffers = MessageBuffers.of(context);
-    UpgradeHandler upgrade =
-        Dialer.of(context)
-            .dial(
-                endpoint,
-                settings,
-                () -> new UpgradeHandler(endpoint, settings, authorization, events, buffers));
-    try {
-      return upgrade.await();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof ConnectFailure failure) {
-        throw failure;
-      }
-      throw ConnectFailure.transport(
-          endpoint, "cannot use " + endpoint + ": " + Channels.describe(e), e.getCause());
-    }
+    Supplier<UpgradeHandler> upgrades =
+        () -> new UpgradeHandler(endpoint, settings, authorization, events, buffers);
+    return Dialer.of(context).dial(endpoint, settings, upgrades).await();
   }
 
   /** The server's address as configured. */
@@ -166,23 +153,23 @@ public final class QwpConnection implements AutoCloseable {
    *
    * @param bytes the size passed to {@link ConnectionEvents#onReply}
    */
-  public void taken(int bytes) {
-    int before = waiting.getAndAdd(-bytes);
-    if (before > MOST_WAITING && before - bytes <= MOST_WAITING) {
-      channel.eventLoop().execute(this::readOrNot);
+  public void replyProcessed(int bytes) {
+    int before = unprocessedBytes.getAndAdd(-bytes);
+    if (before > MAX_UNPROCESSED_BYTES && before - bytes <= MAX_UNPROCESSED_BYTES) {
+      channel.eventLoop().execute(this::updateAutoRead);
     }
   }
 
   /** Counts an unprocessed reply. Runs on the event loop. */
-  void replyCame(int bytes) {
-    if (waiting.addAndGet(bytes) > MOST_WAITING) {
-      readOrNot();
+  void replyReceived(int bytes) {
+    if (unprocessedBytes.addAndGet(bytes) > MAX_UNPROCESSED_BYTES) {
+      updateAutoRead();
     }
   }
 
   /** Runs on the event loop only, so that the latest check wins. */
-  private void readOrNot() {
-    channel.config().setAutoRead(waiting.get() <= MOST_WAITING);
+  private void updateAutoRead() {
+    channel.config().setAutoRead(unprocessedBytes.get() <= MAX_UNPROCESSED_BYTES);
   }
 
   /**
@@ -196,13 +183,9 @@ public final class QwpConnection implements AutoCloseable {
     long wait = Math.max(0, waitMillis);
     closing = true;
     channel.eventLoop().execute(() -> handler.beginClose(wait));
-    boolean interrupted = false;
     try {
       ended.await(wait + SLACK_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
-      interrupted = true;
-    }
-    if (interrupted) {
       abort();
       awaitEndOfAbort();
       Thread.currentThread().interrupt();

@@ -6,6 +6,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
  * Reads the server's replies, little-endian (docs/protocol.md, "Replies"):
@@ -23,7 +24,7 @@ final class ReplyDecoder {
   private static final int OK = 0x00;
   private static final int DURABLE_ACK = 0x02;
   private static final int LOCAL_DURABLE_ACK = 0x0e;
-  private static final int LEAST_TABLE_BYTES = 2 + 1 + 8;
+  private static final int MIN_TABLE_BYTES = 2 + 1 + 8;
 
   private ReplyDecoder() {}
 
@@ -37,17 +38,16 @@ final class ReplyDecoder {
       case OK -> reply = new ServerReply.Ok(readSequence(in), readTables(in));
       case DURABLE_ACK -> reply = new ServerReply.DurableAck(readTables(in));
       case LOCAL_DURABLE_ACK ->
-          throw new MalformedReplyException(
-              "a local durable acknowledgement (0x0e), which was not asked for");
+          throw new MalformedReplyException("unrequested local durable acknowledgement (0x0e)");
       default -> {
         long sequence = readSequence(in);
-        String words = readText(in);
-        reply = new ServerReply.Nack(status, sequence, words, words);
+        String text = readText(in);
+        reply = new ServerReply.Nack(status, sequence, text, text);
       }
     }
     if (in.isReadable()) {
       throw new MalformedReplyException(
-          "%s bytes behind a reply of status %s, %s in all"
+          "%s trailing bytes after a reply with status %s (%s bytes in total)"
               .formatted(in.readableBytes(), status, size));
     }
     return reply;
@@ -57,7 +57,7 @@ final class ReplyDecoder {
     need(in, 8, "sequence");
     long sequence = in.readLongLE();
     if (sequence < 0) {
-      throw new MalformedReplyException("sequence " + Long.toUnsignedString(sequence));
+      throw new MalformedReplyException("invalid sequence " + Long.toUnsignedString(sequence));
     }
     return sequence;
   }
@@ -65,13 +65,13 @@ final class ReplyDecoder {
   private static List<TableTxn> readTables(ByteBuf in) throws MalformedReplyException {
     need(in, 2, "table count");
     int count = in.readUnsignedShortLE();
-    need(in, count * LEAST_TABLE_BYTES, count + " tables");
+    need(in, count * MIN_TABLE_BYTES, count + " tables");
     List<TableTxn> tables = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       need(in, 2, "length of a table name");
       int length = in.readUnsignedShortLE();
       if (length == 0) {
-        throw new MalformedReplyException("empty name of table " + i + " of " + count);
+        throw new MalformedReplyException("empty name for table " + i + " of " + count);
       }
       need(in, length + 8, "table name and transaction");
       String name = readName(in, length);
@@ -81,12 +81,11 @@ final class ReplyDecoder {
   }
 
   private static String readName(ByteBuf in, int length) throws MalformedReplyException {
-    byte[] utf8 = new byte[length];
-    in.readBytes(utf8);
+    ByteBuffer utf8 = in.readSlice(length).nioBuffer();
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
+      return StandardCharsets.UTF_8.newDecoder().decode(utf8).toString();
     } catch (CharacterCodingException e) {
-      throw new MalformedReplyException("a table name that is not UTF-8");
+      throw new MalformedReplyException("a table name is not UTF-8");
     }
   }
 
@@ -94,15 +93,13 @@ final class ReplyDecoder {
     need(in, 2, "length of the error text");
     int length = in.readUnsignedShortLE();
     need(in, length, "error text");
-    String text = in.toString(in.readerIndex(), length, StandardCharsets.UTF_8);
-    in.skipBytes(length);
-    return text;
+    return in.readSlice(length).toString(StandardCharsets.UTF_8);
   }
 
   private static void need(ByteBuf in, int bytes, String what) throws MalformedReplyException {
     if (in.readableBytes() < bytes) {
       throw new MalformedReplyException(
-          "reply ends at byte %s: %s needs %s at %s"
+          "reply ends at byte %s: %s needs %s bytes at offset %s"
               .formatted(in.writerIndex(), what, bytes, in.readerIndex()));
     }
   }

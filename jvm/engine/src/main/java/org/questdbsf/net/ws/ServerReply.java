@@ -26,8 +26,17 @@ public sealed interface ServerReply {
    *
    * @param status the status byte, 0 to 255
    * @param sequence index of the refused frame on this connection; says nothing about earlier ones
-   * @param words the server's raw text, for classification and never for display; may be empty
+   * @param rawMessage the server's raw text, for classification and never for display; may be empty
    * @param message the same text, sanitized for display
    */
-  record Nack(int status, long sequence, String words, String message) implements ServerReply {}
+  record Nack(int status, long sequence, String rawMessage, String message)
+      implements ServerReply {}
+
+  /**
+   * A table and one of its sequencer transactions, as in the server's acknowledgements.
+   *
+   * @param table name as the server writes it
+   * @param seqTxn transaction in the table's WAL
+   */
+  record TableTxn(String table, long seqTxn) {}
 }

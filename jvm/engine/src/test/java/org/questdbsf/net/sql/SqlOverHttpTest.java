@@ -79,7 +79,7 @@ class SqlOverHttpTest {
         result.rows());
     assertEquals(1L, result.value(0, "é"));
     assertNull(result.value(1, "é"));
-    assertThrows(IllegalArgumentException.class, () -> result.column("nope"));
+    assertThrows(IllegalArgumentException.class, () -> result.value(0, "nope"));
   }
 
   @Test
@@ -120,7 +120,7 @@ class SqlOverHttpTest {
                         + "\"position\":14}")));
     assertEquals(400, failure.httpStatus());
     assertEquals("table does not exist [table=t]", failure.serverMessage());
-    assertEquals(14, failure.position());
+    assertTrue(failure.getMessage().endsWith(" (at character 14)"), failure.getMessage());
     assertTrue(failure.getMessage().contains("table does not exist [table=t]"));
   }
 
@@ -130,8 +130,8 @@ class SqlOverHttpTest {
     assertEquals("no upstream", text.serverMessage());
     SqlFailure failure = failureOf(answering(json("502 Bad Gateway", "<h1>no\nupstream</h1>")));
     assertEquals(502, failure.httpStatus());
-    assertEquals("an HTML page, so a web server or a proxy answers there", failure.serverMessage());
-    assertEquals(-1, failure.position());
+    assertEquals("an HTML page, probably from a web server or a proxy", failure.serverMessage());
+    assertFalse(failure.getMessage().contains("at character"), failure.getMessage());
   }
 
   @Test
@@ -198,7 +198,7 @@ class SqlOverHttpTest {
               peer.endedByFin();
             });
     assertEquals(0, failure.httpStatus());
-    assertTrue(failure.getMessage().contains("no answer within 1000 ms"), failure.getMessage());
+    assertTrue(failure.getMessage().contains("no response within 1000 ms"), failure.getMessage());
   }
 
   @Test

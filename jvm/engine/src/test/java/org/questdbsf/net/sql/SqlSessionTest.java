@@ -24,7 +24,7 @@ class SqlSessionTest {
   private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
   private final AtomicInteger connections = new AtomicInteger();
 
-  private static SqlSession session(Endpoint e, int millis) {
+  private static SqlOverHttp.Session session(Endpoint e, int millis) {
     ConnectSettings settings =
         new ConnectSettings(
             List.of(e), false, TlsSettings.SYSTEM, () -> "Basic eA==", 5000, millis, false, "t/1");
@@ -47,14 +47,14 @@ class SqlSessionTest {
     };
   }
 
-  private static long ask(SqlSession session) throws Exception {
+  private static long ask(SqlOverHttp.Session session) throws Exception {
     return (long) session.query("select 1", 0).value(0, "x");
   }
 
   @Test
   void oneConnectionTakesAllQueries() throws Exception {
     try (RawServer server = new RawServer(answering(5, ""))) {
-      SqlSession session = session(server.endpoint(), 5000);
+      SqlOverHttp.Session session = session(server.endpoint(), 5000);
       for (int i = 0; i < 5; i++) {
         assertEquals(1, ask(session));
         Request request = requests.take();
@@ -67,14 +67,14 @@ class SqlSessionTest {
   @Test
   void aServerThatClosesIsAskedThroughAnotherConnection() throws Exception {
     try (RawServer server = new RawServer(answering(2, ""))) {
-      SqlSession session = session(server.endpoint(), 5000);
+      SqlOverHttp.Session session = session(server.endpoint(), 5000);
       for (int i = 0; i < 6; i++) {
         assertEquals(1 + i / 2, ask(session));
       }
     }
     connections.set(0);
     try (RawServer server = new RawServer(answering(1, "Connection: close\r\n"))) {
-      SqlSession session = session(server.endpoint(), 5000);
+      SqlOverHttp.Session session = session(server.endpoint(), 5000);
       assertEquals(1, ask(session));
       assertEquals(2, ask(session));
     }
@@ -94,7 +94,7 @@ class SqlSessionTest {
           }
         };
     try (RawServer server = new RawServer(script)) {
-      SqlSession session = session(server.endpoint(), 5000);
+      SqlOverHttp.Session session = session(server.endpoint(), 5000);
       assertEquals(1, ask(session));
       gone.await();
       assertEquals(2, ask(session));
@@ -113,7 +113,7 @@ class SqlSessionTest {
           peer.readByte();
         };
     try (RawServer server = new RawServer(script)) {
-      SqlSession session = session(server.endpoint(), 300);
+      SqlOverHttp.Session session = session(server.endpoint(), 300);
       assertEquals(1, ask(session));
       SqlFailure failure = assertThrows(SqlFailure.class, () -> ask(session));
       assertTrue(failure.getMessage().contains("within 300 ms"), failure.getMessage());

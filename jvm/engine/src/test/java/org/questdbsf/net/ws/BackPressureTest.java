@@ -115,7 +115,7 @@ class BackPressureTest {
       lie.release(1 + last);
       CloseInfo end = events.closed();
       done.countDown();
-      assertTrue(end.reason().contains("an answer to message " + last), end.toString());
+      assertTrue(end.reason().contains("reply to message " + last), end.toString());
       assertEquals(1, events.count("reply"));
     }
   }

@@ -75,7 +75,7 @@ class ConnectAttemptTest extends UpgradeFixture {
               () -> QwpConnection.open(e, settings(e, Credentials.NONE, 200, false), events));
       assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(190));
       assertEquals(Kind.TRANSPORT, failure.kind());
-      assertTrue(failure.getMessage().contains("no answer within 200 ms"), failure.getMessage());
+      assertTrue(failure.getMessage().contains("no response within 200 ms"), failure.getMessage());
       assertTrue(reset.await(10, TimeUnit.SECONDS), "the connection is reset");
     }
   }

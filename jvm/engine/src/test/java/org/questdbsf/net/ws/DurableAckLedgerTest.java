@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 class DurableAckLedgerTest {
   private final DurableAckLedger ledger = new DurableAckLedger();
@@ -83,7 +84,7 @@ class DurableAckLedgerTest {
     ledger.onOk(4, List.of(t("a", 1)));
     ledger.onDurableAck(List.of(t("a", 1)));
     ledger.reset();
-    assertEquals(-1, ledger.covered());
+    assertEquals(-1, ledger.onDurableAck(List.of()));
     assertEquals(-1, ledger.onOk(0, List.of(t("a", 1))), "the old watermark is gone");
   }
 

@@ -25,6 +25,7 @@ import org.questdbsf.fixture.RawServer.Frame;
 import org.questdbsf.fixture.RawServer.Script;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** What the connection makes of each kind of frame, and of each way to end. */
 class FramesTest {

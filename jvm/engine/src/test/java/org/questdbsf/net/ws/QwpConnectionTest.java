@@ -19,6 +19,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 public class QwpConnectionTest {
   private final RecordedEvents events = new RecordedEvents();

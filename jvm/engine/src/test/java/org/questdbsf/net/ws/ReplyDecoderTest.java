@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.RawServer;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 class ReplyDecoderTest {
   private static final String OK = "00050000000000000001000100740900000000000000";

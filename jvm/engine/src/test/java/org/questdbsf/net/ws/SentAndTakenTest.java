@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** Replies answer what was sent, and wait in the server's socket until they are taken. */
 @Timeout(300)
@@ -38,7 +39,7 @@ class SentAndTakenTest {
         QwpConnectionTest.send(c, new byte[] {1});
         assertEquals(new ServerReply.Ok(0, List.of()), events.reply());
         String reason = events.closed().reason();
-        assertTrue(reason.contains("where 1 were sent"), reason);
+        assertTrue(reason.contains("only 1 were sent"), reason);
       }
     }
   }
@@ -92,7 +93,7 @@ class SentAndTakenTest {
       assertTrue(written.get() < all, "the server has to wait");
       for (int i = 0; i < all; i++) {
         events.reply();
-        c.taken(reply.length);
+        c.replyProcessed(reply.length);
       }
       assertEquals(1000, events.closed().code());
     }

@@ -35,6 +35,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** TLS with certificates made by keytool for the run. */
 class TlsTest {

@@ -24,9 +24,9 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * {@code questdb-sf check --schema}: runs {@link org.questdbsf.check.CheckCommand} and shows the

@@ -23,11 +23,11 @@ import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -3,9 +3,9 @@ package org.questdbsf.spark.plan;
 import java.io.Serializable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * The settings that a task needs to borrow a lane. Sent to the executors.

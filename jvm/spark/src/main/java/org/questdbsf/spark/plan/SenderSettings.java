@@ -11,8 +11,8 @@ import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Converts the sink's options to the engine's settings. */
 public final class SenderSettings {

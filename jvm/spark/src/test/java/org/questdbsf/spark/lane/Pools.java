@@ -10,8 +10,8 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfEvent;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Pools without tasks, for tests of what they tell. */
 final class Pools {

@@ -17,7 +17,6 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableFacts;
 
 class SchemaCheckTest {
@@ -51,7 +50,7 @@ class SchemaCheckTest {
     for (int i = 0; i < columns.length; i += 2) {
       types.put(columns[i], columns[i + 1]);
     }
-    return new TableFacts("t", types, Optional.of("ts"), List.of(), true, new RetentionFloor());
+    return new TableFacts("t", "t~1", null, types, Optional.of("ts"), List.of(), true, false, null);
   }
 
   @Test

@@ -26,7 +26,7 @@ import org.questdbsf.net.ws.ServerReply;
 
 /** A server or proxy that repeats what we logged in with does not get it into our texts. */
 @Timeout(300)
-class ForeignTextTest {
+class ResponseSanitizerTest {
   private static final String PASSWORD = "pä$$ w+rd/9";
   private static final String TOKEN = "tok-3n.abc_DEF+/=";
   private static final List<String> HEADERS =
@@ -55,7 +55,7 @@ class ForeignTextTest {
   @Test
   void secretsAreCutInEachForm() {
     for (String header : HEADERS) {
-      ForeignText foreign = ForeignText.of(header);
+      ResponseSanitizer foreign = ResponseSanitizer.of(header);
       String clear = header.startsWith("Basic") ? PASSWORD : TOKEN;
       String value = header.substring(header.indexOf(' ') + 1);
       for (String form : List.of(clear, value, base64(clear), URLEncoder.encode(clear, UTF_8))) {
@@ -67,7 +67,7 @@ class ForeignTextTest {
 
   @Test
   void controlCharactersBecomeSpaces() {
-    ForeignText foreign = ForeignText.of(null);
+    ResponseSanitizer foreign = ResponseSanitizer.of(null);
     assertEquals("a b c d e", foreign.clean("a\r\nb\u001b\u0000c\u202ed\u2028e"));
     assertEquals("naïve 表", foreign.clean("naïve 表"));
     assertNull(foreign.clean(null));
@@ -75,7 +75,7 @@ class ForeignTextTest {
 
   @Test
   void aSecretBrokenByControlCharactersIsCut() {
-    ForeignText foreign = ForeignText.of(Credentials.bearer("one two"));
+    ResponseSanitizer foreign = ResponseSanitizer.of(Credentials.bearer("one two"));
     assertEquals("x *** y", foreign.clean("x one\r\ntwo y"));
   }
 
@@ -131,7 +131,7 @@ class ForeignTextTest {
   /** A short password may be a part of words; and what a text begins with decides what is done. */
   @Test
   void shortSecretsLeaveOtherWordsAlone() {
-    ForeignText foreign = ForeignText.of("Bearer quest");
+    ResponseSanitizer foreign = ResponseSanitizer.of("Bearer quest");
     assertEquals("questdb request ***, ***!", foreign.clean("questdb request quest, quest!"));
     assertEquals("Bearer ***", foreign.clean("Bearer quest"));
   }

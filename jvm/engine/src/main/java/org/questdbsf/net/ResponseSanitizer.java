@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
  * Sanitizes text from a server or proxy for exceptions, logs and screens. Removes credentials,
  * since some responses echo the request, and replaces control characters with spaces.
  */
-public final class ForeignText {
+public final class ResponseSanitizer {
   /** The replacement for a secret. */
-  private static final String CUT = "***";
+  private static final String REDACTED = "***";
 
   /** Control and format characters, including bidirectional controls, and line separators. */
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+");
@@ -23,24 +23,26 @@ public final class ForeignText {
   private static final String BASIC = "Basic ";
 
   /** A shorter secret is removed only if it stands alone, since it may be part of many words. */
-  private static final int LONG = 8;
+  private static final int MIN_EMBEDDED_LENGTH = 8;
 
   /** Longest first, because one secret may contain another. */
   private final List<Pattern> secrets;
 
-  private ForeignText(Set<String> secrets) {
+  private ResponseSanitizer(Set<String> secrets) {
     this.secrets =
         secrets.stream()
             .filter(secret -> !secret.isEmpty())
             .sorted(Comparator.comparing(String::length).reversed())
-            .map(ForeignText::pattern)
+            .map(ResponseSanitizer::pattern)
             .toList();
   }
 
   private static Pattern pattern(String secret) {
     String quoted = Pattern.quote(secret);
     return Pattern.compile(
-        secret.length() < LONG ? "(?<![\\p{L}\\p{N}])" + quoted + "(?![\\p{L}\\p{N}])" : quoted);
+        secret.length() < MIN_EMBEDDED_LENGTH
+            ? "(?<![\\p{L}\\p{N}])" + quoted + "(?![\\p{L}\\p{N}])"
+            : quoted);
   }
 
   /**
@@ -48,7 +50,7 @@ public final class ForeignText {
    *
    * @param authorization the request's header, or null if it had none
    */
-  public static ForeignText of(String authorization) {
+  public static ResponseSanitizer of(String authorization) {
     Set<String> secrets = new LinkedHashSet<>();
     if (authorization != null) {
       String value = authorization.substring(authorization.indexOf(' ') + 1);
@@ -59,7 +61,7 @@ public final class ForeignText {
         addForms(secrets, pair.substring(pair.indexOf(':') + 1));
       }
     }
-    return new ForeignText(secrets);
+    return new ResponseSanitizer(secrets);
   }
 
   private static String decoded(String base64) {
@@ -87,14 +89,14 @@ public final class ForeignText {
       return null;
     }
     // Redact twice: a secret may contain unprintable characters, or be split across lines.
-    return cut(UNPRINTABLE.matcher(cut(text)).replaceAll(" "));
+    return redact(UNPRINTABLE.matcher(redact(text)).replaceAll(" "));
   }
 
-  private String cut(String text) {
-    String left = text;
+  private String redact(String text) {
+    String redacted = text;
     for (Pattern secret : secrets) {
-      left = secret.matcher(left).replaceAll(CUT);
+      redacted = secret.matcher(redacted).replaceAll(REDACTED);
     }
-    return left;
+    return redacted;
   }
 }

@@ -29,7 +29,7 @@ import org.questdbsf.table.TableSpec;
  * How many queries a second the lanes of a JVM make to see whether their tables are still the same:
  * one lane against 64, in one run, at a server that only counts. Prints one JSON line.
  */
-public final class LooksBench {
+public final class LookupBench {
   private static final int LANES = 64;
   private static final int TABLES = 10;
   private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -51,7 +51,7 @@ public final class LooksBench {
   private final HttpServer server;
   private final Endpoint endpoint;
 
-  private LooksBench() throws IOException {
+  private LookupBench() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/exec", this::answer);
     server.setExecutor(serving);
@@ -139,7 +139,7 @@ public final class LooksBench {
     if (load == Load.OPEN) {
       check.admitAgain(endpoint, now);
     } else if (check.isDue(quiet, now)) {
-      check.admitAgain(endpoint, now - check.mayBeOld(quiet));
+      check.admitAgain(endpoint, now - check.maxLookupAge(quiet));
     }
   }
 
@@ -160,6 +160,6 @@ public final class LooksBench {
 
   /** Runs it. */
   public static void main(String[] args) throws Exception {
-    new LooksBench().measure(System.out);
+    new LookupBench().measure(System.out);
   }
 }

@@ -34,9 +34,9 @@ import org.questdbsf.slot.io.DiskIo;
 
 /** What the lanes of a JVM cost a server that is asked about its tables. */
 @Timeout(300)
-class TableLooksTest {
+class SharedTableLookupTest {
   private static final int LANES = 64;
-  private static final long APART_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final ManualClock clock = new ManualClock();
   private final ExecutorService lanes = Executors.newCachedThreadPool();
@@ -78,16 +78,16 @@ class TableLooksTest {
     answers.release(1000);
   }
 
-  private TableLooks.Answer look(long since, String... tables) throws Exception {
-    return look(EngineContext.shared(), since, tables);
+  private SharedTableLookup.Result lookup(long since, String... tables) throws Exception {
+    return lookup(EngineContext.shared(), since, tables);
   }
 
-  private TableLooks.Answer look(EngineContext context, long since, String... tables)
+  private SharedTableLookup.Result lookup(EngineContext context, long since, String... tables)
       throws Exception {
     // Each lane has settings of its own, with the same in them.
     SqlOverHttp sql =
         new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings(), context);
-    return TableLooks.look(
+    return SharedTableLookup.lookup(
         sql, endpoint, List.of(tables), since, since - TimeUnit.HOURS.toNanos(1));
   }
 
@@ -105,9 +105,9 @@ class TableLooksTest {
                 ready.await();
                 for (int i = 0; i < 10; i++) {
                   long asked = System.nanoTime();
-                  TableLooks.Answer answer = look(asked, "one");
-                  assertTrue(answer.began() - asked >= 0, "began before it was asked for");
-                  assertEquals("One", answer.there().get("one").table());
+                  SharedTableLookup.Result result = lookup(asked, "one");
+                  assertTrue(result.began() - asked >= 0, "began before it was asked for");
+                  assertEquals("One", result.existing().get("one").table());
                 }
                 return null;
               }));
@@ -115,17 +115,18 @@ class TableLooksTest {
     for (Future<?> lane : all) {
       lane.get();
     }
-    long most = 2 + (System.nanoTime() - began) / APART_NANOS;
+    long most = 2 + (System.nanoTime() - began) / INTERVAL_NANOS;
     assertTrue(queries.get() <= most, queries + " queries where " + most + " are the most");
     assertEquals(1, connections.get());
   }
 
   @Test
   void aLookThatBeganBeforeTheQuestionDoesNotAnswerIt() throws Exception {
-    final Future<TableLooks.Answer> first = lanes.submit(() -> look(System.nanoTime(), "one"));
+    final Future<SharedTableLookup.Result> first =
+        lanes.submit(() -> lookup(System.nanoTime(), "one"));
     arrived.acquire();
     long asked = System.nanoTime();
-    final Future<TableLooks.Answer> second = lanes.submit(() -> look(asked, "one"));
+    final Future<SharedTableLookup.Result> second = lanes.submit(() -> lookup(asked, "one"));
     answers.release();
     assertTrue(first.get().began() - asked < 0);
     arrived.acquire();
@@ -138,9 +139,9 @@ class TableLooksTest {
   @Test
   void aLookThatRunsAnswersWhoeverIsContentWithIt() throws Exception {
     final long before = System.nanoTime();
-    final Future<TableLooks.Answer> first = lanes.submit(() -> look(before, "one"));
+    final Future<SharedTableLookup.Result> first = lanes.submit(() -> lookup(before, "one"));
     arrived.acquire();
-    final Future<TableLooks.Answer> second = lanes.submit(() -> look(before, "one"));
+    final Future<SharedTableLookup.Result> second = lanes.submit(() -> lookup(before, "one"));
     answers.release(1_000_000);
     assertSame(first.get(), second.get());
     assertEquals(1, queries.get());
@@ -149,13 +150,13 @@ class TableLooksTest {
   @Test
   void anOlderLookAnswersWhereItIsGoodEnoughAndKnowsTheTables() throws Exception {
     answers.release(1_000_000);
-    TableLooks.Answer first = look(System.nanoTime(), "one");
-    assertSame(first, look(first.began(), "one"));
+    SharedTableLookup.Result first = lookup(System.nanoTime(), "one");
+    assertSame(first, lookup(first.began(), "one"));
     assertEquals(1, queries.get());
-    TableLooks.Answer both = look(first.began(), "one", "other");
+    SharedTableLookup.Result both = lookup(first.began(), "one", "other");
     assertNotSame(first, both);
-    assertFalse(both.there().containsKey("other"));
-    assertSame(both, look(first.began(), "one"));
+    assertFalse(both.existing().containsKey("other"));
+    assertSame(both, lookup(first.began(), "one"));
   }
 
   @Test
@@ -163,25 +164,25 @@ class TableLooksTest {
     refuses = true;
     answers.release(1_000_000);
     SqlFailure failure =
-        assertThrows(SqlFailure.class, () -> look(System.nanoTime(), "one").tables());
+        assertThrows(SqlFailure.class, () -> lookup(System.nanoTime(), "one").tables());
     assertEquals(400, failure.httpStatus());
     refuses = false;
-    assertEquals(1, look(System.nanoTime(), "one").there().size());
+    assertEquals(1, lookup(System.nanoTime(), "one").existing().size());
   }
 
   /** It is asked for its own tables, also where they were asked for long ago. */
   @Test
   void whoWaitsLongForASlowServerIsAnsweredAllTheSame() throws Exception {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
-      Future<TableLooks.Answer> first =
-          lanes.submit(() -> look(context, clock.nanoTime(), "other"));
+      Future<SharedTableLookup.Result> first =
+          lanes.submit(() -> lookup(context, clock.nanoTime(), "other"));
       arrived.acquire();
       AtomicReference<Thread> waiting = new AtomicReference<>();
-      final Future<TableLooks.Answer> second =
+      final Future<SharedTableLookup.Result> second =
           lanes.submit(
               () -> {
                 waiting.set(Thread.currentThread());
-                return look(context, clock.nanoTime(), "one");
+                return lookup(context, clock.nanoTime(), "one");
               });
       while (waiting.get() == null || waiting.get().getState() != Thread.State.TIMED_WAITING) {
         Thread.onSpinWait();
@@ -199,11 +200,11 @@ class TableLooksTest {
   void tablesThatNobodyAskedForInTenSecondsAreNotLookedAt() throws Exception {
     answers.release(1_000_000);
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
-      look(context, clock.nanoTime(), "one");
+      lookup(context, clock.nanoTime(), "one");
       clock.pass(TimeUnit.SECONDS.toNanos(10));
-      assertEquals(Set.of("one", "other"), look(context, clock.nanoTime(), "other").names());
+      assertEquals(Set.of("one", "other"), lookup(context, clock.nanoTime(), "other").names());
       clock.pass(1 + TimeUnit.SECONDS.toNanos(10));
-      assertEquals(Set.of("third"), look(context, clock.nanoTime(), "third").names());
+      assertEquals(Set.of("third"), lookup(context, clock.nanoTime(), "third").names());
     }
   }
 
@@ -211,12 +212,14 @@ class TableLooksTest {
   @Test
   void aSlowLookDelaysTheNextByASecondAtMost() throws Exception {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
-      Future<TableLooks.Answer> first = lanes.submit(() -> look(context, clock.nanoTime(), "one"));
+      Future<SharedTableLookup.Result> first =
+          lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
       arrived.acquire();
       clock.pass(TimeUnit.SECONDS.toNanos(2)); // how slow the server is
       answers.release(1_000_000);
       assertEquals(TimeUnit.SECONDS.toNanos(2), first.get().nanos());
-      Future<TableLooks.Answer> second = lanes.submit(() -> look(context, clock.nanoTime(), "one"));
+      Future<SharedTableLookup.Result> second =
+          lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
       clock.pass(TimeUnit.SECONDS.toNanos(1));
       assertEquals(TimeUnit.SECONDS.toNanos(3), second.get().began() - first.get().began());
     }
@@ -225,15 +228,16 @@ class TableLooksTest {
   /** Who makes the look for all may be told to stop: another one makes it. */
   @Test
   void whereTheFirstIsInterruptedAnotherLooks() throws Exception {
-    final Future<TableLooks.Answer> first = lanes.submit(() -> look(System.nanoTime(), "one"));
+    final Future<SharedTableLookup.Result> first =
+        lanes.submit(() -> lookup(System.nanoTime(), "one"));
     arrived.acquire();
-    List<Future<TableLooks.Answer>> others = new ArrayList<>();
+    List<Future<SharedTableLookup.Result>> others = new ArrayList<>();
     for (int lane = 0; lane < 3; lane++) {
-      others.add(lanes.submit(() -> look(System.nanoTime(), "one")));
+      others.add(lanes.submit(() -> lookup(System.nanoTime(), "one")));
     }
     first.cancel(true);
     answers.release(1_000_000);
-    for (Future<TableLooks.Answer> other : others) {
+    for (Future<SharedTableLookup.Result> other : others) {
       assertEquals(1, other.get().tables().size());
     }
   }
@@ -243,12 +247,12 @@ class TableLooksTest {
   void aConnectionFromBeforeTheTablesWereCheckedIsNotUsed() throws Exception {
     answers.release(1_000_000);
     SqlOverHttp sql = new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings());
-    TableLooks.Answer first = look(System.nanoTime(), "one");
+    SharedTableLookup.Result first = lookup(System.nanoTime(), "one");
     long checked = System.nanoTime();
     List<String> one = List.of("one");
-    assertNotSame(first, TableLooks.look(sql, endpoint, one, first.began(), checked));
+    assertNotSame(first, SharedTableLookup.lookup(sql, endpoint, one, first.began(), checked));
     assertEquals(2, connections.get());
-    TableLooks.look(sql, endpoint, one, System.nanoTime(), checked);
+    SharedTableLookup.lookup(sql, endpoint, one, System.nanoTime(), checked);
     assertEquals(2, connections.get());
   }
 
@@ -260,28 +264,28 @@ class TableLooksTest {
     for (int i = 0; i < tables.length; i++) {
       tables[i] = "measurements_" + i;
     }
-    look(System.nanoTime(), tables);
+    lookup(System.nanoTime(), tables);
     assertEquals(1, queries.get());
     for (int i = 0; i < tables.length; i++) {
       tables[i] = "é".repeat(60) + i;
     }
-    look(System.nanoTime(), tables);
+    lookup(System.nanoTime(), tables);
     assertTrue(queries.get() > 2, "a URL is not to outgrow what servers take");
   }
 
   /** A doubt is answered by a check at the next connect, and holds up nobody who goes elsewhere. */
   @Test
   void aDoubtAboutOneServerMakesNoLookAtAnother() {
-    TableChangeDetector watch = new TableChangeDetector(Clock.SYSTEM);
+    TableChangeDetector detector = new TableChangeDetector(Clock.SYSTEM);
     Endpoint other = new Endpoint("other", 9000);
-    TableChangeDetector.Seen seen = new TableChangeDetector.Seen("1", "ts", List.of());
-    watch.checked(endpoint, "t", seen);
-    watch.checked(other, "t", seen);
+    TableChangeDetector.Snapshot snapshot = new TableChangeDetector.Snapshot("1", "ts", List.of());
+    detector.checked(endpoint, "t", snapshot);
+    detector.checked(other, "t", snapshot);
     long now = System.nanoTime();
-    watch.looked(now, 0);
-    watch.doubt(endpoint, "t");
-    assertTrue(watch.doubted(endpoint, "t"));
-    assertFalse(watch.doubted(other, "t"));
-    assertFalse(watch.isDue(true, now) || watch.isDue(false, now));
+    detector.recordLookup(now, 0);
+    detector.recordAuditFailure(endpoint, "t");
+    assertTrue(detector.failedAudit(endpoint, "t"));
+    assertFalse(detector.failedAudit(other, "t"));
+    assertFalse(detector.isDue(true, now) || detector.isDue(false, now));
   }
 }

@@ -1,0 +1,267 @@
+package org.questdbsf.table;
+
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toSet;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds and runs the DDL that creates a table, with every name quoted. A statement travels in the
+ * request header, whose size is limited. Columns that do not fit are created from the rows or added
+ * one by one.
+ */
+final class TableDdl {
+  private static final Logger LOG = LoggerFactory.getLogger(TableDdl.class);
+
+  /**
+   * The maximum encoded statement size. Servers allow 64 KB headers by default, some proxies 16 KB.
+   */
+  private static final int MAX_BYTES = 12 * 1024;
+
+  private static final int SHOWN_CHARACTERS = 200;
+  private static final Set<String> PARTITIONS = Set.of("HOUR", "DAY", "WEEK", "MONTH", "YEAR");
+  private static final String TTL =
+      "[1-9][0-9]{0,6} ?(H|D|W|M|Y|HOURS?|DAYS?|WEEKS?|MONTHS?|YEARS?)";
+
+  private TableDdl() {}
+
+  /** Creates a missing table. Returns it, whether this call or a concurrent client created it. */
+  static TableFacts create(SqlOverHttp sql, Endpoint endpoint, TableSpec spec)
+      throws AdmissionDenied, InterruptedException {
+    String table = spec.table();
+    if (spec.onMissing() == OnMissingTable.FAIL) {
+      String problem =
+          "does not exist; create it, or set create_table=on (on_missing_table=create)";
+      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
+    }
+    String ddl = abbreviate(spec.createDdl());
+    SqlFailure refused = null;
+    try {
+      sql.query(endpoint, spec.createDdl());
+      LOG.info("Table created on {}, unless it already existed: {}", endpoint, ddl);
+    } catch (SqlFailure e) {
+      refused = e; // another lane may have created it; the lookup below checks
+    }
+    try {
+      Optional<TableFacts> found = TableLookup.find(sql, endpoint, table);
+      if (found.isPresent()) {
+        return addRemainingColumns(sql, endpoint, spec, found.get());
+      }
+    } catch (SqlFailure e) {
+      String problem = "cannot be checked: " + e.describe();
+      throw AdmissionDenied.of(false, ErrorCode.TABLE_MISSING, endpoint, table, problem, e);
+    }
+    boolean terminal = refused != null && refused.isPermanent();
+    String reason = refused == null ? "it still does not exist" : refused.describe();
+    String advice =
+        terminal ? "create it by hand or correct the options" : "will retry at the next connect";
+    String problem = "cannot be created with %s: %s; %s".formatted(ddl, reason, advice);
+    throw AdmissionDenied.of(terminal, ErrorCode.TABLE_MISSING, endpoint, table, problem, refused);
+  }
+
+  /**
+   * Adds the columns that did not fit the CREATE statement, except those that the server creates
+   * from the rows. Another lane may do this concurrently.
+   */
+  private static TableFacts addRemainingColumns(
+      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableFacts found)
+      throws AdmissionDenied, InterruptedException {
+    Set<String> existing = found.columns().keySet().stream().map(Names::fold).collect(toSet());
+    List<TableSpec.Column> rest =
+        spec.columns().stream()
+            .filter(c -> !existing.contains(Names.fold(c.name())) && !isInferable(c))
+            .toList();
+    if (rest.isEmpty()) {
+      return found;
+    }
+    String table = found.table();
+    String alter = "ALTER TABLE " + identifier(table) + " ADD COLUMN IF NOT EXISTS ";
+    try {
+      for (TableSpec.Column column : rest) { // WAL tables accept only one column per statement
+        sql.query(endpoint, alter + definition(column));
+      }
+      LOG.info("{} columns added to table '{}' on {}", rest.size(), table, endpoint);
+      return TableLookup.find(sql, endpoint, spec.table()).orElse(found);
+    } catch (SqlFailure e) {
+      String fallback = e.isPermanent() ? "" : ", or the server infers their types from the rows";
+      String problem =
+          "was created, but %s of its %s columns could not be added: %s; add them by hand%s"
+              .formatted(rest.size(), spec.columns().size(), e.describe(), fallback);
+      throw AdmissionDenied.of(
+          e.isPermanent(), ErrorCode.TABLE_MISSING, endpoint, table, problem, e);
+    }
+  }
+
+  /**
+   * Builds the statement for a WAL table with its designated timestamp, its dedup keys, and as many
+   * of the other columns as fit.
+   *
+   * @param dedupKeys columns of DEDUP UPSERT KEYS, or empty for no dedup; QuestDB requires them to
+   *     include the designated timestamp
+   * @throws SfException CONFIG_INVALID_VALUE, CONFIG_MISSING or NAME_INVALID
+   */
+  static String statement(TableSpec.Builder spec, List<String> dedupKeys) {
+    String table = spec.table;
+    String designated = spec.designated;
+    List<TableSpec.Column> columns = spec.columns;
+    if (designated == null) {
+      throw new SfException(
+          ErrorCode.CONFIG_MISSING,
+          "table '%s' cannot be created without a designated timestamp; name its column."
+              .formatted(table));
+    }
+    for (TableSpec.Column column : columns) {
+      if (Names.fold(column.name()).equals(Names.fold(designated))) {
+        throw new SfException(
+            ErrorCode.NAME_INVALID,
+            ("table '%s' cannot be created with '%s' as an ordinary column and '%s' as its"
+                    + " designated timestamp; rename the column, or make it the timestamp.")
+                .formatted(table, column.name(), designated));
+      }
+    }
+    String time = identifier(designated);
+    StringBuilder sql = new StringBuilder(") TIMESTAMP(").append(time).append(")");
+    sql.append(" PARTITION BY ").append(partition(spec.partitionBy));
+    if (spec.ttl != null) {
+      sql.append(" TTL ").append(ttl(spec.ttl));
+    }
+    sql.append(" WAL");
+    if (!dedupKeys.isEmpty()) {
+      checkKeys(spec, dedupKeys);
+      sql.append(" DEDUP ").append(upsertKeys(dedupKeys));
+    }
+    String begin = "CREATE TABLE IF NOT EXISTS " + identifier(table) + " (";
+    time += " " + TableTypes.sqlName(spec.designatedType);
+    int budget = MAX_BYTES - bytes(begin) - bytes(time) - bytes(sql);
+    Set<TableSpec.Column> chosen = fitting(columns, dedupKeys, budget);
+    StringJoiner list = new StringJoiner(", ");
+    for (int i = 0; i <= columns.size(); i++) {
+      if (i == spec.designatedAt) {
+        list.add(time);
+      }
+      if (i < columns.size() && chosen.contains(columns.get(i))) {
+        list.add(definition(columns.get(i)));
+      }
+    }
+    return begin + list + sql;
+  }
+
+  /**
+   * Selects the columns that fit: always the keys, then those for which the server would infer
+   * another type, then the rest.
+   */
+  private static Set<TableSpec.Column> fitting(
+      List<TableSpec.Column> columns, List<String> keys, int budget) {
+    Set<String> keyNames = keys.stream().map(Names::fold).collect(toSet());
+    Set<TableSpec.Column> chosen = new HashSet<>();
+    int left = budget;
+    for (int rank = 0; rank <= 2; rank++) {
+      for (TableSpec.Column column : columns) {
+        boolean key = keyNames.contains(Names.fold(column.name()));
+        int bytes = bytes(definition(column));
+        if (rank == (key ? 0 : isInferable(column) ? 2 : 1) && (key || bytes <= left)) {
+          left -= bytes;
+          chosen.add(column);
+        }
+      }
+    }
+    return chosen;
+  }
+
+  /** Whether the server would create exactly this column from the first row that has it. */
+  private static boolean isInferable(TableSpec.Column column) {
+    return column.type() != QwpType.LONG_ARRAY // QuestDB has no such column type
+        && column.equals(TableTypes.plain(column.name(), column.type()));
+  }
+
+  private static String definition(TableSpec.Column column) {
+    return identifier(column.name()) + " " + column.sqlType();
+  }
+
+  /** The URL-encoded size of a statement fragment, including the preceding comma and space. */
+  private static int bytes(CharSequence part) {
+    return URLEncoder.encode(part.toString(), StandardCharsets.UTF_8).length() + 4;
+  }
+
+  /** Abbreviates a long statement for display. */
+  static String abbreviate(String sql) {
+    return sql.length() <= 2 * SHOWN_CHARACTERS
+        ? sql
+        : sql.substring(0, SHOWN_CHARACTERS) + "… (" + sql.length() + " characters)";
+  }
+
+  private static void checkKeys(TableSpec.Builder spec, List<String> dedupKeys) {
+    List<String> names = new ArrayList<>();
+    spec.columns.forEach(column -> names.add(column.name().toLowerCase(Locale.ROOT)));
+    names.add(spec.designated.toLowerCase(Locale.ROOT));
+    for (String key : dedupKeys) {
+      if (!names.contains(key.toLowerCase(Locale.ROOT))) {
+        throw new SfException(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            "dedup_keys names '%s', which is not a column of table '%s'; it has %s."
+                .formatted(key, spec.table, names));
+      }
+    }
+  }
+
+  static String upsertKeys(Collection<String> keys) {
+    return keys.stream().map(TableDdl::identifier).collect(joining(", ", "UPSERT KEYS(", ")"));
+  }
+
+  /** Quotes a name as an SQL identifier. */
+  static String identifier(String name) {
+    boolean control = name.chars().anyMatch(Character::isISOControl);
+    if (name.isEmpty() || control || name.indexOf('"') >= 0) {
+      throw new SfException(
+          ErrorCode.NAME_INVALID,
+          ("name '%s' is empty or has a double quote or control character; rename the column"
+                  + " or table.")
+              .formatted(name.replaceAll("\\p{Cntrl}", "?")));
+    }
+    return '"' + name + '"';
+  }
+
+  /** Quotes a string as an SQL literal. */
+  static String literal(String value) {
+    return "'" + value.replace("'", "''") + "'";
+  }
+
+  private static String partition(String unit) {
+    String upper = unit.toUpperCase(Locale.ROOT);
+    if (!PARTITIONS.contains(upper)) {
+      throw new SfException(
+          ErrorCode.CONFIG_INVALID_VALUE,
+          "partition_by=" + unit + " is invalid; use HOUR, DAY, WEEK, MONTH or YEAR.");
+    }
+    return upper;
+  }
+
+  private static String ttl(String ttl) {
+    String upper = ttl.strip().toUpperCase(Locale.ROOT);
+    if (!upper.matches(TTL)) {
+      throw new SfException(
+          ErrorCode.CONFIG_INVALID_VALUE,
+          "ttl=" + ttl + " is invalid; use a number and a unit, for example 30 DAYS.");
+    }
+    return upper;
+  }
+}
