@@ -21,8 +21,8 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Tests how suspended tables are counted across lanes and executors. */
 @Timeout(300)

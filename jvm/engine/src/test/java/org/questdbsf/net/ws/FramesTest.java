@@ -25,6 +25,7 @@ import org.questdbsf.fixture.RawServer.Frame;
 import org.questdbsf.fixture.RawServer.Script;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** Tests how a connection handles each kind of frame and each kind of close. */
 class FramesTest {

@@ -35,6 +35,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** Tests TLS with certificates that keytool generates for each run. */
 class TlsTest {

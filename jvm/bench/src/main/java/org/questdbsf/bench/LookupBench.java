@@ -29,7 +29,7 @@ import org.questdbsf.table.TableSpec;
  * Measures how many queries per second a JVM's lanes send to detect table changes. Compares one
  * lane with 64 against a stub server and prints one JSON line.
  */
-public final class LooksBench {
+public final class LookupBench {
   private static final int LANES = 64;
   private static final int TABLES = 10;
   private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -51,7 +51,7 @@ public final class LooksBench {
   private final HttpServer server;
   private final Endpoint endpoint;
 
-  private LooksBench() throws IOException {
+  private LookupBench() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/exec", this::answer);
     server.setExecutor(serving);
@@ -139,7 +139,7 @@ public final class LooksBench {
     if (load == Load.OPEN) {
       check.admitAgain(endpoint, now);
     } else if (check.isDue(quiet, now)) {
-      check.admitAgain(endpoint, now - check.mayBeOld(quiet));
+      check.admitAgain(endpoint, now - check.maxLookupAge(quiet));
     }
   }
 
@@ -160,6 +160,6 @@ public final class LooksBench {
 
   /** Runs the benchmark. */
   public static void main(String[] args) throws Exception {
-    new LooksBench().measure(System.out);
+    new LookupBench().measure(System.out);
   }
 }
