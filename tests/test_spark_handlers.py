@@ -164,7 +164,7 @@ def check_rejections(told: dict[str, Any], local: bool) -> None:
         if name in HALTING:
             assert told[name]["code"] == "SERVER_REJECTED"
             said = told[name]["exception"]
-            assert f"scripted {name}. The frame is of rows 1 to {ROWS // 2} of this task" in said
+            assert f"scripted {name}. The frame holds rows 1 to {ROWS // 2} of this task" in said
             assert f"table '{name}'" in said
             # Of every attempt of a task that ends the query.
             assert len(errors) >= 3

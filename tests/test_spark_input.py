@@ -294,7 +294,7 @@ def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProces
         with pytest.raises(Exception, match="Cannot be a table of Spark's catalog"):
             spark.sql(statement)
     assert not spark.catalog.tableExists("zombie")
-    with pytest.raises(Exception, match="writes only"):
+    with pytest.raises(Exception, match="write-only"):
         spark.read.schema("id LONG").format("questdb-sf").options(**base(server, "x")).load()
 
 

@@ -218,7 +218,7 @@ def test_a_jar_that_came_with_the_session_is_refused_before_a_row_is_sent(
 ) -> None:
     done = ran(ARTIFACT, str(jar_path()), server.addr, folder=tmp_path)
     assert done.stdout.splitlines()[-1].startswith(
-        "SPARK_UNSUPPORTED: The sink's jar came with this session, by addArtifacts"
+        "SPARK_UNSUPPORTED: The sink's jar was added with addArtifacts"
     )
     assert f"--packages org.questdbsf:questdb-sf-bundle:{__version__}" in done.stdout
     assert server.sql("SELECT count() FROM tables() WHERE table_name = 'artifact'") == [[0]]

@@ -330,7 +330,7 @@ class MetricFields:
     """One field a counter or gauge of the sink."""
 
     rows_written: int = 0
-    """Rows that tasks handed over, those that Spark sent again included. (rows)"""
+    """Rows that tasks wrote, including Spark's retries. (rows)"""
 
     bytes_written: int = 0
     """Bytes of those rows as encoded. (bytes)"""
@@ -345,16 +345,14 @@ class MetricFields:
     """Frames that the server acknowledged. (frames)"""
 
     ack_wait_millis: int = 0
-    """Time that tasks waited for the acknowledgement of their rows before they committed, all
-    tasks together. (milliseconds)
-    """
+    """Total time that tasks waited for acknowledgements before committing. (milliseconds)"""
 
     frames_replayed: int = 0
     """Frames sent again after a reconnect. (frames)"""
 
     frames_missing: int = 0
-    """Frames that slots lacked when they were opened (a power cut, another client): nobody knows
-    whether they arrived; an event names them. (frames)
+    """Frames missing from slots at recovery (a power cut, another client). They may or may not
+    have arrived; an event lists them. (frames)
     """
 
     acks_rejected: int = 0
@@ -363,25 +361,25 @@ class MetricFields:
     """
 
     reconnect_attempts: int = 0
-    """Attempts to connect again, failed ones included: all but a lane's first, and those that
-    only start a new symbol dictionary. (attempts)
+    """Reconnect attempts, including failed ones. Excludes a lane's first attempt and reconnects
+    that only start a new symbol dictionary. (attempts)
     """
 
     reconnects_succeeded: int = 0
-    """Connections made after one was lost; not those that only start a new symbol dictionary.
-    (connections)
+    """Connections made after one was lost. Excludes those that only start a new symbol
+    dictionary. (connections)
     """
 
     server_errors: int = 0
     """Frames that the server refused. (errors)"""
 
     error_notifications_delivered: int = 0
-    """Errors given to handlers on the driver, or to its log where there is no handler.
+    """Errors delivered to handlers on the driver, or to its log if there is no handler.
     (notifications)
     """
 
     error_notifications_dropped: int = 0
-    """Errors that a full queue on the way to a handler lost. (notifications)"""
+    """Errors that reached no handler because a queue was full. (notifications)"""
 
     backpressure_stalls: int = 0
     """Times that a full ring made a task wait. (stalls)"""
@@ -396,38 +394,38 @@ class MetricFields:
     """Bytes of frames that wait for acknowledgement. (bytes)"""
 
     oldest_unacked_millis: int = 0
-    """Age of the oldest frame that waits. (milliseconds)"""
+    """Age of the oldest unacknowledged frame. (milliseconds)"""
 
     undelivered_rows: int = 0
-    """Rows committed with commit_on=store and not yet acknowledged, as far as tasks have said.
+    """Rows committed with commit_on=store and not yet acknowledged, as of the last report.
     (rows)
     """
 
     failed_slots: int = 0
-    """Slots that were given up and wait for an operator (.failed). (slots)"""
+    """Slots marked .failed, which need an operator. (slots)"""
 
     stranded_slots: int = 0
-    """Slots with rows for another server, or that do not say for which. (slots)"""
+    """Slots with rows for a different or unknown server. (slots)"""
 
     suspended_tables: int = 0
     """Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME
-    WAL; as of the last look, made while rows flow. (tables)
+    WAL. Checked only while rows are being sent. (tables)
     """
 
     drainers_active: int = 0
     """Adopted slots that are being sent. (drainers)"""
 
     drainers_succeeded: int = 0
-    """Adopted slots sent to the end. (drainers)"""
+    """Adopted slots that were fully drained. (drainers)"""
 
     drainers_failed: int = 0
-    """Adopted slots that were given up. (drainers)"""
+    """Adopted slots that were marked .failed. (drainers)"""
 
     ack_latency_p50_millis: int = 0
-    """Time within which half of the frames were acknowledged. (milliseconds)"""
+    """Median acknowledgement latency. (milliseconds)"""
 
     ack_latency_p99_millis: int = 0
-    """Time within which 99 of 100 frames were acknowledged. (milliseconds)"""
+    """99th percentile of ack latency. (milliseconds)"""
 
     ack_latency_max_millis: int = 0
-    """Time within which every frame was acknowledged. (milliseconds)"""
+    """Maximum acknowledgement latency. (milliseconds)"""

@@ -1,5 +1,6 @@
 package org.questdbsf.reject;
 
+import java.io.Serializable;
 import java.time.Instant;
 import java.util.Objects;
 import org.questdbsf.config.Policy;
@@ -33,7 +34,8 @@ public record SenderError(
     String message,
     String endpoint,
     Instant at,
-    String deadLetter) {
+    String deadLetter)
+    implements Serializable {
 
   public SenderError {
     Objects.requireNonNull(category, "category");

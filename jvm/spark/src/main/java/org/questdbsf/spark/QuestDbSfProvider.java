@@ -9,7 +9,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.SparkUse;
+import org.questdbsf.spark.driver.SparkRules;
 
 /** The write-only data source behind {@code format("questdb-sf")}. */
 public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
@@ -23,14 +23,14 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
    */
   @Override
   public String shortName() {
-    SparkUse.refuseCatalog();
+    SparkRules.refuseCatalog();
     return SHORT_NAME;
   }
 
   /** Always throws: Spark infers a schema only for reads. */
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
-    throw SinkException.of(SparkUse.read());
+    throw SinkException.of(SparkRules.read());
   }
 
   /** Returns true, so that {@link #getTable} gets the writer's schema and checks it at start. */
@@ -49,7 +49,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
       StructType schema, Transform[] partitioning, Map<String, String> properties) {
     return SinkException.raised(
         () -> {
-          SparkUse.refuseRead();
+          SparkRules.refuseRead();
           return new SfTable(schema, properties);
         });
   }

@@ -7,8 +7,6 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchRun;
-import org.questdbsf.spark.driver.Overwrite;
-import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,19 +32,10 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
     run = table.beginBatch(settings);
-    if (!overwrite) {
-      return new SfWriterFactory(settings, schema);
+    if (overwrite) {
+      run.truncate(settings);
     }
-    try {
-      return SinkException.raised(
-          () -> {
-            Overwrite.empty(settings);
-            return new SfWriterFactory(settings, schema);
-          });
-    } catch (RuntimeException e) {
-      run.failed(e);
-      throw e;
-    }
+    return new SfWriterFactory(settings, schema);
   }
 
   /**
@@ -70,7 +59,7 @@ final class SfBatchWrite implements BatchWrite {
     try (var scope = logContext().open()) {
       run.aborted(SfCommitMessage.reports(messages));
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
-      LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
+      LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }
   }
 

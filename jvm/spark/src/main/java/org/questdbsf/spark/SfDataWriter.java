@@ -1,7 +1,6 @@
 package org.questdbsf.spark;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -15,7 +14,8 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.TaskCompletionListener;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.spark.driver.StreamRules;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePool;
 import org.questdbsf.spark.lane.LanePools;
@@ -25,7 +25,6 @@ import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfErrorEvent;
-import org.questdbsf.spark.report.SqlTab;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
@@ -40,8 +39,6 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private static final String BATCH_ID = "streaming.sql.batchId";
 
   private final LaneSettings settings;
-  private final int partition;
-  private final long epoch;
   private final TaskRef task;
   private final TaskContext context;
   private final LanePool pool;
@@ -49,22 +46,20 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private TaskRows rows;
-  private Return giveBack;
+  private LaneLease lease;
   private long bytesBefore;
   private long seen;
   private long written;
-  private long booked; // rows in parts
+  private long rowsInParts;
 
   SfDataWriter(LaneSettings settings, StructType schema, int partition, long taskId, long epoch) {
     this.settings = settings;
-    this.partition = partition;
-    this.epoch = epoch;
     this.task = new TaskRef(settings.queryId(), epoch, partition);
     this.context = TaskContext.get();
     if (epoch != SfWriterFactory.NO_EPOCH
         && context != null
         && context.getLocalProperty(BATCH_ID) == null) {
-      throw StreamRules.continuous();
+      throw SparkRules.continuous();
     }
     this.pool = LanePools.of(settings);
     this.metrics = new TaskMetrics(pool);
@@ -82,26 +77,26 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   @Override
   public void write(InternalRow row) throws IOException {
     seen++;
-    boolean taken = false;
+    boolean appended = false;
     try {
       if (rows == null) {
         borrow();
       }
       rows.append(row, seen);
-      taken = true;
+      appended = true;
       written++;
       rows.publishDue();
       if (rows.wantsNewLane()) {
         changeLane();
       }
     } catch (InterruptedException e) {
-      throw interrupted(e);
+      throw SinkException.interrupted(e, "the task was interrupted while waiting");
     } catch (SfException e) {
-      if (taken || !isAboutRow(e)) {
-        throw explained(e);
+      if (appended || !isRowError(e)) {
+        throw withContext(e);
       }
       if (deadLetters == null) {
-        throw located(e);
+        throw withRowNumber(e);
       }
       deadLetters.add(row, seen, e);
     }
@@ -109,9 +104,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private void borrow() throws InterruptedException {
     LanePools.Loan loan = LanePools.borrow(settings);
-    giveBack = new Return(loan, settings.options().commitOn().onDisk());
+    lease = new LaneLease(loan, settings.options().commitOn().onDisk(), new AtomicBoolean());
     if (context != null) {
-      context.addTaskCompletionListener((TaskCompletionListener) giveBack);
+      context.addTaskCompletionListener(lease);
     }
     rows = new TaskRows(settings, loan.lane(), task);
   }
@@ -120,7 +115,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private void changeLane() throws InterruptedException {
     commitRows();
     bytesBefore += rows.bytes();
-    giveBack.now(true);
+    lease.release(true);
     rows = null;
   }
 
@@ -130,28 +125,22 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
       parts.add(
-          new TaskReport.Part(lane.slot(), lane.incarnation(), rows.lastFsn(), written - booked));
-      booked = written;
+          new TaskReport.Part(
+              lane.slot(), lane.incarnation(), rows.lastFsn(), written - rowsInParts));
+      rowsInParts = written;
     }
   }
 
   /** Returns a lane exactly once. Registered with Spark, so it runs however the task ends. */
-  private static final class Return implements TaskCompletionListener {
-    private final LanePools.Loan loan;
-    private final boolean onDisk;
-    private final AtomicBoolean done = new AtomicBoolean();
-
-    Return(LanePools.Loan loan, boolean onDisk) {
-      this.loan = loan;
-      this.onDisk = onDisk;
-    }
+  private record LaneLease(LanePools.Loan loan, boolean onDisk, AtomicBoolean done)
+      implements TaskCompletionListener {
 
     @Override
     public void onTaskCompletion(TaskContext context) {
-      now(false);
+      release(false);
     }
 
-    void now(boolean committed) {
+    void release(boolean committed) {
       if (!done.compareAndSet(false, true)) {
         return;
       }
@@ -165,33 +154,22 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   }
 
   /** Whether a failed append was caused by the current row. */
-  private static boolean isAboutRow(SfException e) {
+  private static boolean isRowError(SfException e) {
     return switch (e.code()) {
       case VALUE_INVALID, NAME_INVALID, FRAME_TOO_LARGE -> true;
       default -> false;
     };
   }
 
-  private SfException located(SfException e) {
-    pool.tell(SfErrorEvent.of(e, task, settings.plan().table(), seen));
-    return new SfException(
-        e.code(),
-        "row "
-            + seen
-            + " of partition "
-            + partition
-            + where()
-            + " cannot be written: "
-            + e.detail(),
-        e);
+  private SfException withRowNumber(SfException e) {
+    pool.reportError(SfErrorEvent.of(e, task, settings.plan().table(), seen));
+    String batch = task.batch() == SfWriterFactory.NO_EPOCH ? "" : ", batch " + task.batch() + ",";
+    String row = "row %s of partition %s%s".formatted(seen, task.partition(), batch);
+    return new SfException(e.code(), row + " cannot be written: " + e.detail(), e);
   }
 
-  private String where() {
-    return epoch == SfWriterFactory.NO_EPOCH ? "" : ", batch " + epoch + ",";
-  }
-
-  private SfException explained(SfException e) {
-    String range = rows == null ? "" : rows.rangeOf(e);
+  private SfException withContext(SfException e) {
+    String range = rows == null ? "" : rows.failedRows();
     String inTable =
         !settings.streaming() && rows != null && rows.partlyAcknowledged()
             ? " Some rows of this task are in the table already."
@@ -206,13 +184,6 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     return text.endsWith(".") ? text : text + ".";
   }
 
-  private static IOException interrupted(InterruptedException e) {
-    Thread.currentThread().interrupt();
-    IOException wrapped = new InterruptedIOException("the task was interrupted while it waited");
-    wrapped.initCause(e);
-    return wrapped;
-  }
-
   @Override
   public WriterCommitMessage commit() throws IOException {
     try {
@@ -221,26 +192,27 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       }
       if (deadLetters != null) {
         deadLetters.commit(); // last, because a retry of a failed task writes all rows again
-        deadLetters.event().ifPresent(pool.telemetry()::note);
+        deadLetters.event().ifPresent(pool.telemetry()::enqueue);
       }
     } catch (InterruptedException e) {
-      throw interrupted(e);
+      throw SinkException.interrupted(e, "the task was interrupted while waiting");
     } catch (SfException e) {
-      throw explained(e);
+      throw withContext(e);
     }
-    report();
-    pool.telemetry().committed(written, bytes());
-    TaskReport report = metrics.report(parts, written, bytes(), dropped());
-    if (giveBack != null) {
-      giveBack.now(true);
+    updateSparkMetrics();
+    var output = new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped());
+    pool.telemetry().committed(output);
+    TaskReport report = pool.report(output);
+    if (lease != null) {
+      lease.release(true);
     }
     return new SfCommitMessage(report);
   }
 
   /** Updates Spark's output metrics and the SQL tab with the final counts. */
-  private void report() {
+  private void updateSparkMetrics() {
     if (context != null) {
-      SqlTab.show(context, currentMetricsValues());
+      TaskMetrics.show(context, currentMetricsValues());
       context.taskMetrics().outputMetrics().setRecordsWritten(written);
       context.taskMetrics().outputMetrics().setBytesWritten(bytes());
     }
@@ -261,23 +233,21 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (deadLetters != null) {
       quietly(deadLetters::abort);
     }
-    if (giveBack != null) {
-      quietly(() -> giveBack.now(false));
-    }
+    quietly(this::close);
   }
 
   private void quietly(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException e) {
-      LOG.warn("{}: a step of giving the task up failed: {}", this, e.getMessage(), e);
+      LOG.warn("{}: cleanup of the aborted task failed: {}", this, e.getMessage(), e);
     }
   }
 
   @Override
   public void close() {
-    if (giveBack != null) {
-      giveBack.now(false);
+    if (lease != null) {
+      lease.release(false);
     }
   }
 
@@ -290,11 +260,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   @Override
   public String toString() {
     String executor = SparkEnv.get() == null ? "" : ", executor " + SparkEnv.get().executorId();
-    return "SfDataWriter["
-        + settings.options().target()
-        + ", partition "
-        + partition
-        + executor
-        + "]";
+    return "SfDataWriter[%s, partition %s%s]"
+        .formatted(settings.options().target(), task.partition(), executor);
   }
 }

@@ -45,13 +45,13 @@ final class SfStreamingWrite implements StreamingWrite {
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
-      table.ledger().commit(SfCommitMessage.reports(messages));
+      commit(epochId, messages);
     } catch (RuntimeException e) { // rethrowing would hide why the batch failed
-      LOG.warn("{}: what its tasks reported is not counted: {}", this, e.getMessage(), e);
+      LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }
     LOG.info(
-        "Batch {} to {} was given up; rows of its finished tasks stay, and are sent again when the"
-            + " query starts again.",
+        "Batch {} to {} was aborted. Rows of its finished tasks stay, and a restart sends them"
+            + " again.",
         epochId,
         settings.options().target());
   }

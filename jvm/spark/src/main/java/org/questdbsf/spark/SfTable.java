@@ -1,5 +1,6 @@
 package org.questdbsf.spark;
 
+import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Set;
 import org.apache.spark.sql.SparkSession;
@@ -13,16 +14,13 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchRun;
 import org.questdbsf.spark.driver.DriverLedger;
-import org.questdbsf.spark.driver.GoneExecutors;
-import org.questdbsf.spark.driver.Overwrite;
-import org.questdbsf.spark.driver.QueryEndListener;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.QueryRun;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.StartCheck;
-import org.questdbsf.spark.driver.StreamRules;
 import org.questdbsf.spark.lane.LanePool;
 import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.lane.TaskMetrics;
 import org.questdbsf.spark.lane.TelemetryPublisher;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -51,7 +49,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
   SfTable(StructType schema, Map<String, String> properties) {
     this.schema = schema;
     this.session = SparkSession.active();
-    StreamRules.checkJar(session);
+    SparkRules.checkJar(session);
     this.options = SfOptions.of(properties);
     SchemaCheck.plan(options, schema, null);
     this.run = new QueryRun(options, this::refresh);
@@ -94,18 +92,18 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
         }
         started = overwrite ? checked.forEmptied() : checked;
       } catch (InterruptedException e) {
-        throw Overwrite.interrupted(e, "stopped while it started");
+        throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
       }
       run.usesLanes(started.identity());
-      run.ledger().isOf(info.queryId());
+      run.ledger().setQueryId(info.queryId());
       TelemetryPublisher.connect(QueryRegistry::receive); // in local mode, lanes of this JVM use it
-      GoneExecutors.listen(session.sparkContext());
+      QueryRegistry.listenForRemovedExecutors(session.sparkContext());
       if (streaming) {
         QueryRegistry.begin(info.queryId(), run);
       }
-      check.waitsFor().ifPresent(run.ledger()::waitsFor);
+      check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
       if (streaming) {
-        new QueryEndListener(session, info.queryId(), run.ledger()).listen();
+        QueryRegistry.listenForEnd(session, info.queryId(), run.ledger());
       }
     }
     return started;
@@ -137,7 +135,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
   private synchronized void refresh() {
     LanePool pool = started == null ? null : LanePools.present(started);
     if (pool != null) {
-      run.ledger().take(TaskMetrics.report(pool));
+      run.ledger().merge(pool.report());
     }
   }
 

@@ -6,7 +6,7 @@ import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.StreamRules;
+import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfCustomMetrics;
@@ -53,7 +53,7 @@ final class SfWrite implements Write {
 
   private LaneSettings startStream() {
     if (overwrite) {
-      throw StreamRules.complete(table.options());
+      throw SparkRules.complete(table.options());
     }
     return table.start(info, true, false);
   }

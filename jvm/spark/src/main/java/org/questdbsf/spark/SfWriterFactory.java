@@ -52,13 +52,10 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     if (!driver.version().equals(executor.version())) {
       throw new SfException(
           ErrorCode.VERSION_MISMATCH,
-          "The driver runs version "
-              + driver
-              + " of this sink, this executor "
-              + executor
-              + ". Nothing of this task was written. Put one version on all hosts: look into"
-              + " $SPARK_HOME/jars, spark.executor.extraClassPath, spark.jars and"
-              + " spark.jars.packages.");
+          ("The driver runs version %s of this sink, but this executor runs %s. The task wrote"
+                  + " nothing. Install one version on all hosts: check $SPARK_HOME/jars,"
+                  + " spark.executor.extraClassPath, spark.jars and spark.jars.packages.")
+              .formatted(driver, executor));
     }
     in.defaultReadObject();
   }

@@ -39,9 +39,9 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 
@@ -233,7 +233,7 @@ class LanePoolTest {
         ErrorCode.CONFIG_CONFLICT,
         () -> LanePools.borrow(settings(true, another)),
         "pooled-7",
-        "cannot be looked at");
+        "cannot be read");
   }
 
   /** A lane caches table state for its lifetime, so that lifetime is bounded. */
@@ -266,32 +266,28 @@ class LanePoolTest {
     }
     TaskReport said = ((SfCommitMessage) writer.commit()).report();
     writer.close();
-    assertTrue(said.parts().size() > 1, said.parts()::toString);
-    assertEquals(2500, said.parts().stream().mapToLong(TaskReport.Part::rows).sum());
+    assertTrue(said.output().parts().size() > 1, said.output().parts()::toString);
+    assertEquals(2500, said.output().parts().stream().mapToLong(TaskReport.Part::rows).sum());
     assertEquals(
-        said.parts().size(),
-        said.parts().stream().map(TaskReport.Part::incarnation).distinct().count());
+        said.output().parts().size(),
+        said.output().parts().stream().map(TaskReport.Part::incarnation).distinct().count());
     DriverLedger ledger = new DriverLedger(true);
-    ledger.take(said);
+    ledger.merge(said);
     assertEquals(2500, ledger.undeliveredRows());
-    TaskReport.Part last = said.parts().get(said.parts().size() - 1);
-    ledger.take(acknowledged(said, last));
+    TaskReport.Part last = said.output().parts().get(said.output().parts().size() - 1);
+    ledger.merge(acknowledged(said, last));
     assertEquals(2500 - last.rows(), ledger.undeliveredRows());
-    said.parts().forEach(part -> ledger.take(acknowledged(said, part)));
+    said.output().parts().forEach(part -> ledger.merge(acknowledged(said, part)));
     assertEquals(0, ledger.undeliveredRows());
   }
 
   /** What an executor says when a lane has sent the rows of a task. */
   private static TaskReport acknowledged(TaskReport said, TaskReport.Part part) {
     long fsn = part.lastFsn();
-    LaneReport lane = new LaneReport(part.slot(), part.incarnation(), fsn, fsn, 0, 0);
+    LaneReport lane = new LaneReport(part.slot(), part.incarnation(), fsn, fsn);
     return new TaskReport(
-        said.host(),
-        said.executorId(),
-        List.of(),
-        0,
-        0,
-        0,
+        said.executor(),
+        TaskReport.Output.NONE,
         List.of(lane),
         List.of(),
         new long[SfMetric.values().length],

@@ -11,9 +11,9 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.SqlState;
 
 /**
  * Makes the tables for Python ({@link PythonTables}) and the pages {@code options.md}, {@code
@@ -218,7 +218,7 @@ public final class ReferencePages {
 
         Spark's own `recordsWritten` and `bytesWritten` are filled too. While rows wait in slots
         the progress also has `undelivered_rows_by_slot`: host and slot, and how many rows wait
-        there as far as tasks have said.
+        there as of the last report.
         """);
     return page.toString();
   }
@@ -246,7 +246,12 @@ public final class ReferencePages {
         page.append("\n## ").append(ERROR_GROUPS.get(code)).append("\n\n");
         page.append("| code | SQLSTATE | what it means | what to do |\n|---|---|---|---|\n");
       }
-      row(page, "`" + code + "`", SqlState.of(code), code.meaning(), linked(code.advice()));
+      row(
+          page,
+          "`" + code + "`",
+          SinkException.sqlState(code),
+          code.meaning(),
+          linked(code.advice()));
     }
     return page.toString();
   }

@@ -164,7 +164,7 @@ class RefusalTest {
         assertThrows(
                 Exception.class, () -> SPARK.read().format("questdb-sf").option("x", "y").load())
             .getMessage(),
-        "writes only");
+        "write-only");
   }
 
   @Test

@@ -19,6 +19,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.OnMissingTable;
@@ -78,15 +79,15 @@ class SuspendedTablesTest {
   void theHighestOfExecutorsTellsAndWhoIsSilentIsForgotten() {
     ManualClock clock = new ManualClock();
     DriverLedger ledger = new DriverLedger(false, clock);
-    ledger.take(said("1", 2));
-    ledger.take(said("2", 1));
+    ledger.merge(said("1", 2));
+    ledger.merge(said("2", 1));
     assertEquals(2, ledger.value(GAUGE));
     clock.pass(TimeUnit.SECONDS.toNanos(59));
-    ledger.take(said("2", 1));
+    ledger.merge(said("2", 1));
     assertEquals(2, ledger.value(GAUGE));
     clock.pass(TimeUnit.SECONDS.toNanos(2));
     assertEquals(1, ledger.value(GAUGE));
-    ledger.take(said("2", 0));
+    ledger.merge(said("2", 0));
     assertEquals(0, ledger.value(GAUGE));
   }
 
@@ -95,6 +96,13 @@ class SuspendedTablesTest {
     gauges[GAUGE.ordinal()] = suspended;
     long[] none = new long[gauges.length];
     return new TaskReport(
-        "host", executor, List.of(), 0, 0, 0, List.of(), List.of(), none, gauges, "ok", List.of());
+        new ExecutorId("host", executor),
+        TaskReport.Output.NONE,
+        List.of(),
+        List.of(),
+        none,
+        gauges,
+        "ok",
+        List.of());
   }
 }

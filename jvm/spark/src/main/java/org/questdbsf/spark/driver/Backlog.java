@@ -8,10 +8,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.report.ExecutorId;
-import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 
 /**
  * The driver's view of the pending data in a set of lanes: the executors' gauges, and the committed
@@ -29,7 +29,7 @@ final class Backlog {
   private record Gauges(long[] values, long atNanos) {}
 
   /** How long a report of suspended tables stays valid. */
-  private static final long SEEN_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long SUSPENDED_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The number of lanes whose last ack is kept. An ack may be reported before its commit. */
   private static final int MAX_LANES = 4096;
@@ -77,30 +77,32 @@ final class Backlog {
       return 0;
     }
     boolean expired =
-        metric == SfMetric.SUSPENDED_TABLES && clock.nanoTime() - last.atNanos() > SEEN_NANOS;
+        metric == SfMetric.SUSPENDED_TABLES
+            && clock.nanoTime() - last.atNanos() > SUSPENDED_TTL_NANOS;
     return expired ? 0 : last.values()[metric.ordinal()];
   }
 
   /** Adds the rows that a report commits, and removes those that it shows as delivered. */
   synchronized void trackRows(TaskReport report) {
+    String host = report.executor().host();
     if (onDisk) {
-      report.parts().forEach(part -> await(report.host(), part));
+      report.output().parts().forEach(part -> addCommitted(host, part));
     }
     for (LaneReport lane : report.lanes()) {
-      acknowledged(new LaneKey(report.host(), lane.slot(), lane.incarnation()), lane.ackedFsn());
+      acknowledged(new LaneKey(host, lane.slot(), lane.incarnation()), lane.ackedFsn());
     }
     for (LaneReport slot : report.adopted()) {
       waiting
           .keySet()
           .removeIf(
               lane ->
-                  lane.host().equals(report.host())
+                  lane.host().equals(host)
                       && lane.slot().equals(slot.slot())
                       && lane.incarnation() < slot.incarnation());
     }
   }
 
-  private void await(String host, TaskReport.Part part) {
+  private void addCommitted(String host, TaskReport.Part part) {
     LaneKey lane = new LaneKey(host, part.slot(), part.incarnation());
     if (part.lastFsn() > acked.getOrDefault(lane, -1L)) {
       waiting
@@ -125,11 +127,7 @@ final class Backlog {
 
   /** Rows that are committed and not known to be acknowledged. */
   synchronized long undeliveredRows() {
-    long rows = 0;
-    for (ArrayDeque<Committed> committed : waiting.values()) {
-      rows += committed.stream().mapToLong(Committed::rows).sum();
-    }
-    return rows;
+    return waiting.values().stream().flatMap(ArrayDeque::stream).mapToLong(Committed::rows).sum();
   }
 
   /** The undelivered rows by {@code host:slot}. */

@@ -1,12 +1,24 @@
 package org.questdbsf.spark.driver;
 
+import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.JobFailed;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerJobEnd;
+import org.apache.spark.scheduler.SparkListenerJobStart;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
+import org.questdbsf.table.TableTruncation;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,13 +34,19 @@ public final class BatchRun {
 
   private static final String MICRO_BATCH = "streaming.sql.batchId";
 
+  /** The job property that holds the id of the write. */
+  private static final String WRITE_ID = "questdb-sf.write";
+
+  /** How long to wait for the job's end event, which may be lost or never come. */
+  private static final long CAUSE_TIMEOUT_SECONDS = 30;
+
   private final SparkContext context;
   private final String queryId;
   private final QueryRun run;
   private final String streamId;
   private final long batch;
   private final long began = DriverJvm.ENGINE.clock().nanoTime();
-  private final JobFailure failure;
+  private final JobListener listener = new JobListener();
 
   private BatchRun(SparkContext context, String queryId, QueryRun run) {
     this.context = context;
@@ -37,15 +55,14 @@ public final class BatchRun {
     String microBatch = context.getLocalProperty(MICRO_BATCH);
     this.streamId = microBatch == null ? null : context.getLocalProperty(STREAM_ID);
     this.batch = microBatch == null ? -1 : Long.parseLong(microBatch);
-    this.failure = new JobFailure(queryId);
   }
 
   /** Begins tracking a write. Call it on the thread that will start the job. */
   public static BatchRun begin(SparkContext context, String queryId, QueryRun run) {
     BatchRun begun = new BatchRun(context, queryId, run);
-    run.isOf(begun.streamId);
-    context.setLocalProperty(JobFailure.PROPERTY, queryId);
-    context.addSparkListener(begun.failure);
+    run.setStreamId(begun.streamId);
+    context.setLocalProperty(WRITE_ID, queryId);
+    context.addSparkListener(begun.listener);
     QueryRegistry.begin(queryId, run);
     return begun;
   }
@@ -54,7 +71,7 @@ public final class BatchRun {
   public void committed(List<TaskReport> reports) {
     run.ledger().commit(reports);
     ended();
-    context.removeSparkListener(failure);
+    context.removeSparkListener(listener);
     WriteSummary summary = summary();
     LOG.info("{} wrote {}.", this, summary.describe());
     String message = "committed: " + summary.describe();
@@ -67,36 +84,55 @@ public final class BatchRun {
     ended();
     WriteSummary summary = summary();
     LOG.warn(
-        "{} failed. {} rows of tasks that finished are {}, and perhaps some of those that did not;"
-            + " a second run writes them again, which only DEDUP UPSERT KEYS undo.",
+        "{} failed. {} rows of finished tasks are {}, and possibly rows of unfinished tasks. A"
+            + " rerun duplicates them unless the table has DEDUP UPSERT KEYS.",
         this,
         summary.rows(),
-        run.isOnDisk() ? "in slots or in the table" : "in the table");
+        run.options().commitOn().onDisk() ? "in slots or in the table" : "in the table");
+    listener.cause.completeOnTimeout(
+        "failed for an unknown reason; see Spark's error", CAUSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     // Run off the listener bus: its thread cannot remove a listener while Spark stops.
-    failure.cause().thenAcceptAsync(cause -> failed(cause, summary));
+    listener.cause.thenAcceptAsync(cause -> failed(cause, summary));
   }
 
-  /** Reports, on this thread, a failure that occurred before the job began. */
-  public void failed(RuntimeException error) {
+  /**
+   * Empties the table for {@code mode("overwrite")} before the job begins. Blocking. If the server
+   * refuses, the table is unchanged and the write fails.
+   */
+  public void truncate(LaneSettings settings) {
+    try {
+      SenderConfig config = settings.senderConfig(TaskSlots.lanes(settings.options()));
+      TableTruncation.run(
+          new SqlOverHttp(config.connectSettings()), config.endpoints(), settings.plan().table());
+    } catch (InterruptedException e) {
+      throw failedBeforeJob(
+          new UncheckedIOException(SinkException.interrupted(e, "interrupted during TRUNCATE")));
+    } catch (RuntimeException e) {
+      throw failedBeforeJob(e instanceof SfException known ? SinkException.of(known) : e);
+    }
+  }
+
+  private RuntimeException failedBeforeJob(RuntimeException error) {
     ended();
     failed(FailureCause.of(error.toString()), summary());
+    return error;
   }
 
   private void failed(String cause, WriteSummary summary) {
-    context.removeSparkListener(failure);
+    context.removeSparkListener(listener);
     String text = cause.endsWith(".") ? cause : cause + ".";
-    String message = text + " Of this write: " + summary.describe();
+    String message = text + " Written before the failure: " + summary.describe();
     QueryRegistry.end(queryId, run.ledger(), SfEvent.Kind.FAILED, message, summary);
   }
 
   private void ended() {
-    context.setLocalProperty(JobFailure.PROPERTY, null);
+    context.setLocalProperty(WRITE_ID, null);
   }
 
   private WriteSummary summary() {
     DriverLedger ledger = run.ledger();
     return new WriteSummary(
-        run.target(),
+        run.options().target(),
         streamId,
         batch,
         ledger.value(SfMetric.ROWS_WRITTEN),
@@ -108,10 +144,34 @@ public final class BatchRun {
 
   @Override
   public String toString() {
-    return "Batch write "
-        + queryId
-        + " to "
-        + run.target()
+    return "Batch write %s to %s".formatted(queryId, run.options().target())
         + (streamId == null ? "" : " (micro-batch " + batch + " of query " + streamId + ")");
+  }
+
+  /** Finds out why the job failed. Spark does not pass the reason to the sink. */
+  private final class JobListener extends SparkListener {
+    private static final int NONE = -1;
+
+    final CompletableFuture<String> cause = new CompletableFuture<>();
+    private int job = NONE; // the bus calls from one thread
+
+    @Override
+    public void onJobStart(SparkListenerJobStart start) {
+      if (start.properties() != null && queryId.equals(start.properties().get(WRITE_ID))) {
+        job = start.jobId();
+      }
+    }
+
+    @Override
+    public void onJobEnd(SparkListenerJobEnd end) {
+      if (job == NONE || end.jobId() != job) {
+        return;
+      }
+      if (end.jobResult() instanceof JobFailed failed) {
+        cause.complete(FailureCause.of(failed.exception().toString()));
+      } else {
+        cause.complete("all tasks committed, but the driver's commit failed");
+      }
+    }
   }
 }

@@ -30,23 +30,21 @@ final class DriverJvm {
   // writes in foreachBatch.
   final Map<String, QueryRun> runs = new LinkedHashMap<>();
   final Set<String> ended = new LinkedHashSet<>();
-  final long[] countedByForgottenRuns = new long[SfMetric.values().length];
+  final long[] countedByEvictedRuns = new long[SfMetric.values().length];
   private final Map<String, long[]> countedByStream = new LinkedHashMap<>(16, 0.75f, true);
 
-  // SfHandlers
+  // SfHandlers and SfRegistration
   final List<SfRegistration> handlers = new CopyOnWriteArrayList<>();
-
-  // SfRegistration
   final AtomicLong handlerThreads = new AtomicLong();
 
-  // GoneExecutors
+  // QueryRegistry
   final Set<SparkContext> listening =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   private DriverJvm() {}
 
   /** Returns the mutable counters of a stream's evicted runs. Only recent streams are kept. */
-  long[] forgottenRunsOf(String streamId) {
+  long[] evictedCounters(String streamId) {
     long[] counted =
         countedByStream.computeIfAbsent(streamId, id -> new long[SfMetric.values().length]);
     if (countedByStream.size() > MAX_STREAMS) {
@@ -56,7 +54,7 @@ final class DriverJvm {
   }
 
   /** Reads one counter of a stream's evicted runs without creating an entry. */
-  long forgottenOf(String streamId, int metric) {
+  long evictedCounter(String streamId, int metric) {
     long[] counted = countedByStream.get(streamId);
     return counted == null ? 0 : counted[metric];
   }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -29,13 +30,9 @@ public final class DriverLedger {
   private static final Logger LOG = LoggerFactory.getLogger(DriverLedger.class);
 
   /** The last known state of one executor. */
-  private static final class ExecutorState {
+  private final class ExecutorState {
     final long[] counters = new long[SfMetric.values().length];
-    String health;
-
-    ExecutorState(String health) {
-      this.health = health;
-    }
+    String health = healthAtStart;
   }
 
   private static final String OK = "ok";
@@ -46,7 +43,7 @@ public final class DriverLedger {
       new TreeMap<>(Comparator.comparing(ExecutorId::host).thenComparing(ExecutorId::id));
 
   /** Ids of removed executors. Spark never reuses an id. */
-  private final Set<String> gone = new HashSet<>();
+  private final Set<String> removedExecutors = new HashSet<>();
 
   private final LongAdder notificationsDelivered = new LongAdder();
   private final LongAdder notificationsDropped = new LongAdder();
@@ -70,30 +67,28 @@ public final class DriverLedger {
   }
 
   /** Sets the query id. Call it before the first commit. */
-  public synchronized void isOf(String query) {
+  public synchronized void setQueryId(String query) {
     this.queryId = query;
   }
 
   /** Records that no server was reached at the start. Applies until executors report. */
-  public synchronized void waitsFor(String cause) {
-    SenderState.Kind kind = SenderState.Kind.RECONNECTING;
-    healthAtStart = kind.name().toLowerCase(Locale.ROOT) + " since " + clock.now() + ": " + cause;
+  public synchronized void unreachableAtStart(String cause) {
+    healthAtStart = "reconnecting since " + clock.now() + ": " + cause;
     emitHealth(null, null, healthAtStart);
   }
 
   /** Merges the task reports of one batch. */
   public synchronized void commit(List<TaskReport> reports) {
-    reports.forEach(this::take);
+    reports.forEach(this::merge);
   }
 
   /** Merges a report from a task or an executor. */
-  public synchronized void take(TaskReport report) {
-    ExecutorId executor = new ExecutorId(report.host(), report.executorId());
-    ExecutorState state =
-        executors.computeIfAbsent(executor, key -> new ExecutorState(healthAtStart));
+  public synchronized void merge(TaskReport report) {
+    ExecutorId executor = report.executor();
+    ExecutorState state = executors.computeIfAbsent(executor, key -> new ExecutorState());
     count(counters, report);
     count(state.counters, report);
-    if (!gone.contains(executor.id())) {
+    if (!removedExecutors.contains(executor.id())) {
       backlog.setGauges(executor, report.gauges());
       if (!isUntried(state, report.health())) {
         changeHealth(executor, state, report.health());
@@ -104,12 +99,10 @@ public final class DriverLedger {
   }
 
   private static void count(long[] counters, TaskReport report) {
-    for (int i = 0; i < counters.length; i++) {
-      counters[i] += report.counted()[i];
-    }
-    counters[SfMetric.ROWS_WRITTEN.ordinal()] += report.rows();
-    counters[SfMetric.BYTES_WRITTEN.ordinal()] += report.bytes();
-    counters[SfMetric.ROWS_DROPPED.ordinal()] += report.rowsDropped();
+    Arrays.setAll(counters, i -> counters[i] + report.counted()[i]);
+    counters[SfMetric.ROWS_WRITTEN.ordinal()] += report.output().rows();
+    counters[SfMetric.BYTES_WRITTEN.ordinal()] += report.output().bytes();
+    counters[SfMetric.ROWS_DROPPED.ordinal()] += report.output().rowsDropped();
   }
 
   /** Whether to ignore an "ok" from an executor that has not sent a frame yet. */
@@ -120,9 +113,9 @@ public final class DriverLedger {
   }
 
   private void changeHealth(ExecutorId executor, ExecutorState state, String health) {
-    boolean other = !health.split(" ", 2)[0].equals(state.health.split(" ", 2)[0]);
+    boolean changed = !health.split(" ", 2)[0].equals(state.health.split(" ", 2)[0]);
     state.health = health;
-    if (other) {
+    if (changed) {
       logHealth(executor, health);
       emitHealth(executor.id(), executor.host(), health);
     }
@@ -142,13 +135,12 @@ public final class DriverLedger {
 
   private void emitHealth(String executor, String host, String health) {
     SfHandlers.fire(
-        new SfEvent(SfEvent.Kind.HEALTH, clock.now(), queryId, executor, host, health, null, null),
-        SfRegistration.OutcomeCounter.NONE);
+        new SfEvent(SfEvent.Kind.HEALTH, clock.now(), queryId, executor, host, health, null, null));
   }
 
   private void emit(SfEvent event) {
     if (event.error() == null) {
-      SfHandlers.fire(event, SfRegistration.OutcomeCounter.NONE);
+      SfHandlers.fire(event);
       return;
     }
     log(event.error());
@@ -228,8 +220,8 @@ public final class DriverLedger {
    * Keeps a removed executor's counters and drops its gauges, even if one of its tasks is committed
    * later.
    */
-  synchronized void gone(String executorId) {
-    gone.add(executorId);
+  synchronized void executorRemoved(String executorId) {
+    removedExecutors.add(executorId);
     backlog.removeGauges(executorId);
     executors.forEach(
         (executor, state) -> {
@@ -244,9 +236,9 @@ public final class DriverLedger {
     Map<String, Long> bySlot = undeliveredBySlot();
     if (!bySlot.isEmpty()) {
       LOG.warn(
-          "Query {} ended with {} rows in slots, not yet acknowledged as far as its tasks said: {}."
-              + " Executors send them while they run; afterwards any run with the same sf_dir and"
-              + " target does, or questdb-sf slots drain.",
+          "Query {} ended with {} rows in slots, unacknowledged at the last report: {}. Running"
+              + " executors keep sending them. To send the rest, start a query with the same sf_dir"
+              + " and target, or run questdb-sf slots drain.",
           queryId,
           undeliveredRows(),
           bySlot);
@@ -285,15 +277,15 @@ public final class DriverLedger {
 
   /** Returns all metrics for the query's progress report. */
   synchronized Map<String, String> metrics() {
-    Map<String, String> shown = new LinkedHashMap<>();
+    Map<String, String> metrics = new LinkedHashMap<>();
     for (SfMetric metric : SfMetric.values()) {
-      shown.put(metric.key(), Long.toString(value(metric)));
+      metrics.put(metric.key(), Long.toString(value(metric)));
     }
-    shown.put("health", health());
+    metrics.put("health", health());
     Map<String, Long> bySlot = undeliveredBySlot();
     if (!bySlot.isEmpty()) {
-      shown.put("undelivered_rows_by_slot", bySlot.toString());
+      metrics.put("undelivered_rows_by_slot", bySlot.toString());
     }
-    return shown;
+    return metrics;
   }
 }

@@ -1,5 +1,7 @@
 package org.questdbsf.spark.driver;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -9,6 +11,7 @@ final class FailureCause {
   /** Matches a sink error in a stack trace, even inside one of Spark's messages. */
   private static final Pattern OURS = Pattern.compile("\\borg\\.questdbsf\\.[\\w.]+: (.*)");
 
+  private static final ObjectMapper JSON = new ObjectMapper();
   private static final String CAUSED_BY = "Caused by: ";
   private static final String DRIVER_TRACE = "Driver stacktrace:"; // stands alone in a message
 
@@ -28,5 +31,18 @@ final class FailureCause {
             .map(line -> line.startsWith(CAUSED_BY) ? line.substring(CAUSED_BY.length()) : line)
             .toList();
     return causes.isEmpty() ? "" : causes.get(causes.size() - 1);
+  }
+
+  /**
+   * The stack trace in the JSON of a query's end event, empty if the query was stopped. The event's
+   * own accessor returns a Scala class, which would tie the jar to one Scala version.
+   */
+  static String trace(String json) {
+    try {
+      String trace = JSON.readTree(json).path("exception").asText("");
+      return trace.equals("null") ? "" : trace.strip();
+    } catch (JsonProcessingException e) {
+      return "ended for a reason that cannot be read from Spark's event: " + e.getOriginalMessage();
+    }
   }
 }

@@ -106,26 +106,27 @@ final class FirstConnect {
   }
 
   /**
-   * Returns the error if waiting cannot help: a refused login, durable acknowledgements that no
-   * server grants, or (unless configured to wait) settings that fit no server.
+   * Throws if waiting cannot help: a refused login, durable acknowledgements that no server grants,
+   * or (unless configured to wait) settings that fit no server.
    */
-  Optional<SfException> hopeless(boolean waits) {
-    Optional<ConnectFailure> login =
-        failures.stream().filter(e -> e.kind() == Kind.AUTH).findFirst();
-    if (login.isPresent()) {
-      return login.map(e -> new SfException(ErrorCode.AUTH_FAILED, e.getMessage(), e));
+  void throwIfPermanent(boolean waits) {
+    for (ConnectFailure e : failures) {
+      if (e.kind() == Kind.AUTH) {
+        throw new SfException(ErrorCode.AUTH_FAILED, e.getMessage(), e);
+      }
     }
     if (failures.stream().allMatch(e -> e.kind() == Kind.DURABLE_NOT_GRANTED)) {
-      return Optional.of(
-          new SfException(
-              ErrorCode.DURABLE_ACK_UNAVAILABLE,
-              "commit_on=durable, but no server grants durable acknowledgements: "
-                  + failures()
-                  + ". Use commit_on=ack, or a server with replication."));
+      throw new SfException(
+          ErrorCode.DURABLE_ACK_UNAVAILABLE,
+          "commit_on=durable, but no server grants durable acknowledgements: "
+              + failures()
+              + ". Use commit_on=ack, or a server with replication.");
     }
     boolean settingsFitNone =
         failures.stream().allMatch(e -> e.kind() == Kind.MISCONFIGURED || e.kind() == Kind.VERSION);
-    return waits || !settingsFitNone ? Optional.empty() : Optional.of(misconfigured());
+    if (settingsFitNone && !waits) {
+      throw misconfigured();
+    }
   }
 
   private SfException misconfigured() {

@@ -11,12 +11,12 @@ import org.questdbsf.spark.report.JsonObject;
 /**
  * Shows the type that each column will get, without writing anything.
  *
- * @param table {@link #THERE}, {@link #MISSING} or {@link #UNKNOWN}
+ * @param table {@link #EXISTS}, {@link #MISSING} or {@link #UNKNOWN}
  * @param note the server that was asked, or why the table was not checked
  * @param ddl the statement that would create the table, or null
  */
 public record PlanPreview(SfOptions options, RowPlan plan, String table, String note, String ddl) {
-  static final String THERE = "there";
+  static final String EXISTS = "there";
   static final String MISSING = "missing";
   static final String UNKNOWN = "unknown";
 

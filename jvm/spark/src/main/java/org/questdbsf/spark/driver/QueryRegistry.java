@@ -6,7 +6,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.streaming.StreamingQueryListener;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -39,24 +45,23 @@ public final class QueryRegistry {
           .filter(run::sharesLanesWith)
           .findAny()
           .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
-      forget(queryId);
+      evict(queryId);
       runs().put(queryId, run);
     }
-    SfHandlers.fire(
-        SfEvent.ofQuery(SfEvent.Kind.STARTED, queryId, run.describe()),
-        SfRegistration.OutcomeCounter.NONE);
+    String message = run + ": " + run.options().commitOn().describe();
+    SfHandlers.fire(SfEvent.ofQuery(SfEvent.Kind.STARTED, queryId, message));
   }
 
-  private static void forget(String queryId) {
+  private static void evict(String queryId) {
     DriverJvm here = DriverJvm.here();
     here.ended.remove(queryId);
     QueryRun run = here.runs.remove(queryId);
     if (run == null) {
       return;
     }
-    add(here.countedByForgottenRuns, run);
+    add(here.countedByEvictedRuns, run);
     if (run.streamId() != null) {
-      add(here.forgottenRunsOf(run.streamId()), run);
+      add(here.evictedCounters(run.streamId()), run);
     }
   }
 
@@ -88,28 +93,55 @@ public final class QueryRegistry {
     synchronized (runs()) {
       Set<String> ended = DriverJvm.here().ended;
       if (runs().containsKey(queryId) && ended.add(queryId) && ended.size() > MAX_ENDED) {
-        forget(ended.iterator().next());
+        evict(ended.iterator().next());
       }
     }
     long rows = ledger.undeliveredRows();
-    SfHandlers.fire(
-        SfEvent.ofQuery(
-            kind,
-            queryId,
-            rows == 0
-                ? cause
-                : cause + "; " + rows + " rows to be delivered: " + ledger.undeliveredBySlot(),
-            write),
-        SfRegistration.OutcomeCounter.NONE);
+    String backlog = "; " + rows + " rows to be delivered: " + ledger.undeliveredBySlot();
+    SfHandlers.fire(SfEvent.ofQuery(kind, queryId, rows == 0 ? cause : cause + backlog, write));
   }
 
-  /** Marks an executor as removed in every ledger. */
-  static void gone(String executorId) {
-    List<QueryRun> runs;
-    synchronized (runs()) {
-      runs = new ArrayList<>(runs().values());
+  /** Listens for the end of a query and its cause, which Spark does not pass to the sink. */
+  public static void listenForEnd(SparkSession session, String queryId, DriverLedger ledger) {
+    class QueryEndListener extends StreamingQueryListener {
+      @Override
+      public void onQueryStarted(QueryStartedEvent event) {}
+
+      @Override
+      public void onQueryProgress(QueryProgressEvent event) {}
+
+      @Override
+      public void onQueryTerminated(QueryTerminatedEvent event) {
+        if (event.id().toString().equals(queryId)) {
+          String trace = FailureCause.trace(event.json());
+          if (trace.isEmpty()) {
+            end(queryId, ledger, "stopped");
+          } else {
+            end(queryId, ledger, SfEvent.Kind.FAILED, FailureCause.of(trace), null);
+          }
+          session.streams().removeListener(this);
+        }
+      }
     }
-    runs.forEach(run -> run.ledger().gone(executorId));
+    session.streams().addListener(new QueryEndListener());
+  }
+
+  /** Listens for removed executors, which send no further reports. Once per application. */
+  public static void listenForRemovedExecutors(SparkContext context) {
+    if (DriverJvm.here().listening.add(context)) {
+      context.addSparkListener(new ExecutorListener());
+    }
+  }
+
+  private static final class ExecutorListener extends SparkListener {
+    @Override
+    public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
+      List<QueryRun> runs;
+      synchronized (runs()) {
+        runs = new ArrayList<>(runs().values());
+      }
+      runs.forEach(run -> run.ledger().executorRemoved(removed.executorId()));
+    }
   }
 
   /** Hands an executor's report to the ledger of its query. */
@@ -119,15 +151,15 @@ public final class QueryRegistry {
       run = runs().get(message.queryId());
     }
     if (run != null) {
-      run.ledger().take(message.report());
+      run.ledger().merge(message.report());
       return;
     }
-    LOG.debug("News of query {}, which is not known here.", message.queryId());
+    LOG.debug("Received a report for unknown query {}.", message.queryId());
     for (SfEvent event : message.report().events()) {
       if (event.error() != null) {
         DriverLedger.log(event.error());
       }
-      SfHandlers.fire(event, SfRegistration.OutcomeCounter.NONE);
+      SfHandlers.fire(event);
     }
   }
 
@@ -161,7 +193,7 @@ public final class QueryRegistry {
       }
     }
     if (last != null) {
-      Arrays.setAll(earlier, i -> earlier[i] + DriverJvm.here().forgottenOf(streamId, i));
+      Arrays.setAll(earlier, i -> earlier[i] + DriverJvm.here().evictedCounter(streamId, i));
     }
     return last;
   }
@@ -173,12 +205,12 @@ public final class QueryRegistry {
     List<QueryRun> runs;
     synchronized (runs()) {
       runs = new ArrayList<>(runs().values());
-      sum.add("", DriverJvm.here().countedByForgottenRuns[metric.ordinal()]);
+      sum.add("", DriverJvm.here().countedByEvictedRuns[metric.ordinal()]);
     }
     Set<Backlog> counted = new HashSet<>();
     for (QueryRun run : runs) {
       if (metric.kind() == SfMetric.Kind.COUNTER || counted.add(run.ledger().backlog())) {
-        sum.add(run.sfDir(), run.ledger().value(metric));
+        sum.add(run.options().text(SfOption.SF_DIR).orElse(""), run.ledger().value(metric));
       }
     }
     return sum.value();

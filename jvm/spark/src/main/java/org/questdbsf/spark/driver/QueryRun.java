@@ -1,8 +1,6 @@
 package org.questdbsf.spark.driver;
 
-import java.util.LinkedHashMap;
 import java.util.Map;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
 /** The state of one query run, refreshed before it is shown. */
@@ -48,13 +46,13 @@ public final class QueryRun {
   /** Returns the metrics for the query's progress report. */
   public Map<String, String> metrics() {
     refresh();
-    Map<String, String> metrics = new LinkedHashMap<>(ledger.metrics());
+    Map<String, String> metrics = ledger.metrics();
     metrics.put("commit_on", options.commitOn().word());
     return metrics;
   }
 
   /** Marks this run as a write in the given streaming query's {@code foreachBatch}. */
-  void isOf(String stream) {
+  void setStreamId(String stream) {
     streamId = stream;
   }
 
@@ -63,30 +61,14 @@ public final class QueryRun {
     return streamId;
   }
 
-  /** Whether rows are committed before they are acknowledged. */
-  boolean isOnDisk() {
-    return options.commitOn().onDisk();
-  }
-
-  /** The destination of the rows, for display. */
-  String target() {
-    return options.target();
+  SfOptions options() {
+    return options;
   }
 
   /** Returns the JSON for {@link QueryRegistry#counters}. */
   String json(long[] earlier) {
     refresh();
     return ledger.json(earlier).put("commit_on", options.commitOn().word()).toString();
-  }
-
-  /** The value of {@code sf_dir}; empty if unset. */
-  String sfDir() {
-    return options.text(SfOption.SF_DIR).orElse("");
-  }
-
-  /** Describes the target and the commit guarantee in one line. */
-  String describe() {
-    return this + ": " + options.commitOn().describe();
   }
 
   /** The sink's description in the query's progress. */

@@ -81,11 +81,8 @@ public final class SchemaCommand {
     } catch (IOException | RuntimeException e) { // Spark throws various types for bad JSON
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "--schema "
-              + file
-              + " is no schema of a DataFrame ("
-              + e
-              + "); write df.schema.json() to it.",
+          "--schema %s is not a DataFrame schema (%s); write df.schema.json() to it."
+              .formatted(file, e),
           e);
     }
   }
@@ -98,16 +95,16 @@ public final class SchemaCommand {
       live = check.table(server.get(), given.get("table"), options.createsTable()).orElse(null);
     }
     if (live != null) {
-      takeTimestamp(live, given);
+      defaultTimestamp(live, given);
     }
     boolean fits = columns(live);
     if (fits && live != null) {
-      whole(config, server.get(), live);
+      checkTable(config, server.get(), live);
     }
   }
 
   /** If {@code timestamp} is unset, uses the column named like the designated timestamp. */
-  private void takeTimestamp(TableFacts live, Map<String, String> given) {
+  private void defaultTimestamp(TableFacts live, Map<String, String> given) {
     String time = live.designated().orElse(null);
     if (time == null
         || options.text(SfOption.TIMESTAMP).isPresent()
@@ -118,7 +115,7 @@ public final class SchemaCommand {
     options = SfOptions.of(given);
     report.warning(
         "option timestamp",
-        "is not set; the rest of this check takes " + time + ", the table's designated timestamp",
+        "is not set; this check assumes " + time + ", the table's designated timestamp",
         "set timestamp=" + time);
   }
 
@@ -133,23 +130,23 @@ public final class SchemaCommand {
       } else if (fit.target() == null) {
         report.warning("column " + name, source + " is not written", "cast it, or drop it");
       } else {
-        report.ok("column " + name, source + " becomes " + fit.target().ddl() + where(name, live));
+        report.ok("column " + name, source + " becomes " + fit.target().ddl() + remark(name, live));
       }
     }
     return fits;
   }
 
-  private String where(String column, TableFacts live) {
+  private String remark(String column, TableFacts live) {
     if (options.text(SfOption.TIMESTAMP).filter(column::equals).isPresent()) {
       return ", the designated timestamp";
     }
-    boolean there =
+    boolean exists =
         live == null || live.columns().keySet().stream().anyMatch(column::equalsIgnoreCase);
-    return there ? "" : ", a column that the server adds to the table";
+    return exists ? "" : ", a column that the server adds to the table";
   }
 
   /** Runs the checks that need all columns together. */
-  private void whole(SenderConfig config, Endpoint server, TableFacts live)
+  private void checkTable(SenderConfig config, Endpoint server, TableFacts live)
       throws InterruptedException {
     try {
       RowPlan plan = SchemaCheck.plan(options, schema, live);

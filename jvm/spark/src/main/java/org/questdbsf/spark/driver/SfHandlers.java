@@ -25,12 +25,13 @@ public final class SfHandlers {
     if (application == null) {
       throw new SfException(
           ErrorCode.SPARK_UNSUPPORTED,
-          "Cannot add a handler: no Spark application runs in this JVM; make a session first.");
+          "Cannot add a handler: no Spark application is running in this JVM; create a session"
+              + " first.");
     }
     if (capacity < 1) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "A handler's queue of " + capacity + " events is too short; give at least 1.");
+          "A handler's queue capacity must be at least 1, but is " + capacity + ".");
     }
     SfRegistration added = new SfRegistration(handler, errorsOnly, application, capacity);
     DriverJvm.here().handlers.add(added);
@@ -55,20 +56,20 @@ public final class SfHandlers {
    */
   static int fire(SfEvent event, SfRegistration.OutcomeCounter outcome) {
     String application = application();
-    int told = 0;
+    int interested = 0;
     for (SfRegistration one : DriverJvm.here().handlers) {
-      if (!one.isOf(application)) {
+      if (!one.belongsTo(application)) {
         one.remove();
       } else if (one.wants(event)) {
         one.offer(event, outcome);
-        told++;
+        interested++;
       }
     }
-    return told;
+    return interested;
   }
 
-  static void forget(SfRegistration registration) {
-    DriverJvm.here().handlers.remove(registration);
+  static void fire(SfEvent event) {
+    fire(event, SfRegistration.OutcomeCounter.NONE);
   }
 
   private static String application() {

@@ -19,13 +19,13 @@ public final class SfRegistration implements AutoCloseable {
     void add(int delivered, int dropped);
   }
 
-  private record Waiting(SfEvent event, OutcomeCounter outcome) {}
+  private record Queued(SfEvent event, OutcomeCounter outcome) {}
 
   private final SfEventHandler handler;
   private final boolean errorsOnly;
   private final String application;
   private final int capacity;
-  private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
+  private final ArrayDeque<Queued> queue = new ArrayDeque<>();
   private boolean removed;
   private long delivered;
   private long failed;
@@ -47,7 +47,7 @@ public final class SfRegistration implements AutoCloseable {
   }
 
   /** Whether this belongs to the given Spark application. A JVM may run several in sequence. */
-  boolean isOf(String other) {
+  boolean belongsTo(String other) {
     return application.equals(other);
   }
 
@@ -57,7 +57,7 @@ public final class SfRegistration implements AutoCloseable {
 
   /** Puts an event into the queue; never waits. */
   void offer(SfEvent event, OutcomeCounter outcome) {
-    Waiting lost = null;
+    Queued lost = null;
     synchronized (this) {
       if (removed) {
         return;
@@ -66,7 +66,7 @@ public final class SfRegistration implements AutoCloseable {
         lost = queue.removeFirst();
         dropped++;
       }
-      queue.addLast(new Waiting(event, outcome));
+      queue.addLast(new Queued(event, outcome));
       notifyAll();
     }
     if (lost != null) {
@@ -75,7 +75,7 @@ public final class SfRegistration implements AutoCloseable {
   }
 
   private void run() {
-    for (Waiting next = next(); next != null; next = next()) {
+    for (Queued next = next(); next != null; next = next()) {
       try {
         handler.onEvent(next.event());
         count(null);
@@ -87,7 +87,7 @@ public final class SfRegistration implements AutoCloseable {
     }
   }
 
-  private synchronized Waiting next() {
+  private synchronized Queued next() {
     while (queue.isEmpty() && !removed) {
       try {
         wait();
@@ -105,7 +105,7 @@ public final class SfRegistration implements AutoCloseable {
       return;
     }
     if (failed++ == 0) {
-      LOG.warn("A handler of events threw; it still receives the next events.", thrown);
+      LOG.warn("An event handler threw an exception; it will still receive later events.", thrown);
     }
     lastFailure = thrown.toString();
   }
@@ -137,7 +137,7 @@ public final class SfRegistration implements AutoCloseable {
 
   /** Unregisters the handler and drops queued events. Does not wait for a call in progress. */
   public void remove() {
-    SfHandlers.forget(this);
+    DriverJvm.here().handlers.remove(this);
     synchronized (this) {
       removed = true;
       queue.clear();

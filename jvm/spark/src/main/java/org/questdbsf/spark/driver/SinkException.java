@@ -1,10 +1,11 @@
 package org.questdbsf.spark.driver;
 
+import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.function.Supplier;
 import org.apache.spark.SparkThrowable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.report.SqlState;
 
 /**
  * A sink error in Spark's format, with an error condition ({@code QUESTDB_SF.} plus the {@link
@@ -28,7 +29,7 @@ public interface SinkException extends SparkThrowable {
 
   @Override
   default String getSqlState() {
-    return SqlState.of(error().code());
+    return sqlState(error().code());
   }
 
   @Override
@@ -67,5 +68,37 @@ public interface SinkException extends SparkThrowable {
     return error.code() == ErrorCode.SPARK_UNSUPPORTED
         ? new SinkUnsupportedException(error, cause, trace)
         : new SinkArgumentException(error, cause, trace);
+  }
+
+  /** The SQLSTATE: five characters; the first two are the class of the SQL standard. */
+  static String sqlState(ErrorCode code) {
+    return switch (code) {
+      case CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING -> "42616";
+      case SECRET_UNRESOLVED, AUTH_FAILED -> "28000";
+      case NAME_INVALID -> "42602";
+      case VALUE_INVALID -> "22023";
+      case TYPE_CONFLICT, TABLE_MISMATCH -> "42804";
+      case TYPE_UNSUPPORTED, DURABLE_ACK_UNAVAILABLE, SPARK_UNSUPPORTED -> "0A000";
+      case FRAME_TOO_LARGE, LIMIT_EXCEEDED, SYMBOLS_EXHAUSTED -> "54000";
+      case MESSAGE_MALFORMED -> "22000";
+      case SLOT_LOCKED, SLOT_REFUSED, SLOT_NEWER_FORMAT, SENDER_CLOSED, VERSION_MISMATCH -> "55000";
+      case SLOT_FILESYSTEM, DISK_FAILED -> "58030";
+      case DISK_FULL -> "53100";
+      case BACKPRESSURE_TIMEOUT -> "53000";
+      case CONNECT_FAILED -> "08001";
+      case OUTAGE_BUDGET_EXHAUSTED -> "08006";
+      case PROTOCOL_VIOLATION -> "08P01";
+      case SERVER_REJECTED, POISON_FRAME -> "58000";
+      case TABLE_MISSING -> "42P01";
+      case INTERNAL_FAULT -> "XX000";
+    };
+  }
+
+  /** Restores the interrupt flag and returns an exception that Spark treats as a stop. */
+  static IOException interrupted(InterruptedException e, String when) {
+    Thread.currentThread().interrupt();
+    InterruptedIOException wrapped = new InterruptedIOException(when);
+    wrapped.initCause(e);
+    return wrapped;
   }
 }

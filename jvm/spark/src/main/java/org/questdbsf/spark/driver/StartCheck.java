@@ -44,7 +44,7 @@ public final class StartCheck {
   private final boolean streaming;
   private final String queryId;
 
-  private String waitsFor;
+  private String connectFailure;
   private long ttlFloorMicros = RetentionFloor.NONE;
 
   public StartCheck(SfOptions options, StructType schema, boolean streaming, String queryId) {
@@ -62,10 +62,10 @@ public final class StartCheck {
   public LaneSettings run() throws InterruptedException {
     checkOptions();
     if (streaming) {
-      StreamRules.check(options, StreamRules.running(queryId));
+      SparkRules.check(options, SparkRules.running(queryId));
     }
     SparkConf conf = SparkEnv.get() == null ? new SparkConf() : SparkEnv.get().conf();
-    StreamRules.checkDisks(options, conf);
+    SparkRules.checkDisks(options, conf);
     String senderId = options.text(SfOption.SENDER_ID).orElse("spark-" + queryId);
     int lanes = TaskSlots.lanes(options);
     SenderConfig config = SenderSettings.of(options, streaming, senderId, lanes);
@@ -79,8 +79,8 @@ public final class StartCheck {
     Optional<Endpoint> reached = reach(connect);
     if (reached.isEmpty()) {
       LOG.warn(
-          "No server was reached at the start: {}. The {} goes on and {}.",
-          waitsFor,
+          "No server was reached at the start: {}. The {} continues and {}.",
+          connectFailure,
           streaming ? "stream" : "batch write",
           options.commitOn().onDisk()
               ? "its rows wait in " + options.word(SfOption.SF_DIR)
@@ -133,7 +133,7 @@ public final class StartCheck {
     FirstConnect connect = new FirstConnect(config.connectSettings());
     Optional<Endpoint> reached = reach(connect);
     if (reached.isEmpty()) {
-      return new PlanPreview(options, plan, PlanPreview.UNKNOWN, waitsFor, null);
+      return new PlanPreview(options, plan, PlanPreview.UNKNOWN, connectFailure, null);
     }
     TableCheck check = new TableCheck(new SqlOverHttp(connect.bounded(1)));
     try {
@@ -142,7 +142,7 @@ public final class StartCheck {
         plan = SchemaCheck.plan(options, schema, live.get());
         check.require(SenderSettings.table(options, plan, plan.table(), OnMissingTable.FAIL));
         check.admit(reached.get());
-        return new PlanPreview(options, plan, PlanPreview.THERE, reached.get().toString(), null);
+        return new PlanPreview(options, plan, PlanPreview.EXISTS, reached.get().toString(), null);
       }
     } catch (AdmissionDenied e) {
       if (e.terminal()) {
@@ -170,8 +170,8 @@ public final class StartCheck {
     List<BuildInfo> jars = BuildInfo.seenBy(Thread.currentThread().getContextClassLoader());
     if (jars.stream().map(BuildInfo::version).distinct().count() > 1) {
       LOG.warn(
-          "Jars of this sink of different versions are on the driver's class path: {}. The first"
-              + " one runs; executors that load another refuse their tasks. Keep one.",
+          "Several versions of this sink are on the driver's class path: {}. The driver uses the"
+              + " first; tasks fail on executors that load another. Keep only one.",
           jars);
     }
   }
@@ -180,19 +180,15 @@ public final class StartCheck {
   private Optional<Endpoint> reach(FirstConnect connect) throws InterruptedException {
     Optional<Endpoint> reached = connect.reach();
     if (reached.isEmpty()) {
-      Optional<SfException> hopeless =
-          connect.hopeless(options.is(SfOption.INITIAL_CONNECT, "wait"));
-      if (hopeless.isPresent()) {
-        throw hopeless.get();
-      }
-      waitsFor = connect.failures();
+      connect.throwIfPermanent(options.is(SfOption.INITIAL_CONNECT, "wait"));
+      connectFailure = connect.failures();
     }
     return reached;
   }
 
   /** Why no server was reached, after {@link #run}; empty if one was. */
-  public Optional<String> waitsFor() {
-    return Optional.ofNullable(waitsFor);
+  public Optional<String> connectFailure() {
+    return Optional.ofNullable(connectFailure);
   }
 
   private RowPlan checkTable(
@@ -216,7 +212,7 @@ public final class StartCheck {
       if (e.terminal()) {
         throw e.error();
       }
-      LOG.warn("{} The check is made again before rows are sent.", e.getMessage());
+      LOG.warn("{} The check is repeated before rows are sent.", e.getMessage());
       return fitted;
     }
   }
@@ -224,8 +220,8 @@ public final class StartCheck {
   /** Reads the live table without checking requirements; empty if it does not exist. */
   private static Optional<TableFacts> readTable(TableCheck check, Endpoint endpoint, String table)
       throws AdmissionDenied, InterruptedException {
-    TableSpec noDemands = TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build();
-    check.require(noDemands);
+    TableSpec anyColumns = TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build();
+    check.require(anyColumns);
     try {
       check.admit(endpoint);
     } catch (AdmissionDenied e) {

@@ -2,21 +2,17 @@
  * The driver's side of a query run: checks before the first row, and the executors' reports.
  *
  * <p>Reading order: {@link org.questdbsf.spark.driver.StartCheck} with {@code FirstConnect} (the
- * first attempt to reach a server), {@link org.questdbsf.spark.driver.StreamRules} and {@link
- * org.questdbsf.spark.driver.SparkUse} (unsupported uses), and {@link
- * org.questdbsf.spark.driver.PlanPreview} (the same for Python, without a write); {@link
- * org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
+ * first attempt to reach a server), {@link org.questdbsf.spark.driver.SparkRules} (unsupported
+ * uses), and {@link org.questdbsf.spark.driver.PlanPreview} (the same for Python, without a write);
+ * {@link org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
  * org.questdbsf.spark.driver.QueryRun} (one run: its ledger, refreshed before it is shown; {@code
  * SfTable.metrics()} calls it) and {@link org.questdbsf.spark.driver.DriverLedger} (its counters
  * and health, with the {@code Backlog} behind {@code undelivered_rows}); {@link
- * org.questdbsf.spark.driver.BatchRun} (one batch write, with {@code JobFailure} and {@code
- * FailureCause} for why it failed) and {@link org.questdbsf.spark.driver.Overwrite}; {@link
- * org.questdbsf.spark.driver.QueryEndListener} and {@link
- * org.questdbsf.spark.driver.GoneExecutors}, which listen to Spark; {@link
- * org.questdbsf.spark.driver.SfHandlers} and {@link org.questdbsf.spark.driver.SfRegistration},
- * which call users' handlers; {@link org.questdbsf.spark.driver.SinkException}, errors as Spark's
- * callers see them. Python calls {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers}
- * by name.
+ * org.questdbsf.spark.driver.BatchRun} (one batch write, with {@code FailureCause} for why it
+ * failed); {@link org.questdbsf.spark.driver.SfHandlers} and {@link
+ * org.questdbsf.spark.driver.SfRegistration}, which call users' handlers; {@link
+ * org.questdbsf.spark.driver.SinkException}, errors as Spark's callers see them. Python calls
+ * {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers} by name.
  *
  * <p>Per-JVM state is in {@code DriverJvm}.
  *

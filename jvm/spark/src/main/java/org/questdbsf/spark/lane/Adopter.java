@@ -4,9 +4,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.questdbsf.config.Policy;
@@ -18,13 +18,12 @@ import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.LogContext;
-import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 import org.questdbsf.table.SuspendedTables;
-import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +41,7 @@ final class Adopter implements DrainListener {
   private final ArrayDeque<Function<String, SfEvent>> events = new ArrayDeque<>();
 
   /** Slots whose terminal error was already reported. */
-  private final Set<String> ended = new HashSet<>();
+  private final Set<String> ended = ConcurrentHashMap.newKeySet();
 
   private final LongAdder serverErrors = new LongAdder();
   private final LongAdder rowsDropped = new LongAdder();
@@ -53,7 +52,7 @@ final class Adopter implements DrainListener {
   Adopter(SenderConfig config, DeadLetterSink deadLetters) {
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     DrainerPoolBuilder builder =
-        DrainerPool.builder(config, SlotTarget.of(config, List.of(), "questdb-sf-spark"))
+        DrainerPool.builder(config, LaneOpener.target(config, List.of()))
             .listener(this)
             .suspended(suspended)
             .errorHandlers(slot -> error -> refused(slot, error));
@@ -64,20 +63,12 @@ final class Adopter implements DrainListener {
   }
 
   @Override
-  public void drained(String slot, long publishedFsn) {
-    synchronized (drained) {
-      if (drained.size() >= MAX_REMEMBERED) {
-        drained.removeFirst();
-      }
-      drained.addLast(
-          new LaneReport(
-              sfDir.resolve(slot).toString(),
-              Lane.nextIncarnation(),
-              publishedFsn,
-              publishedFsn,
-              0,
-              0));
+  public synchronized void drained(String slot, long publishedFsn) {
+    if (drained.size() >= MAX_REMEMBERED) {
+      drained.removeFirst();
     }
+    String directory = sfDir.resolve(slot).toString();
+    drained.addLast(new LaneReport(directory, Lane.nextIncarnation(), publishedFsn, publishedFsn));
   }
 
   private void refused(String slot, SenderError error) {
@@ -87,75 +78,63 @@ final class Adopter implements DrainListener {
     serverErrors.add(error.status() >= 0 ? 1 : 0);
     rowsDropped.add(error.policy() == Policy.DROP ? error.rows() : 0);
     if (error.policy() == Policy.HALT) {
-      synchronized (events) {
-        ended.add(slot);
-      }
+      ended.add(slot);
     }
     String directory = sfDir.resolve(slot).toString();
-    note(queryId -> SfEvent.of(SfErrorEvent.of(error, directory, RowRange.UNKNOWN, queryId)));
+    enqueue(queryId -> SfEvent.of(SfErrorEvent.of(error, directory, RowRange.UNKNOWN, queryId)));
   }
 
   /** A slot's terminal error is reported once: by its sender, or here if it had none. */
   @Override
   public void failed(String slot, SfException error, boolean givenUp) {
-    synchronized (events) {
-      if (ended.remove(slot)) {
-        return;
-      }
+    if (ended.remove(slot)) {
+      return;
     }
     String directory = sfDir.resolve(slot).toString();
-    note(queryId -> SfEvent.of(SfErrorEvent.of(error, givenUp, directory, queryId)));
+    enqueue(queryId -> SfEvent.of(SfErrorEvent.of(error, givenUp, directory, queryId)));
   }
 
   private void suspended(String text) {
     Instant at = ExecutorJvm.ENGINE.clock().now();
-    note(queryId -> SfEvent.ofTable(at, queryId, text));
+    enqueue(queryId -> SfEvent.ofTable(at, queryId, text));
   }
 
   /** Queues an event; drops the oldest if there are too many. */
-  private void note(Function<String, SfEvent> event) {
-    synchronized (events) {
+  private void enqueue(Function<String, SfEvent> event) {
+    synchronized (this) {
       if (events.size() >= MAX_REMEMBERED) {
         events.removeFirst();
         eventsDropped++;
       }
       events.addLast(event);
     }
-    Housekeeper.soon(LanePools::pushAll);
+    Housekeeper.soon(LanePools::publishAll);
   }
 
   /** Whether any events are queued. */
-  boolean hasEvents() {
-    synchronized (events) {
-      return !events.isEmpty();
-    }
+  synchronized boolean hasEvents() {
+    return !events.isEmpty();
   }
 
   /** Removes the queued events, oldest first, and attributes them to the given query. */
-  List<SfEvent> takeEvents(String queryId) {
-    synchronized (events) {
-      List<SfEvent> taken = events.stream().map(event -> event.apply(queryId)).toList();
-      events.clear();
-      return taken;
-    }
+  synchronized List<SfEvent> takeEvents(String queryId) {
+    List<SfEvent> taken = events.stream().map(event -> event.apply(queryId)).toList();
+    events.clear();
+    return taken;
   }
 
   /** Fully drained slots, each with a higher incarnation than the lanes that filled it. */
-  List<LaneReport> drained() {
-    synchronized (drained) {
-      return new ArrayList<>(drained);
-    }
+  synchronized List<LaneReport> drained() {
+    return new ArrayList<>(drained);
   }
 
   /** Adds counters by ordinal of {@link SfMetric}. */
-  void addTo(long[] totals) {
+  synchronized void addTo(long[] totals) {
     totals[SfMetric.DRAINERS_SUCCEEDED.ordinal()] += drainers.succeeded();
     totals[SfMetric.DRAINERS_FAILED.ordinal()] += drainers.failed();
     totals[SfMetric.SERVER_ERRORS.ordinal()] += serverErrors.sum();
     totals[SfMetric.ROWS_DROPPED.ordinal()] += rowsDropped.sum();
-    synchronized (events) {
-      totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] += eventsDropped;
-    }
+    totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] += eventsDropped;
   }
 
   /** The suspended-table state shared by adopted slots and lanes. */

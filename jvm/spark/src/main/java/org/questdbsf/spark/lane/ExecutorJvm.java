@@ -40,10 +40,8 @@ final class ExecutorJvm {
 
   // LaneOpener
   final AtomicInteger lanesInMemory = new AtomicInteger();
-
-  // LaneBudgetWait, in nanoseconds
-  final AtomicLong lastBudgetWarning =
-      new AtomicLong(ENGINE.clock().nanoTime() - LaneBudgetWait.WARN_NANOS);
+  final AtomicLong lastBudgetWarningNanos =
+      new AtomicLong(ENGINE.clock().nanoTime() - LaneOpener.WARN_NANOS);
 
   // Housekeeper
   final ScheduledThreadPoolExecutor timer =

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Housekeeper {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
-  private static final long AGAIN_MILLIS = 500;
+  private static final long RETRY_MILLIS = 500;
 
   private Housekeeper() {}
 
@@ -41,10 +41,10 @@ final class Housekeeper {
     try {
       workers.execute(() -> guarded(work));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
-      LOG.warn("No thread is to be had for the lanes; asked for again in {} ms", AGAIN_MILLIS, e);
+      LOG.warn("Cannot start a lane worker thread; retrying in {} ms", RETRY_MILLIS, e);
       ExecutorJvm.here()
           .timer
-          .schedule(() -> runAsync(workers, work), AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+          .schedule(() -> runAsync(workers, work), RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -68,7 +68,7 @@ final class Housekeeper {
     try {
       work.run();
     } catch (RuntimeException | Error e) { // rethrowing would stop the periodic work
-      LOG.error("Housekeeping of lanes failed; it is tried again.", e);
+      LOG.error("Lane housekeeping failed; it will be retried.", e);
     }
   }
 }

@@ -3,7 +3,6 @@ package org.questdbsf.spark.lane;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.sender.Sender;
@@ -12,11 +11,10 @@ import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.table.TableCheck;
-import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -110,11 +108,6 @@ public final class Lane {
     return binding;
   }
 
-  /** Returns the content of a slot's {@code .target} file. */
-  static SlotTarget target(SenderConfig config, TableCheck check) {
-    return SlotTarget.of(config, check.required(), "questdb-sf-spark");
-  }
-
   /** Discards unpublished rows. */
   public void clearBlocks() {
     bindings.values().forEach(binding -> binding.block().clear());
@@ -122,10 +115,10 @@ public final class Lane {
 
   /**
    * Closes a failed lane, recording the error in its slot before releasing the lock. A refused
-   * frame sets the slot aside for an operator. After any other error the adopter retries the slot.
-   * Do not call it on a task thread.
+   * frame marks the slot as failed for an operator. After any other error the adopter retries the
+   * slot. Do not call it on a task thread.
    */
-  void bury() {
+  void closeFailed() {
     SfException error = terminal();
     try {
       if (diskSlot != null && error != null) {
@@ -145,7 +138,7 @@ public final class Lane {
     try {
       sender.close();
     } catch (SfException e) {
-      LOG.debug("{} ended with what was reported before.", this, e);
+      LOG.debug("{} closed with an error that was already reported.", this, e);
     }
   }
 
@@ -183,14 +176,7 @@ public final class Lane {
 
   LaneReport report() {
     long acked = sender.ackedFsn(); // read first, so that acked <= published
-    long published = sender.publishedFsn();
-    return new LaneReport(
-        slot,
-        incarnation,
-        published,
-        acked,
-        sender.counters().unackedBytes(),
-        sender.oldestUnackedMillis());
+    return new LaneReport(slot, incarnation, sender.publishedFsn(), acked);
   }
 
   public long incarnation() {
@@ -221,11 +207,10 @@ public final class Lane {
   /** Merges in this lane's gauges, by {@link SfMetric} ordinal, and its suspended tables. */
   void gauge(long[] gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(check.suspendedTables());
-    LaneReport report = report();
     SenderCounters counts = sender.counters();
-    add(gauges, SfMetric.UNACKED_FRAMES, report.unackedFrames());
-    add(gauges, SfMetric.UNACKED_BYTES, report.unackedBytes());
-    max(gauges, SfMetric.OLDEST_UNACKED_MILLIS, report.oldestUnackedMillis());
+    add(gauges, SfMetric.UNACKED_FRAMES, report().unackedFrames());
+    add(gauges, SfMetric.UNACKED_BYTES, counts.unackedBytes());
+    max(gauges, SfMetric.OLDEST_UNACKED_MILLIS, sender.oldestUnackedMillis());
     max(gauges, SfMetric.ACK_LATENCY_P50_MILLIS, counts.ackLatencyP50Millis());
     max(gauges, SfMetric.ACK_LATENCY_P99_MILLIS, counts.ackLatencyP99Millis());
     max(gauges, SfMetric.ACK_LATENCY_MAX_MILLIS, counts.ackLatencyMaxMillis());

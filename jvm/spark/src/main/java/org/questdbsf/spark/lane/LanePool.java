@@ -2,20 +2,25 @@ package org.questdbsf.spark.lane;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
-import org.questdbsf.status.SenderState;
+import org.questdbsf.spark.report.TaskReport;
 
 /**
  * The lanes of one executor JVM for one set of settings. A task borrows a lane exclusively. If
@@ -23,7 +28,7 @@ import org.questdbsf.status.SenderState;
  */
 public final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long FORGET_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final LaneSettings settings;
   private final int maxLanes;
@@ -39,11 +44,11 @@ public final class LanePool {
   private final Set<Lane> retired = new LinkedHashSet<>();
 
   /** Lanes that are being closed. */
-  private final Set<Lane> leaving = new LinkedHashSet<>();
+  private final Set<Lane> closing = new LinkedHashSet<>();
 
-  private final ArrayDeque<SfException> untold = new ArrayDeque<>();
+  private final ArrayDeque<SfException> unreportedFailures = new ArrayDeque<>();
   private int opening;
-  private int buried;
+  private int failedSlots;
   private boolean closed;
   private final Clock clock = ExecutorJvm.ENGINE.clock();
   private long lastUsed = clock.nanoTime();
@@ -53,14 +58,20 @@ public final class LanePool {
    *
    * @param adopter drains orphaned slots; may be null
    */
-  LanePool(LaneSettings settings, int maxLanes, Adopter adopter, LaneOpener.Factory openerFactory) {
+  LanePool(
+      LaneSettings settings,
+      SenderConfig config,
+      int maxLanes,
+      SegmentBudget budget,
+      Adopter adopter,
+      DeadLetterSink deadLetters) {
     this.telemetry = new LaneTelemetry(adopter, settings.queryId());
     this.settings = settings;
     this.maxLanes = maxLanes;
+    LaneOpener.ErrorListener errors =
+        (error, slot, rows) -> reportError(SfErrorEvent.of(error, slot, rows, telemetry.queryId()));
     this.opener =
-        openerFactory.create(
-            (error, slot, rows) -> tell(SfErrorEvent.of(error, slot, rows, telemetry.queryId())),
-            telemetry.suspended());
+        new LaneOpener(settings, config, budget, errors, telemetry.suspended(), deadLetters);
   }
 
   /**
@@ -77,9 +88,9 @@ public final class LanePool {
           return null;
         }
         lastUsed = clock.nanoTime();
-        if (!untold.isEmpty()) {
+        if (!unreportedFailures.isEmpty()) {
           laneFree.signal(); // pass the wake-up on to the next waiter
-          throw untold.removeFirst();
+          throw unreportedFailures.removeFirst();
         }
         Lane lane = idle.pollLast();
         if (lane == null && lent.size() + opening < maxLanes) {
@@ -88,7 +99,7 @@ public final class LanePool {
         if (lane == null) {
           laneFree.await();
         } else if (lane.failed()) {
-          bury(lane);
+          closeFailed(lane);
         } else {
           lent.add(lane);
           return lane;
@@ -98,19 +109,19 @@ public final class LanePool {
     } finally {
       lock.unlock();
     }
-    return opened();
+    return open();
   }
 
-  private Lane opened() throws InterruptedException {
+  private Lane open() throws InterruptedException {
     boolean handed = false;
     try {
-      Lane lane = LaneBudgetWait.await(opener, opener.usesDisk() ? this::openAsync : opener::open);
+      Lane lane = opener.open(this::openedLate);
       handed = true;
-      enter(lane, false);
+      onOpened(lane, false);
       return lane;
-    } catch (AsyncLaneOpener.AbandonedException e) {
+    } catch (LaneOpener.AbandonedException e) {
       handed = true;
-      throw e.interrupt();
+      throw (InterruptedException) e.getCause();
     } finally {
       if (!handed) {
         failedToOpen();
@@ -119,19 +130,15 @@ public final class LanePool {
   }
 
   /** A lane that opens after its task was interrupted goes to the next task. */
-  private Lane openAsync() {
-    return AsyncLaneOpener.open(
-        opener,
-        (lane, failure) -> {
-          if (failure == null) {
-            enter(lane, true);
-          } else {
-            failedToOpen();
-          }
-        });
+  private void openedLate(Lane lane, Throwable failure) {
+    if (failure == null) {
+      onOpened(lane, true);
+    } else {
+      failedToOpen();
+    }
   }
 
-  private void enter(Lane lane, boolean asIdle) {
+  private void onOpened(Lane lane, boolean asIdle) {
     lock.lock();
     try {
       opening--;
@@ -166,10 +173,10 @@ public final class LanePool {
       }
       lane.idleFrom(clock.nanoTime());
       if (lane.failed()) {
-        bury(lane);
+        closeFailed(lane);
       } else if (lane.mustRetire()) {
         retired.add(lane);
-        Housekeeper.soon(this::tidy);
+        Housekeeper.soon(this::evict);
       } else {
         idle.addLast(lane);
       }
@@ -186,7 +193,7 @@ public final class LanePool {
       if (!lent.remove(lane)) {
         return;
       }
-      leaving.add(lane);
+      closing.add(lane);
       laneFree.signal();
     } finally {
       lock.unlock();
@@ -195,39 +202,36 @@ public final class LanePool {
       lane.sender().discard();
     } finally {
       // After the discard, so that the last server replies are counted.
-      left(lane);
+      onClosed(lane);
     }
   }
 
-  private void left(Lane lane) {
+  private void onClosed(Lane lane) {
     lock.lock();
     try {
-      leaving.remove(lane);
+      closing.remove(lane);
       telemetry.departed(lane);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Sets a failed lane aside. On disk its rows were committed, so the failure must be reported. */
-  private void bury(Lane lane) {
+  /** Closes a failed lane. On disk its rows were committed, so the failure must be reported. */
+  private void closeFailed(Lane lane) {
     telemetry.departed(lane);
     SfException error = lane.terminal();
     if (settings.options().commitOn().onDisk() && error != null) {
-      buried++;
-      untold.addLast(
-          new SfException(
-              error.code(),
-              ("rows of an earlier task stay in slot %s; look at it with questdb-sf slots"
-                      + " show. %s")
-                  .formatted(lane.slot(), error.detail()),
-              error));
+      failedSlots++;
+      String message =
+          "rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show. %s"
+              .formatted(lane.slot(), error.detail());
+      unreportedFailures.addLast(new SfException(error.code(), message, error));
     }
-    Housekeeper.runAsync(lane::bury);
+    Housekeeper.runAsync(lane::closeFailed);
   }
 
   /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
-  void tidy() {
+  void evict() {
     List<Lane> ended = new ArrayList<>();
     lock.lock();
     try {
@@ -239,7 +243,7 @@ public final class LanePool {
         retired.remove(oldest);
         ended.add(oldest);
       }
-      leaving.addAll(ended);
+      closing.addAll(ended);
     } finally {
       lock.unlock();
     }
@@ -250,16 +254,16 @@ public final class LanePool {
     try {
       lane.end();
     } finally {
-      left(lane);
+      onClosed(lane);
     }
   }
 
-  private void collect(java.util.Iterator<Lane> lanes, long now, long idleNanos, List<Lane> ended) {
+  private void collect(Iterator<Lane> lanes, long now, long idleNanos, List<Lane> ended) {
     while (lanes.hasNext()) {
       Lane lane = lanes.next();
       if (lane.failed()) {
         lanes.remove();
-        bury(lane);
+        closeFailed(lane);
       } else if (lane.drained() && lane.idleNanos(now) >= idleNanos) {
         lanes.remove();
         ended.add(lane);
@@ -274,7 +278,7 @@ public final class LanePool {
   boolean closeIfUnused() {
     lock.lock();
     try {
-      closed = closed || empty() && clock.nanoTime() - lastUsed > FORGET_NANOS;
+      closed = closed || empty() && clock.nanoTime() - lastUsed > UNUSED_NANOS;
       return closed;
     } finally {
       lock.unlock();
@@ -283,27 +287,18 @@ public final class LanePool {
 
   /** Whether everything was reported to the driver, including how the last lanes ended. */
   boolean quiet() {
-    lock.lock();
-    try {
-      return empty() && telemetry.isQuiet();
-    } finally {
-      lock.unlock();
-    }
+    return locked(() -> empty() && telemetry.isQuiet());
   }
 
   private boolean empty() {
-    return lent.isEmpty()
-        && idle.isEmpty()
-        && retired.isEmpty()
-        && leaving.isEmpty()
-        && opening == 0;
+    return counted().isEmpty() && opening == 0;
   }
 
   /** Removes and returns an idle, drained lane that uses the same budget; null if there is none. */
-  Lane giveUpIdle(LaneOpener asking) {
+  Lane removeIdle(LaneOpener requester) {
     lock.lock();
     try {
-      if (opener.sharesBudget(asking)) {
+      if (opener.sharesBudget(requester)) {
         for (Lane lane : idle) {
           if (lane.drained() && !lane.failed()) {
             idle.remove(lane);
@@ -319,45 +314,28 @@ public final class LanePool {
   }
 
   /** Lanes that are not borrowed, which the JVM may drain at shutdown. */
-  List<Lane> unlent() {
-    lock.lock();
-    try {
-      List<Lane> lanes = new ArrayList<>(idle);
-      lanes.addAll(retired);
-      return lanes;
-    } finally {
-      lock.unlock();
-    }
+  List<Lane> unborrowed() {
+    return locked(() -> Stream.concat(idle.stream(), retired.stream()).toList());
   }
 
-  /** Returns the progress of every lane, including recently closed ones. */
-  List<LaneReport> reports() {
-    lock.lock();
-    try {
-      return telemetry.reports(counted());
-    } finally {
-      lock.unlock();
-    }
+  /** Builds a report for the driver outside any task. */
+  public TaskReport report() {
+    return report(TaskReport.Output.NONE);
+  }
+
+  /** Builds a task's report for the driver. */
+  public TaskReport report(TaskReport.Output output) {
+    return locked(() -> telemetry.report(output, all(), counted(), failedSlots));
   }
 
   /** The counters summed over all lanes, by ordinal of {@code SfMetric}. */
   public long[] totals() {
-    lock.lock();
-    try {
-      return telemetry.totals(counted());
-    } finally {
-      lock.unlock();
-    }
+    return locked(() -> telemetry.totals(counted()));
   }
 
   /** The current gauges over all lanes, by ordinal of {@code SfMetric}. */
   public long[] gauges() {
-    lock.lock();
-    try {
-      return telemetry.gauges(all(), buried);
-    } finally {
-      lock.unlock();
-    }
+    return locked(() -> telemetry.gauges(all(), failedSlots));
   }
 
   /** The value of {@code sf_dir}; empty if unset. */
@@ -371,24 +349,14 @@ public final class LanePool {
   }
 
   /** Reports an error to the driver, immediately if possible. */
-  public void tell(SfErrorEvent error) {
-    telemetry.note(SfEvent.of(error));
+  public void reportError(SfErrorEvent error) {
+    telemetry.enqueue(SfEvent.of(error));
     TelemetryPublisher.publish(this);
-  }
-
-  /** The worst lane state; null if no lane has tried to connect. */
-  SenderState worst() {
-    lock.lock();
-    try {
-      return telemetry.worst(all());
-    } finally {
-      lock.unlock();
-    }
   }
 
   private List<Lane> counted() {
     List<Lane> lanes = all();
-    lanes.addAll(leaving);
+    lanes.addAll(closing);
     return lanes;
   }
 
@@ -397,5 +365,14 @@ public final class LanePool {
     lanes.addAll(lent);
     lanes.addAll(retired);
     return lanes;
+  }
+
+  private <T> T locked(Supplier<T> read) {
+    lock.lock();
+    try {
+      return read.get();
+    } finally {
+      lock.unlock();
+    }
   }
 }

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 /** The lane pools of this executor JVM, keyed by settings, and their shared resources. */
 public final class LanePools {
   private static final Logger LOG = LoggerFactory.getLogger(LanePools.class);
-  private static final long TIDY_MILLIS = 1000;
-  private static final long PUSH_MILLIS = 3000;
+  private static final long EVICT_MILLIS = 1000;
+  private static final long PUBLISH_MILLIS = 3000;
   private static final long DRAIN_STEP_MILLIS = 20;
 
   private LanePools() {}
@@ -36,8 +36,8 @@ public final class LanePools {
   /** Starts with the first pool, not on class load, when the JVM may already be shutting down. */
   private static void startHousekeeping() {
     if (ExecutorJvm.here().housekeepingStarted.compareAndSet(false, true)) {
-      Housekeeper.every(TIDY_MILLIS, LanePools::tidy);
-      Housekeeper.every(PUSH_MILLIS, LanePools::pushAll);
+      Housekeeper.every(EVICT_MILLIS, LanePools::evict);
+      Housekeeper.every(PUBLISH_MILLIS, LanePools::publishAll);
       Runtime.getRuntime()
           .addShutdownHook(new Thread(LanePools::drainAtExit, "questdb-sf-drain-at-exit"));
     }
@@ -117,16 +117,11 @@ public final class LanePools {
     DeadLetterSink deadLetters =
         options
             .text(SfOption.DEAD_LETTER_DIR)
-            .map(dir -> new FrameDeadLetters(dir, settings.queryId()))
+            .map(dir -> DeadLetterFile.frameSink(dir, settings.queryId()))
             .orElse(null);
     Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes, deadLetters) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
-    return new LanePool(
-        settings,
-        lanes,
-        adopter,
-        (errors, suspended) ->
-            new LaneOpener(settings, config, budget, errors, suspended, deadLetters));
+    return new LanePool(settings, config, lanes, budget, adopter, deadLetters);
   }
 
   /** Started once for each directory, family and target, and never stopped. */
@@ -141,9 +136,9 @@ public final class LanePools {
   }
 
   /** Closes one idle lane of any pool to free budget. Returns false if there is none. */
-  static boolean endIdleLane(LaneOpener asking) throws InterruptedException {
+  static boolean closeIdleLane(LaneOpener requester) throws InterruptedException {
     for (LanePool pool : pools().values()) {
-      Lane lane = pool.giveUpIdle(asking);
+      Lane lane = pool.removeIdle(requester);
       if (lane != null) {
         CountDownLatch ended = new CountDownLatch(1);
         Housekeeper.runAsync(
@@ -161,11 +156,11 @@ public final class LanePools {
     return false;
   }
 
-  private static void tidy() {
+  private static void evict() {
     pools()
         .forEach(
             (key, pool) -> {
-              pool.tidy();
+              pool.evict();
               if (pool.closeIfUnused() && pools().remove(key, pool)) {
                 long[] past = ExecutorJvm.here().countedByClosedPools;
                 synchronized (past) {
@@ -176,7 +171,7 @@ public final class LanePools {
   }
 
   /** Reports the state of all pools to the driver, if there is a channel to it. */
-  static void pushAll() {
+  static void publishAll() {
     for (LanePool pool : pools().values()) {
       if (!pool.quiet()) {
         TelemetryPublisher.publish(pool);
@@ -202,17 +197,15 @@ public final class LanePools {
 
   private static void addTo(long[] totals, LanePool pool) {
     long[] counted = pool.totals();
-    for (int i = 0; i < totals.length; i++) {
-      totals[i] += counted[i];
+    for (SfMetric metric : SfMetric.values()) {
+      totals[metric.ordinal()] += counted[metric.ordinal()] + pool.telemetry().committed(metric);
     }
-    totals[SfMetric.ROWS_WRITTEN.ordinal()] += pool.telemetry().rows();
-    totals[SfMetric.BYTES_WRITTEN.ordinal()] += pool.telemetry().bytes();
   }
 
   /** Waits for unborrowed lanes under one deadline. Unsent frames stay in their slots. */
   private static void drainAtExit() {
     List<Lane> lanes = new ArrayList<>();
-    pools().values().forEach(pool -> lanes.addAll(pool.unlent()));
+    pools().values().forEach(pool -> lanes.addAll(pool.unborrowed()));
     Clock clock = ExecutorJvm.ENGINE.clock();
     long deadline = clock.nanoTime() + ExecutorJvm.here().drainMillis * 1_000_000;
     try {

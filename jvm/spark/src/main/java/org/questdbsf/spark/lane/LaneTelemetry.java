@@ -8,14 +8,16 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.spark.report.LaneReport;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
 
@@ -25,7 +27,7 @@ import org.questdbsf.table.SuspendedTables;
  * not change.
  */
 public final class LaneTelemetry {
-  private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long REPORT_DEPARTED_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final int MAX_DEPARTED = 256;
   private static final int MAX_EVENTS = 256;
 
@@ -36,12 +38,11 @@ public final class LaneTelemetry {
   private final long[] departedTotals = new long[SfMetric.values().length];
   private final ArrayDeque<SfEvent> events = new ArrayDeque<>();
   private final SuspendedTables suspended;
-  private final LongAdder rows = new LongAdder();
-  private final LongAdder bytes = new LongAdder();
+  private final long[] committed = new long[SfMetric.values().length];
   private final LongAdder ackWaitNanos = new LongAdder();
   private long eventsDropped;
   private final Clock clock = ExecutorJvm.ENGINE.clock();
-  private long lastDeparture = clock.nanoTime() - TELL_NANOS;
+  private long lastDeparture = clock.nanoTime() - REPORT_DEPARTED_NANOS;
   private volatile String queryId;
 
   /**
@@ -61,8 +62,8 @@ public final class LaneTelemetry {
     SfEvent event = SfEvent.ofTable(clock.now(), queryId, text);
     Housekeeper.soon(
         () -> {
-          note(event);
-          LanePools.pushAll();
+          enqueue(event);
+          LanePools.publishAll();
         });
   }
 
@@ -100,9 +101,33 @@ public final class LaneTelemetry {
     return reports;
   }
 
-  /** Adopted slots that are fully drained. */
-  List<LaneReport> adopted() {
-    return adopter == null ? List.of() : adopter.drained();
+  /** Builds a report for the driver, which takes the queued events and the counter increments. */
+  TaskReport report(
+      TaskReport.Output output, List<Lane> open, List<Lane> counted, int failedSlots) {
+    return new TaskReport(
+        ExecutorId.here(),
+        output,
+        reports(counted),
+        adopter == null ? List.of() : adopter.drained(),
+        driverDeltas.claim(totals(counted)),
+        gauges(open, failedSlots),
+        health(worst(open)),
+        takeEvents());
+  }
+
+  private static String health(SenderState state) {
+    if (state == null || state.kind() == SenderState.Kind.OK) {
+      return "ok";
+    }
+    StringBuilder text = new StringBuilder(state.kind().name().toLowerCase(Locale.ROOT));
+    text.append(" since ").append(state.since());
+    if (state.host() != null) {
+      text.append(", host ").append(state.host());
+    }
+    if (state.attempts() > 0) {
+      text.append(", ").append(state.attempts()).append(" attempts");
+    }
+    return state.cause() == null ? text.toString() : text + ": " + state.cause();
   }
 
   synchronized long[] totals(Collection<Lane> lanes) {
@@ -116,8 +141,8 @@ public final class LaneTelemetry {
     return totals;
   }
 
-  /** The current gauges; {@code buried} slots were set aside by this pool. */
-  long[] gauges(Collection<Lane> lanes, int buried) {
+  /** The current gauges; {@code failedSlots} counts the slots that failed in this pool. */
+  long[] gauges(Collection<Lane> lanes, int failedSlots) {
     long[] gauges = new long[SfMetric.values().length];
     Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
     lanes.forEach(lane -> lane.gauge(gauges, tables));
@@ -126,7 +151,7 @@ public final class LaneTelemetry {
     }
     gauges[SfMetric.SUSPENDED_TABLES.ordinal()] = tables.size();
     int failed = SfMetric.FAILED_SLOTS.ordinal();
-    gauges[failed] = Math.max(gauges[failed], buried);
+    gauges[failed] = Math.max(gauges[failed], failedSlots);
     return gauges;
   }
 
@@ -149,10 +174,15 @@ public final class LaneTelemetry {
     return driverDeltas;
   }
 
-  /** Counts the rows and bytes that a task committed. */
-  public void committed(long moreRows, long moreBytes) {
-    rows.add(moreRows);
-    bytes.add(moreBytes);
+  /** Counts the output of a task that committed. */
+  public synchronized void committed(TaskReport.Output output) {
+    committed[SfMetric.ROWS_WRITTEN.ordinal()] += output.rows();
+    committed[SfMetric.BYTES_WRITTEN.ordinal()] += output.bytes();
+  }
+
+  /** The committed tasks' part of a counter, which {@link #totals} leaves out. */
+  synchronized long committed(SfMetric metric) {
+    return committed[metric.ordinal()];
   }
 
   /** Counts how long a task waited for acknowledgements when it committed. */
@@ -160,18 +190,8 @@ public final class LaneTelemetry {
     ackWaitNanos.add(nanos);
   }
 
-  /** Rows of tasks that committed. */
-  long rows() {
-    return rows.sum();
-  }
-
-  /** Bytes of those rows. */
-  long bytes() {
-    return bytes.sum();
-  }
-
   /** Queues an event; drops the oldest if there are too many. */
-  public synchronized void note(SfEvent event) {
+  public synchronized void enqueue(SfEvent event) {
     events.addLast(event);
     dropOldest();
   }
@@ -206,6 +226,6 @@ public final class LaneTelemetry {
   synchronized boolean isQuiet() {
     return events.isEmpty()
         && (adopter == null || !adopter.hasEvents())
-        && clock.nanoTime() - lastDeparture > TELL_NANOS;
+        && clock.nanoTime() - lastDeparture > REPORT_DEPARTED_NANOS;
   }
 }

@@ -3,12 +3,8 @@ package org.questdbsf.spark.lane;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import org.apache.hadoop.fs.FSDataOutputStream;
-import org.apache.hadoop.fs.FileSystem;
-import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
@@ -31,9 +27,8 @@ public final class RowDeadLetters {
   private final TaskRef task;
   private final SfOptions options;
   private final long maxRows;
-  private FileSystem files;
-  private FSDataOutputStream out;
-  private Path shown; // the final path, set at commit
+  private DeadLetterFile file;
+  private String committedPath;
   private long rows;
   private SfException first;
 
@@ -46,8 +41,7 @@ public final class RowDeadLetters {
   public RowDeadLetters(SfOptions options, TaskRef task, String attempt, StructType schema) {
     this.dir = options.text(SfOption.DEAD_LETTER_DIR).orElseThrow();
     this.name =
-        DeadLetterFiles.safe(
-            "rows-" + task.queryId() + "-" + task.batch() + "-" + task.partition() + "-" + attempt);
+        "rows-%s-%s-%s-%s".formatted(task.queryId(), task.batch(), task.partition(), attempt);
     this.schema = schema;
     this.task = task;
     this.options = options;
@@ -63,15 +57,12 @@ public final class RowDeadLetters {
     if (rows >= maxRows) {
       throw new SfException(
           reason.code(),
-          "more than max_dead_letter_rows=%s rows of this task cannot be written; the next: %s"
+          "more than max_dead_letter_rows=%s rows of this task cannot be written; last error: %s"
               .formatted(maxRows, reason.detail()),
           reason);
     }
-    if (out == null) {
-      Path parent = new Path(dir);
-      files = DeadLetterFiles.of(parent);
-      DeadLetterFiles.makeDirectory(files, parent);
-      out = DeadLetterFiles.create(files, hidden());
+    if (file == null) {
+      file = new DeadLetterFile(dir, name);
     }
     RowFault fault = reason instanceof RowFault known ? known : null;
     JsonObject line = new JsonObject().put("at", ExecutorJvm.ENGINE.clock().now().toString());
@@ -86,7 +77,7 @@ public final class RowDeadLetters {
     text.setLength(text.length() - 1);
     text.append(",\"row\":");
     JsonText.struct(text, row, schema, JsonText.Invalid.SHOWN);
-    out.write(text.append("}\n").toString().getBytes(StandardCharsets.UTF_8));
+    file.write(text.append("}\n").toString().getBytes(StandardCharsets.UTF_8));
     first = rows++ == 0 ? reason : first;
   }
 
@@ -96,44 +87,21 @@ public final class RowDeadLetters {
 
   /** The report about the committed file; empty if there is none. */
   public Optional<SfEvent> event() {
-    return shown == null
-        ? Optional.empty()
-        : Optional.of(
-            SfEvent.ofDeadLetters(
-                task.queryId(),
-                rows
-                    + (rows == 1 ? " row" : " rows")
-                    + " of partition "
-                    + task.partition()
-                    + (task.batch() < 0 ? "" : ", batch " + task.batch())
-                    + " went to "
-                    + shown
-                    + "; the first: "
-                    + first.getMessage()));
+    if (committedPath == null) {
+      return Optional.empty();
+    }
+    String count = rows == 1 ? "1 row" : rows + " rows";
+    String batch = task.batch() < 0 ? "" : ", batch " + task.batch();
+    String message =
+        "%s of partition %s%s went to %s; first error: %s"
+            .formatted(count, task.partition(), batch, committedPath, first.getMessage());
+    return Optional.of(SfEvent.ofDeadLetters(task.queryId(), message));
   }
 
   /** Forces the file and renames it to its final name. */
   public void commit() throws IOException {
-    if (out != null) {
-      out.hsync();
-      out.close();
-      out = null;
-      Path path = new Path(dir, name + ".jsonl");
-      if (!files.rename(hidden(), path)) {
-        throw new IOException("cannot rename " + hidden() + " to " + path);
-      }
-      shown = path;
-    }
-  }
-
-  /** Deletes the file even if the stream cannot be closed, as on a full disk. */
-  private void closeAndDelete(Path file) throws IOException {
-    try {
-      if (out != null) {
-        out.close();
-      }
-    } finally {
-      files.delete(file, false);
+    if (rows > 0 && committedPath == null) {
+      committedPath = file.commit(".jsonl");
     }
   }
 
@@ -143,22 +111,9 @@ public final class RowDeadLetters {
    * @throws SfException if the file cannot be deleted
    */
   public void abort() {
-    if (files == null) {
-      return;
+    if (file != null) {
+      file.delete();
+      file = null;
     }
-    Path file = shown == null ? hidden() : shown;
-    try {
-      closeAndDelete(file);
-    } catch (IOException e) {
-      throw new SfException(
-          ErrorCode.DISK_FAILED, "cannot remove " + file + " of an aborted task: " + e, e);
-    } finally {
-      out = null;
-      files = null;
-    }
-  }
-
-  private Path hidden() {
-    return new Path(dir, "." + name + ".tmp");
   }
 }

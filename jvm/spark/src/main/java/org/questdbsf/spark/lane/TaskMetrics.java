@@ -1,17 +1,26 @@
 package org.questdbsf.spark.lane;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.apache.spark.TaskContext;
+import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
-import org.questdbsf.spark.report.ExecutorId;
-import org.questdbsf.spark.report.LaneReport;
+import org.apache.spark.sql.execution.metric.SQLMetric;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.status.SenderState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Reports a task's metrics: to the SQL tab while it writes, and to the driver when it commits. */
+/** A task's metrics in Spark's SQL tab. */
 public final class TaskMetrics {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskMetrics.class);
+
+  /** The prefix of a custom metric's type; the class name follows. */
+  private static final String CUSTOM = "v2Custom_";
+
   private final LanePool pool;
   private final long[] claimed = new long[SfMetric.values().length];
 
@@ -22,9 +31,7 @@ public final class TaskMetrics {
   /** Returns the SQL tab's values. The first task to ask claims the pool's new increments. */
   public CustomTaskMetric[] values(long rows, long bytes, long dropped) {
     long[] growth = pool.telemetry().sqlTabDeltas().claim(pool.totals());
-    for (int i = 0; i < claimed.length; i++) {
-      claimed[i] += growth[i];
-    }
+    Arrays.setAll(claimed, i -> claimed[i] + growth[i]);
     List<CustomTaskMetric> values = new ArrayList<>();
     for (SfMetric metric : SfMetric.values()) {
       if (metric.label().isPresent()) {
@@ -45,45 +52,44 @@ public final class TaskMetrics {
   /** Releases the claimed increments to other tasks, because Spark discards this task's metrics. */
   public void abort() {
     pool.telemetry().sqlTabDeltas().giveBack(claimed);
-    java.util.Arrays.fill(claimed, 0);
+    Arrays.fill(claimed, 0);
   }
 
-  /** Builds a pool's report outside any task. */
-  public static TaskReport report(LanePool pool) {
-    return new TaskMetrics(pool).report(List.of(), 0, 0, 0);
+  /**
+   * Sets the final values, because Spark last polls them before the commit. Never throws. On an
+   * unknown Spark version, the tab misses the counts of the commit.
+   */
+  public static void show(TaskContext context, CustomTaskMetric[] values) {
+    Map<String, Long> byType = new HashMap<>();
+    for (CustomTaskMetric value : values) {
+      for (CustomMetric metric : SfCustomMetrics.all()) {
+        if (metric.name().equals(value.name())) {
+          byType.put(CUSTOM + metric.getClass().getName(), value.value());
+        }
+      }
+    }
+    try {
+      for (Object accumulator : accumulators(context)) {
+        if (accumulator instanceof SQLMetric metric && byType.containsKey(metric.metricType())) {
+          metric.set(byType.get(metric.metricType()));
+        }
+      }
+    } catch (ReflectiveOperationException | LinkageError e) {
+      LOG.debug("Cannot update the SQL tab with the task's final counts.", e);
+    }
   }
 
-  /** Builds the report for the driver. */
-  public TaskReport report(List<TaskReport.Part> parts, long rows, long bytes, long rowsDropped) {
-    ExecutorId here = ExecutorId.here();
-    List<LaneReport> lanes = pool.reports();
-    return new TaskReport(
-        here.host(),
-        here.id(),
-        List.copyOf(parts),
-        rows,
-        bytes,
-        rowsDropped,
-        lanes,
-        pool.telemetry().adopted(),
-        pool.telemetry().driverDeltas().claim(pool.totals()),
-        pool.gauges(),
-        health(pool.worst()),
-        pool.telemetry().takeEvents());
-  }
-
-  private static String health(SenderState state) {
-    if (state == null || state.kind() == SenderState.Kind.OK) {
-      return "ok";
+  /** Uses reflection, because the signatures differ between Scala 2.12 and 2.13. */
+  private static Object[] accumulators(TaskContext context) throws ReflectiveOperationException {
+    Object sequence =
+        org.apache.spark.executor.TaskMetrics.class
+            .getMethod("accumulators")
+            .invoke(context.taskMetrics());
+    int length = (int) sequence.getClass().getMethod("length").invoke(sequence);
+    Object[] all = new Object[length];
+    for (int i = 0; i < length; i++) {
+      all[i] = sequence.getClass().getMethod("apply", int.class).invoke(sequence, i);
     }
-    StringBuilder text = new StringBuilder(state.kind().name().toLowerCase(java.util.Locale.ROOT));
-    text.append(" since ").append(state.since());
-    if (state.host() != null) {
-      text.append(", host ").append(state.host());
-    }
-    if (state.attempts() > 0) {
-      text.append(", ").append(state.attempts()).append(" attempts");
-    }
-    return state.cause() == null ? text.toString() : text + ": " + state.cause();
+    return all;
   }
 }

@@ -29,13 +29,13 @@ public final class TaskRows {
   static final int MAX_TABLES = 9_000;
 
   /** The maximum number of rows between checks of a block's size. */
-  private static final int MAX_UNLOOKED_ROWS = 4096;
+  private static final int MAX_UNCHECKED_ROWS = 4096;
 
   /** The approximate limit on dictionary growth between checks, in bytes. */
-  private static final long MAX_UNLOOKED_SYMBOL_BYTES = 16 << 10;
+  private static final long MAX_UNCHECKED_SYMBOL_BYTES = 16 << 10;
 
   /** The approximate limit on bytes buffered over all tables, unless a frame is larger. */
-  private static final long MAX_GATHERED_BYTES = 16 << 20;
+  private static final long MAX_BUFFERED_BYTES = 16 << 20;
 
   private final LaneSettings settings;
   private final Lane lane;
@@ -52,9 +52,9 @@ public final class TaskRows {
   private TableBuffer lastBuffer; // received the last row
 
   private long symbolBytes;
-  private boolean lanesSymbolsFull;
+  private boolean dictionaryFull;
   private long unpublished;
-  private long gathered; // bytes of unpublished rows, slightly overestimated
+  private long bufferedBytes; // bytes of unpublished rows, slightly overestimated
   private long publishedBytes;
   private long lastFsn = -1;
   private long ackWaitNanos;
@@ -63,11 +63,11 @@ public final class TaskRows {
   private static final class TableBuffer {
     final RowEncoder.Binding binding;
     final TableBlock block;
-    int lookAt = 1;
-    int lookedAt;
+    int nextCheckRow = 1;
+    int lastCheckRow;
     long firstRow;
     long lastRow;
-    long gathered;
+    long bufferedBytes;
 
     TableBuffer(RowEncoder.Binding binding) {
       this.binding = binding;
@@ -112,8 +112,8 @@ public final class TaskRows {
     }
     long bytes = buffer.block.rowBytes();
     buffer.block.endRow();
-    buffer.gathered += bytes;
-    gathered += bytes;
+    buffer.bufferedBytes += bytes;
+    bufferedBytes += bytes;
     if (buffer.block.rows() == 1) {
       buffer.firstRow = number;
     }
@@ -129,10 +129,10 @@ public final class TaskRows {
    *     servers have lowered their cap
    */
   public void publishDue() throws InterruptedException {
-    boolean large = only == null && gathered >= Math.max(frameBytes, MAX_GATHERED_BYTES);
+    boolean large = only == null && bufferedBytes >= Math.max(frameBytes, MAX_BUFFERED_BYTES);
     if (unpublished >= frameRows || large) {
       publishAll();
-    } else if (lastBuffer.block.rows() >= lastBuffer.lookAt) {
+    } else if (lastBuffer.block.rows() >= lastBuffer.nextCheckRow) {
       publishIfFull(lastBuffer, lastBuffer.block.rows());
     }
   }
@@ -152,13 +152,13 @@ public final class TaskRows {
       return;
     }
     long perRow = Math.max(1, bytes / rows);
-    long more = Math.min(MAX_UNLOOKED_ROWS, (frameBytes - bytes) / perRow / 2);
-    long symbolsPerRow = newSymbols / Math.max(1, rows - buffer.lookedAt);
+    long more = Math.min(MAX_UNCHECKED_ROWS, (frameBytes - bytes) / perRow / 2);
+    long symbolsPerRow = newSymbols / Math.max(1, rows - buffer.lastCheckRow);
     if (symbolsPerRow > 0) {
-      more = Math.min(more, MAX_UNLOOKED_SYMBOL_BYTES / symbolsPerRow);
+      more = Math.min(more, MAX_UNCHECKED_SYMBOL_BYTES / symbolsPerRow);
     }
-    buffer.lookedAt = rows;
-    buffer.lookAt = (int) (rows + Math.max(1, more));
+    buffer.lastCheckRow = rows;
+    buffer.nextCheckRow = (int) (rows + Math.max(1, more));
   }
 
   private TableBuffer byTable(InternalRow row) {
@@ -175,8 +175,8 @@ public final class TaskRows {
     if (byTable.size() >= MAX_TABLES) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          ("table_column names more than %s tables in one task; a connection takes %s, those"
-                  + " of earlier tasks included.")
+          ("table_column names more than %s tables in one task; the limit per connection is %s,"
+                  + " including the tables of earlier tasks.")
               .formatted(MAX_TABLES, CONNECTION_TABLES));
     }
     UTF8String copy = UTF8String.fromBytes(name.getBytes());
@@ -213,11 +213,11 @@ public final class TaskRows {
     }
     publishedBytes += bytes;
     unpublished = Math.max(0, unpublished - rows);
-    gathered -= buffer.gathered;
-    buffer.gathered = 0;
-    buffer.lookedAt = 0;
-    buffer.lookAt = 1;
-    lanesSymbolsFull |= sender.mustRetire();
+    bufferedBytes -= buffer.bufferedBytes;
+    buffer.bufferedBytes = 0;
+    buffer.lastCheckRow = 0;
+    buffer.nextCheckRow = 1;
+    dictionaryFull |= sender.mustRetire();
   }
 
   private long dictionaryBytes() {
@@ -229,7 +229,7 @@ public final class TaskRows {
    * #commit} first for the rows added so far.
    */
   public boolean wantsNewLane() {
-    return lanesSymbolsFull;
+    return dictionaryFull;
   }
 
   /** Bytes of all rows so far, as encoded. */
@@ -270,20 +270,19 @@ public final class TaskRows {
     return ackWaitNanos;
   }
 
-  /** The range of this task's rows in the frame that an error refers to. */
-  public String rangeOf(SfException e) {
+  /** A sentence that names the rows of the frame that failed the sender; empty if unknown. */
+  public String failedRows() {
     return sender
         .terminalError()
         .flatMap(error -> rowsByFrame.find(error.fromFsn()))
-        .map(
-            rows ->
-                " The frame is of rows %s to %s of %s, table '%s'."
-                    .formatted(
-                        rows.fromRow(),
-                        rows.toRow(),
-                        rows.task().equals(task) ? "this task" : "an earlier " + rows.task(),
-                        rows.table()))
+        .map(this::describe)
         .orElse("");
+  }
+
+  private String describe(RowRange rows) {
+    String writer = rows.task().equals(task) ? "this task" : "an earlier " + rows.task();
+    return " The frame holds rows %s to %s of %s, table '%s'."
+        .formatted(rows.fromRow(), rows.toRow(), writer, rows.table());
   }
 
   /** Whether the server is known to have acknowledged any of this task's frames. */

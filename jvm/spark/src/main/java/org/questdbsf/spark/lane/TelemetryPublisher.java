@@ -31,7 +31,7 @@ public final class TelemetryPublisher {
 
   /** Sends the remaining reports when the executor shuts down. */
   public static void disconnect() {
-    LanePools.pushAll();
+    LanePools.publishAll();
     ExecutorJvm.here().plugin = null;
   }
 
@@ -45,7 +45,7 @@ public final class TelemetryPublisher {
     PluginContext context = here.plugin;
     Consumer<TelemetryMessage> driver = DRIVER.equals(env.executorId()) ? here.ownDriver : null;
     if (driver != null) {
-      driver.accept(new TelemetryMessage(pool.telemetry().queryId(), TaskMetrics.report(pool)));
+      driver.accept(new TelemetryMessage(pool.telemetry().queryId(), pool.report()));
     } else if (context != null) {
       send(context, pool);
     }
@@ -53,13 +53,12 @@ public final class TelemetryPublisher {
 
   /** Sends a report. If that fails, its content goes into the next one. */
   static void send(PluginContext context, LanePool pool) {
-    TelemetryMessage message =
-        new TelemetryMessage(pool.telemetry().queryId(), TaskMetrics.report(pool));
+    TelemetryMessage message = new TelemetryMessage(pool.telemetry().queryId(), pool.report());
     try {
       context.send(message);
     } catch (IOException | RuntimeException e) {
       pool.telemetry().undelivered(message.report());
-      LOG.warn("The driver cannot be reached; it gets {} with the next report.", message, e);
+      LOG.warn("Cannot reach the driver; the next report will include {}.", message, e);
     }
   }
 }

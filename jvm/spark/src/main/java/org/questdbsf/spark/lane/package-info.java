@@ -4,12 +4,11 @@
  * <p>Reading order: {@link org.questdbsf.spark.lane.TaskRows} (writes a task's rows to a lane) with
  * {@code FrameRows} (which rows are in which frame); {@link org.questdbsf.spark.lane.LanePools},
  * {@link org.questdbsf.spark.lane.LanePool}, {@link org.questdbsf.spark.lane.Lane}; {@code
- * LaneOpener} with {@code LaneBudgetWait}, {@code AsyncLaneOpener} and {@code UpdateModeGuard};
- * {@code Adopter} (orphaned slots). Reporting: {@link org.questdbsf.spark.lane.TaskMetrics}, {@link
- * org.questdbsf.spark.lane.LaneTelemetry}, {@link org.questdbsf.spark.lane.TelemetryPublisher}, and
- * {@code CounterDeltas}, so that each increment is reported once. Dead letters: {@link
- * org.questdbsf.spark.lane.RowDeadLetters}, {@code FrameDeadLetters}, both over {@code
- * DeadLetterFiles}.
+ * LaneOpener}; {@code Adopter} (orphaned slots). Reporting: {@link
+ * org.questdbsf.spark.lane.TaskMetrics}, {@link org.questdbsf.spark.lane.LaneTelemetry}, {@link
+ * org.questdbsf.spark.lane.TelemetryPublisher}, and {@code CounterDeltas}, so that each increment
+ * is reported once. Dead letters: {@link org.questdbsf.spark.lane.RowDeadLetters} and {@code
+ * DeadLetterFile}.
  *
  * <p>Per-JVM state is in {@code ExecutorJvm}.
  *

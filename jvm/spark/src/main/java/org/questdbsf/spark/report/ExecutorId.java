@@ -1,5 +1,6 @@
 package org.questdbsf.spark.report;
 
+import java.io.Serializable;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import org.apache.spark.SparkEnv;
@@ -10,7 +11,7 @@ import org.apache.spark.SparkEnv;
  * @param host as Spark knows it
  * @param id Spark's executor id; "driver" in local mode, empty outside Spark
  */
-public record ExecutorId(String host, String id) {
+public record ExecutorId(String host, String id) implements Serializable {
   /** Returns the id of the current executor. */
   public static ExecutorId here() {
     SparkEnv env = SparkEnv.get();

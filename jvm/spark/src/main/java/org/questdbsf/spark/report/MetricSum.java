@@ -22,10 +22,10 @@ public final class MetricSum {
    * @param place a host, or the {@code sf_dir} on this host
    */
   public MetricSum add(String place, long one) {
-    if (metric.isOfHost()) {
+    if (metric.isPerHost()) {
       byPlace.merge(place, one, Math::max);
     } else {
-      value = metric.isHighest() ? Math.max(value, one) : value + one;
+      value = metric.aggregatesByMax() ? Math.max(value, one) : value + one;
     }
     return this;
   }

@@ -1,5 +1,7 @@
 package org.questdbsf.spark.report;
 
+import java.io.Serializable;
+
 /**
  * A range of a task's rows.
  *
@@ -8,7 +10,12 @@ package org.questdbsf.spark.report;
  * @param fromRow the first row's number in the task, from 1; 0 if unknown
  * @param toRow the last row's number
  */
-public record RowRange(TaskRef task, String table, long fromRow, long toRow) {
+public record RowRange(TaskRef task, String table, long fromRow, long toRow)
+    implements Serializable {
   /** Unknown rows: the frame is too old, or was written by another process. */
-  public static final RowRange UNKNOWN = new RowRange(new TaskRef(null, -1, -1), null, 0, 0);
+  public static final RowRange UNKNOWN = unknown(null);
+
+  static RowRange unknown(String queryId) {
+    return new RowRange(new TaskRef(queryId, -1, -1), null, 0, 0);
+  }
 }

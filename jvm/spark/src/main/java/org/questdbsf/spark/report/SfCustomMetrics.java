@@ -78,10 +78,10 @@ public final class SfCustomMetrics {
 
   private record Value(String name, long value) implements CustomTaskMetric {}
 
-  private abstract static class Shown implements CustomMetric {
+  private abstract static class TabMetric implements CustomMetric {
     private final SfMetric metric;
 
-    Shown(SfMetric metric) {
+    TabMetric(SfMetric metric) {
       this.metric = metric;
     }
 
@@ -108,91 +108,91 @@ public final class SfCustomMetrics {
   }
 
   /** {@link SfMetric#ROWS_WRITTEN}. */
-  public static final class RowsWritten extends Shown {
+  public static final class RowsWritten extends TabMetric {
     public RowsWritten() {
       super(SfMetric.ROWS_WRITTEN);
     }
   }
 
   /** {@link SfMetric#BYTES_WRITTEN}. */
-  public static final class BytesWritten extends Shown {
+  public static final class BytesWritten extends TabMetric {
     public BytesWritten() {
       super(SfMetric.BYTES_WRITTEN);
     }
   }
 
   /** {@link SfMetric#FRAMES_WRITTEN}. */
-  public static final class FramesWritten extends Shown {
+  public static final class FramesWritten extends TabMetric {
     public FramesWritten() {
       super(SfMetric.FRAMES_WRITTEN);
     }
   }
 
   /** {@link SfMetric#FRAMES_SENT}. */
-  public static final class FramesSent extends Shown {
+  public static final class FramesSent extends TabMetric {
     public FramesSent() {
       super(SfMetric.FRAMES_SENT);
     }
   }
 
   /** {@link SfMetric#FRAMES_ACKED}. */
-  public static final class FramesAcked extends Shown {
+  public static final class FramesAcked extends TabMetric {
     public FramesAcked() {
       super(SfMetric.FRAMES_ACKED);
     }
   }
 
   /** {@link SfMetric#ACK_WAIT_MILLIS}. */
-  public static final class AckWaitMillis extends Shown {
+  public static final class AckWaitMillis extends TabMetric {
     public AckWaitMillis() {
       super(SfMetric.ACK_WAIT_MILLIS);
     }
   }
 
   /** {@link SfMetric#FRAMES_REPLAYED}. */
-  public static final class FramesReplayed extends Shown {
+  public static final class FramesReplayed extends TabMetric {
     public FramesReplayed() {
       super(SfMetric.FRAMES_REPLAYED);
     }
   }
 
   /** {@link SfMetric#ACKS_REJECTED}. */
-  public static final class AcksRejected extends Shown {
+  public static final class AcksRejected extends TabMetric {
     public AcksRejected() {
       super(SfMetric.ACKS_REJECTED);
     }
   }
 
   /** {@link SfMetric#RECONNECT_ATTEMPTS}. */
-  public static final class ReconnectAttempts extends Shown {
+  public static final class ReconnectAttempts extends TabMetric {
     public ReconnectAttempts() {
       super(SfMetric.RECONNECT_ATTEMPTS);
     }
   }
 
   /** {@link SfMetric#RECONNECTS_SUCCEEDED}. */
-  public static final class ReconnectsSucceeded extends Shown {
+  public static final class ReconnectsSucceeded extends TabMetric {
     public ReconnectsSucceeded() {
       super(SfMetric.RECONNECTS_SUCCEEDED);
     }
   }
 
   /** {@link SfMetric#SERVER_ERRORS}. */
-  public static final class ServerErrors extends Shown {
+  public static final class ServerErrors extends TabMetric {
     public ServerErrors() {
       super(SfMetric.SERVER_ERRORS);
     }
   }
 
   /** {@link SfMetric#BACKPRESSURE_STALLS}. */
-  public static final class BackpressureStalls extends Shown {
+  public static final class BackpressureStalls extends TabMetric {
     public BackpressureStalls() {
       super(SfMetric.BACKPRESSURE_STALLS);
     }
   }
 
   /** {@link SfMetric#ROWS_DROPPED}. */
-  public static final class RowsDropped extends Shown {
+  public static final class RowsDropped extends TabMetric {
     public RowsDropped() {
       super(SfMetric.ROWS_DROPPED);
     }

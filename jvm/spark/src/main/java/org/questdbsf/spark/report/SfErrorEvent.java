@@ -4,6 +4,7 @@ import java.io.Serializable;
 import java.time.Instant;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.SfException;
+import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 
@@ -11,153 +12,148 @@ import org.questdbsf.runtime.EngineContext;
  * An error as handlers on the driver see it: a server refusal, a failed lane, or a row that cannot
  * be written.
  *
- * @param category name of the engine's {@link org.questdbsf.reject.Category}; for a row that cannot
- *     be written the name of its {@link org.questdbsf.error.ErrorCode}
- * @param policy name of the {@link Policy} that was applied
- * @param status status byte of the server's error frame, −1 for a client-side error
- * @param message the server's or the sink's error text
- * @param table the table, or null if it is not known
- * @param fromFsn first frame, −1 for none
- * @param toFsn last frame, −1 for none
- * @param fromRow first row by its number in the task, from 1; 0 if unknown
- * @param toRow last row
- * @param queryId Spark's id of the query that wrote the rows
- * @param batch their micro-batch, −1 in a batch write or if unknown
- * @param partition their partition, −1 if unknown
- * @param executorId Spark's id of the executor, "driver" in local mode
- * @param host the executor's host
- * @param slot directory of the slot, or the lane's name in memory
- * @param server {@code host:port}, or null if none was connected
- * @param at when it was noticed
- * @param deadLetter where a dropped frame is kept, or null
+ * @param category the name of the engine's {@link Category}; for an unwritable row or a slot that
+ *     cannot be opened, the name of the {@link org.questdbsf.error.ErrorCode}
+ * @param cause the error as the engine reported it; a {@code LOCAL_FAILURE} in those two cases
+ * @param slot directory of the slot, or the lane's name in memory; null for an unwritable row
+ * @param rows the affected rows and the task that wrote them
+ * @param executor where the error occurred
  */
 public record SfErrorEvent(
-    String category,
-    String policy,
-    int status,
-    String message,
-    String table,
-    long fromFsn,
-    long toFsn,
-    long fromRow,
-    long toRow,
-    String queryId,
-    long batch,
-    int partition,
-    String executorId,
-    String host,
-    String slot,
-    String server,
-    Instant at,
-    String deadLetter)
+    String category, SenderError cause, String slot, RowRange rows, ExecutorId executor)
     implements Serializable {
 
-  /** Converts a lane's engine error; an error about frames includes their rows. */
+  /** Wraps a lane's error; {@code queryId} applies if the rows are unknown. */
   public static SfErrorEvent of(SenderError error, String slot, RowRange rows, String queryId) {
-    boolean aboutFrames = error.toFsn() >= error.fromFsn();
-    RowRange known = aboutFrames ? rows : RowRange.UNKNOWN;
-    TaskRef task = known.task();
-    ExecutorId here = ExecutorId.here();
-    return new SfErrorEvent(
-        error.category().name(),
-        error.policy().name(),
-        error.status(),
-        error.message(),
-        error.table() == null ? known.table() : error.table(),
-        aboutFrames ? error.fromFsn() : -1,
-        aboutFrames ? error.toFsn() : -1,
-        known.fromRow(),
-        known.toRow(),
-        task.queryId() == null ? queryId : task.queryId(),
-        task.batch(),
-        task.partition(),
-        here.id(),
-        here.host(),
-        slot,
-        error.endpoint(),
-        error.at(),
-        error.deadLetter());
+    boolean known = hasFrames(error) && !rows.equals(RowRange.UNKNOWN);
+    RowRange affected = known ? rows : RowRange.unknown(queryId);
+    return new SfErrorEvent(error.category().name(), error, slot, affected, ExecutorId.here());
   }
 
-  /** Converts a failure to open a slot for draining; {@code givenUp} means no retry. */
+  /** Wraps a failure to open a slot for draining; {@code givenUp} means no retry. */
   public static SfErrorEvent of(SfException error, boolean givenUp, String slot, String queryId) {
-    ExecutorId here = ExecutorId.here();
-    return new SfErrorEvent(
-        error.code().name(),
-        (givenUp ? Policy.HALT : Policy.RETRY).name(),
-        -1,
-        error.detail(),
-        null,
-        -1,
-        -1,
-        0,
-        0,
-        queryId,
-        -1,
-        -1,
-        here.id(),
-        here.host(),
-        slot,
-        null,
-        EngineContext.shared().clock().now(),
-        null);
+    return local(error, givenUp ? Policy.HALT : Policy.RETRY, slot, RowRange.unknown(queryId));
   }
 
-  /** Converts a row error that fails its task. */
+  /** Wraps a row error that fails its task. */
   public static SfErrorEvent of(SfException error, TaskRef task, String table, long row) {
-    ExecutorId here = ExecutorId.here();
-    return new SfErrorEvent(
-        error.code().name(),
-        Policy.HALT.name(),
-        -1,
-        error.detail(),
-        table,
-        -1,
-        -1,
-        row,
-        row,
-        task.queryId(),
-        task.batch(),
-        task.partition(),
-        here.id(),
-        here.host(),
-        null,
-        null,
-        EngineContext.shared().clock().now(),
-        null);
+    return local(error, Policy.HALT, null, new RowRange(task, table, row, row));
+  }
+
+  private static SfErrorEvent local(SfException e, Policy policy, String slot, RowRange rows) {
+    Instant now = EngineContext.shared().clock().now();
+    SenderError cause =
+        new SenderError(
+            Category.LOCAL_FAILURE, policy, -1, -1, 0, -1, null, 0, e.detail(), null, now, null);
+    return new SfErrorEvent(e.code().name(), cause, slot, rows, ExecutorId.here());
+  }
+
+  private static boolean hasFrames(SenderError error) {
+    return error.toFsn() >= error.fromFsn();
+  }
+
+  public String policy() {
+    return cause.policy().name();
+  }
+
+  public int status() {
+    return cause.status();
+  }
+
+  public String message() {
+    return cause.message();
+  }
+
+  public String server() {
+    return cause.endpoint();
+  }
+
+  public Instant at() {
+    return cause.at();
+  }
+
+  public String deadLetter() {
+    return cause.deadLetter();
+  }
+
+  /** The table, or null if it is unknown. */
+  public String table() {
+    return cause.table() == null ? rows.table() : cause.table();
+  }
+
+  /** The first frame, −1 for none. */
+  public long fromFsn() {
+    return hasFrames(cause) ? cause.fromFsn() : -1;
+  }
+
+  public long toFsn() {
+    return hasFrames(cause) ? cause.toFsn() : -1;
+  }
+
+  /** The first row's number in its task, from 1; 0 if unknown. */
+  public long fromRow() {
+    return rows.fromRow();
+  }
+
+  public long toRow() {
+    return rows.toRow();
+  }
+
+  public String queryId() {
+    return rows.task().queryId();
+  }
+
+  /** The micro-batch; −1 in a batch write or if unknown. */
+  public long batch() {
+    return rows.task().batch();
+  }
+
+  /** The partition, −1 if unknown. */
+  public int partition() {
+    return rows.task().partition();
+  }
+
+  public String executorId() {
+    return executor.id();
+  }
+
+  public String host() {
+    return executor.host();
   }
 
   /** One line for a log. */
   public String describe() {
     StringBuilder text = new StringBuilder(160).append(category);
-    if (status >= 0) {
-      text.append(String.format(" (status 0x%02X)", status));
+    if (status() >= 0) {
+      text.append(String.format(" (status 0x%02X)", status()));
     }
-    if (fromFsn >= 0) {
-      text.append(fromFsn == toFsn ? ", frame " + fromFsn : ", frames " + fromFsn + ".." + toFsn);
+    if (fromFsn() >= 0) {
+      text.append(fromFsn() == toFsn() ? ", frame " : ", frames " + fromFsn() + "..");
+      text.append(toFsn());
     }
-    if (table != null) {
-      text.append(", table '").append(table).append('\'');
+    if (table() != null) {
+      text.append(", table '").append(table()).append('\'');
     }
-    if (fromRow > 0) {
-      text.append(", rows ").append(fromRow).append(" to ").append(toRow);
-      text.append(" of partition ").append(partition);
-      text.append(batch < 0 ? "" : " of batch " + batch);
+    if (fromRow() > 0) {
+      text.append(", rows ").append(fromRow()).append(" to ").append(toRow());
+      text.append(" of partition ").append(partition());
+      text.append(batch() < 0 ? "" : " of batch " + batch());
     }
-    if (server != null) {
-      text.append(", host ").append(server);
+    if (server() != null) {
+      text.append(", host ").append(server());
     }
-    text.append(", policy ").append(policy).append(": ").append(message);
-    return deadLetter == null ? text.toString() : text + " [kept in " + deadLetter + "]";
+    text.append(", policy ").append(policy()).append(": ").append(message());
+    return deadLetter() == null ? text.toString() : text + " [kept in " + deadLetter() + "]";
   }
 
-  void appendJson(JsonObject to) {
-    to.put("category", category).put("policy", policy).put("status", status);
-    to.put("message", message).put("table", table);
-    to.put("from_fsn", fromFsn).put("to_fsn", toFsn);
-    to.put("from_row", fromRow).put("to_row", toRow);
-    to.put("query_id", queryId).put("batch", batch).put("partition", partition);
-    to.put("executor", executorId).put("host", host).put("slot", slot).put("server", server);
-    to.put("at", at.toString()).put("dead_letter", deadLetter);
+  JsonObject json() {
+    JsonObject to = new JsonObject();
+    to.put("category", category).put("policy", policy()).put("status", status());
+    to.put("message", message()).put("table", table());
+    to.put("from_fsn", fromFsn()).put("to_fsn", toFsn());
+    to.put("from_row", fromRow()).put("to_row", toRow());
+    to.put("query_id", queryId()).put("batch", batch()).put("partition", partition());
+    to.put("executor", executorId()).put("host", host()).put("slot", slot).put("server", server());
+    return to.put("at", at().toString()).put("dead_letter", deadLetter());
   }
 }

@@ -2,6 +2,7 @@ package org.questdbsf.spark.report;
 
 import java.io.Serializable;
 import java.time.Instant;
+import java.util.Locale;
 import org.questdbsf.runtime.EngineContext;
 
 /**
@@ -67,15 +68,8 @@ public record SfEvent(
   /** Creates a DEAD_LETTER event from this executor. */
   public static SfEvent ofDeadLetters(String queryId, String message) {
     ExecutorId here = ExecutorId.here();
-    return new SfEvent(
-        Kind.DEAD_LETTER,
-        EngineContext.shared().clock().now(),
-        queryId,
-        here.id(),
-        here.host(),
-        message,
-        null,
-        null);
+    Instant at = EngineContext.shared().clock().now();
+    return new SfEvent(Kind.DEAD_LETTER, at, queryId, here.id(), here.host(), message, null, null);
   }
 
   public static SfEvent ofQuery(Kind kind, String queryId, String message) {
@@ -91,13 +85,11 @@ public record SfEvent(
   /** Returns the event as a JSON object with snake_case names. */
   public String toJson() {
     JsonObject json = new JsonObject();
-    json.put("kind", kind.name().toLowerCase(java.util.Locale.ROOT)).put("at", at.toString());
+    json.put("kind", kind.name().toLowerCase(Locale.ROOT)).put("at", at.toString());
     json.put("query_id", queryId).put("executor", executorId).put("host", host);
     json.put("message", message);
     if (error != null) {
-      JsonObject inner = new JsonObject();
-      error.appendJson(inner);
-      json.put("error", inner);
+      json.put("error", error.json());
     }
     if (write != null) {
       json.put("write", write.json());

@@ -9,10 +9,7 @@ import java.util.Optional;
  */
 public enum SfMetric {
   ROWS_WRITTEN(
-      "rows",
-      Kind.COUNTER,
-      "rows written",
-      "Rows that tasks handed over, those that Spark sent again included."),
+      "rows", Kind.COUNTER, "rows written", "Rows that tasks wrote, including Spark's retries."),
   BYTES_WRITTEN("bytes", Kind.COUNTER, "bytes written", "Bytes of those rows as encoded."),
   FRAMES_WRITTEN("frames", Kind.COUNTER, "frames written", "Frames put into rings."),
   FRAMES_SENT("frames", Kind.COUNTER, "frames sent", "Frames sent for the first time."),
@@ -22,15 +19,14 @@ public enum SfMetric {
       "milliseconds",
       Kind.COUNTER,
       "time waiting for acknowledgements",
-      "Time that tasks waited for the acknowledgement of their rows before they committed, all"
-          + " tasks together."),
+      "Total time that tasks waited for acknowledgements before committing."),
   FRAMES_REPLAYED(
       "frames", Kind.COUNTER, "frames sent again", "Frames sent again after a reconnect."),
   FRAMES_MISSING(
       "frames",
       Kind.COUNTER,
-      "Frames that slots lacked when they were opened (a power cut, another client): nobody knows"
-          + " whether they arrived; an event names them."),
+      "Frames missing from slots at recovery (a power cut, another client). They may or may not"
+          + " have arrived; an event lists them."),
   ACKS_REJECTED(
       "acknowledgements",
       Kind.COUNTER,
@@ -41,21 +37,22 @@ public enum SfMetric {
       "attempts",
       Kind.COUNTER,
       "attempts to reconnect",
-      "Attempts to connect again, failed ones included: all but a lane's first, and those that only"
-          + " start a new symbol dictionary."),
+      "Reconnect attempts, including failed ones. Excludes a lane's first attempt and reconnects"
+          + " that only start a new symbol dictionary."),
   RECONNECTS_SUCCEEDED(
       "connections",
       Kind.COUNTER,
       "reconnected",
-      "Connections made after one was lost; not those that only start a new symbol dictionary."),
+      "Connections made after one was lost. Excludes those that only start a new symbol"
+          + " dictionary."),
   SERVER_ERRORS(
       "errors", Kind.COUNTER, "frames refused by the server", "Frames that the server refused."),
   ERROR_NOTIFICATIONS_DELIVERED(
       "notifications",
       Kind.COUNTER,
-      "Errors given to handlers on the driver, or to its log where there is no handler."),
+      "Errors delivered to handlers on the driver, or to its log if there is no handler."),
   ERROR_NOTIFICATIONS_DROPPED(
-      "notifications", Kind.COUNTER, "Errors that a full queue on the way to a handler lost."),
+      "notifications", Kind.COUNTER, "Errors that reached no handler because a queue was full."),
   BACKPRESSURE_STALLS(
       "stalls", Kind.COUNTER, "waits for room", "Times that a full ring made a task wait."),
   ROWS_DROPPED(
@@ -65,28 +62,24 @@ public enum SfMetric {
       "Rows that went to dead_letter_dir instead of the table."),
   UNACKED_FRAMES("frames", Kind.GAUGE, "Frames that wait for acknowledgement."),
   UNACKED_BYTES("bytes", Kind.GAUGE, "Bytes of frames that wait for acknowledgement."),
-  OLDEST_UNACKED_MILLIS("milliseconds", Kind.GAUGE, "Age of the oldest frame that waits."),
+  OLDEST_UNACKED_MILLIS("milliseconds", Kind.GAUGE, "Age of the oldest unacknowledged frame."),
   UNDELIVERED_ROWS(
       "rows",
       Kind.GAUGE,
-      "Rows committed with commit_on=store and not yet acknowledged, as far as tasks have said."),
-  FAILED_SLOTS("slots", Kind.GAUGE, "Slots that were given up and wait for an operator (.failed)."),
-  STRANDED_SLOTS(
-      "slots", Kind.GAUGE, "Slots with rows for another server, or that do not say for which."),
+      "Rows committed with commit_on=store and not yet acknowledged, as of the last report."),
+  FAILED_SLOTS("slots", Kind.GAUGE, "Slots marked .failed, which need an operator."),
+  STRANDED_SLOTS("slots", Kind.GAUGE, "Slots with rows for a different or unknown server."),
   SUSPENDED_TABLES(
       "tables",
       Kind.GAUGE,
       "Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME"
-          + " WAL; as of the last look, made while rows flow."),
+          + " WAL. Checked only while rows are being sent."),
   DRAINERS_ACTIVE("drainers", Kind.GAUGE, "Adopted slots that are being sent."),
-  DRAINERS_SUCCEEDED("drainers", Kind.COUNTER, "Adopted slots sent to the end."),
-  DRAINERS_FAILED("drainers", Kind.COUNTER, "Adopted slots that were given up."),
-  ACK_LATENCY_P50_MILLIS(
-      "milliseconds", Kind.GAUGE, "Time within which half of the frames were acknowledged."),
-  ACK_LATENCY_P99_MILLIS(
-      "milliseconds", Kind.GAUGE, "Time within which 99 of 100 frames were acknowledged."),
-  ACK_LATENCY_MAX_MILLIS(
-      "milliseconds", Kind.GAUGE, "Time within which every frame was acknowledged.");
+  DRAINERS_SUCCEEDED("drainers", Kind.COUNTER, "Adopted slots that were fully drained."),
+  DRAINERS_FAILED("drainers", Kind.COUNTER, "Adopted slots that were marked .failed."),
+  ACK_LATENCY_P50_MILLIS("milliseconds", Kind.GAUGE, "Median acknowledgement latency."),
+  ACK_LATENCY_P99_MILLIS("milliseconds", Kind.GAUGE, "99th percentile of ack latency."),
+  ACK_LATENCY_MAX_MILLIS("milliseconds", Kind.GAUGE, "Maximum acknowledgement latency.");
 
   /** Counters only grow within a query run; gauges show the current state. */
   public enum Kind {
@@ -126,12 +119,12 @@ public enum SfMetric {
   }
 
   /** Whether values aggregate by maximum rather than by sum. */
-  boolean isHighest() {
+  boolean aggregatesByMax() {
     return kind == Kind.GAUGE && unit.equals("milliseconds") || this == SUSPENDED_TABLES;
   }
 
   /** Whether all executors of a host count the same slots in {@code sf_dir}. */
-  boolean isOfHost() {
+  boolean isPerHost() {
     return this == FAILED_SLOTS || this == STRANDED_SLOTS;
   }
 

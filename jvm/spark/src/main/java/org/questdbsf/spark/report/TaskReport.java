@@ -6,12 +6,8 @@ import java.util.List;
 /**
  * A task's report to the driver at commit. Reports between commits have no rows.
  *
- * @param host the executor's host
- * @param executorId Spark's id of the executor
- * @param parts the rows by lane, in the order of writing; empty for a task without rows
- * @param rows total rows written
- * @param bytes their bytes as encoded
- * @param rowsDropped rows written to the dead letters instead
+ * @param executor the sender of the report
+ * @param output what the task wrote
  * @param lanes the progress of each lane in the executor's pool
  * @param adopted orphaned slots that the executor has fully drained
  * @param counted counter increments since the last report, by ordinal of {@link SfMetric}
@@ -20,12 +16,8 @@ import java.util.List;
  * @param events errors and other events since the last report
  */
 public record TaskReport(
-    String host,
-    String executorId,
-    List<Part> parts,
-    long rows,
-    long bytes,
-    long rowsDropped,
+    ExecutorId executor,
+    Output output,
     List<LaneReport> lanes,
     List<LaneReport> adopted,
     long[] counted,
@@ -33,6 +25,33 @@ public record TaskReport(
     String health,
     List<SfEvent> events)
     implements Serializable {
+
+  /**
+   * What a task wrote.
+   *
+   * @param parts the rows by lane, in the order of writing
+   * @param bytes the encoded size of the rows
+   * @param rowsDropped rows written to the dead letters instead
+   */
+  public record Output(List<Part> parts, long rows, long bytes, long rowsDropped)
+      implements Serializable {
+    public static final Output NONE = new Output(List.of(), 0, 0, 0);
+  }
+
+  /**
+   * A lane's progress at the time of a report.
+   *
+   * @param slot directory of the slot, or the lane's name in memory
+   * @param incarnation distinguishes successive lanes on the same slot
+   * @param publishedFsn newest frame in the ring, −1 for none
+   * @param ackedFsn newest acknowledged frame, −1 for none
+   */
+  public record LaneReport(String slot, long incarnation, long publishedFsn, long ackedFsn)
+      implements Serializable {
+    public long unackedFrames() {
+      return publishedFsn - ackedFsn;
+    }
+  }
 
   /**
    * The rows that a task wrote to one lane. A task switches lanes if one has too many symbols.
@@ -46,6 +65,7 @@ public record TaskReport(
 
   @Override
   public String toString() {
-    return "TaskReport[" + rows + " rows, " + host + ", executor " + executorId + "]";
+    return "TaskReport[%s rows, %s, executor %s]"
+        .formatted(output.rows(), executor.host(), executor.id());
   }
 }

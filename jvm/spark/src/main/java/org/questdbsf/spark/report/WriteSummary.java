@@ -33,14 +33,9 @@ public record WriteSummary(
 
   /** Describes the write, as in {@code 1,000 rows, 16.2 KiB in 0.842 s, 1,187 rows/s}. */
   public String describe() {
-    return Amounts.count(rows)
-        + " rows, "
-        + Amounts.bytes(bytes)
-        + " in "
-        + Amounts.seconds(millis)
-        + ", "
-        + Amounts.count(rows * MILLIS / Math.max(1, millis))
-        + " rows/s"
+    String rate = Amounts.count(rows * MILLIS / Math.max(1, millis));
+    return "%s rows, %s in %s, %s rows/s"
+            .formatted(Amounts.count(rows), Amounts.bytes(bytes), Amounts.seconds(millis), rate)
         + (rowsDropped == 0 ? "" : "; " + Amounts.count(rowsDropped) + " rows in dead letters");
   }
 

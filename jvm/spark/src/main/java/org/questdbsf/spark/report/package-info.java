@@ -4,12 +4,11 @@
  *
  * <p>Reading order: {@link org.questdbsf.spark.report.SfMetric} (the table of metrics) with {@link
  * org.questdbsf.spark.report.MetricSum}; {@link org.questdbsf.spark.report.ExecutorId}; {@link
- * org.questdbsf.spark.report.TaskReport} with {@link org.questdbsf.spark.report.LaneReport}; {@link
- * org.questdbsf.spark.report.SfEvent} with {@link org.questdbsf.spark.report.SfErrorEvent} and
- * {@link org.questdbsf.spark.report.WriteSummary}; {@link org.questdbsf.spark.report.Amounts};
- * {@link org.questdbsf.spark.report.TelemetryMessage} (a report outside of a commit); {@link
- * org.questdbsf.spark.report.SfCustomMetrics} and {@link org.questdbsf.spark.report.SqlTab} for
- * Spark's SQL tab; {@link org.questdbsf.spark.report.SqlState} for errors.
+ * org.questdbsf.spark.report.TaskReport}; {@link org.questdbsf.spark.report.SfEvent} with {@link
+ * org.questdbsf.spark.report.SfErrorEvent} and {@link org.questdbsf.spark.report.WriteSummary};
+ * {@link org.questdbsf.spark.report.Amounts}; {@link org.questdbsf.spark.report.TelemetryMessage}
+ * (a report outside of a commit); {@link org.questdbsf.spark.report.SfCustomMetrics} for Spark's
+ * SQL tab.
  *
  * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this room
  * depends on neither.

@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.lane.Lane;
-import org.questdbsf.spark.report.LaneReport;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 
 /** What the driver shows of several executors, which come and go. */
 class DriverLedgerTest {
@@ -27,12 +28,8 @@ class DriverLedgerTest {
     long[] gauges = new long[METRICS];
     gauges[gauge.ordinal()] = value;
     return new TaskReport(
-        host,
-        executor,
-        parts,
-        0,
-        0,
-        0,
+        new ExecutorId(host, executor),
+        new TaskReport.Output(parts, 0, 0, 0),
         List.of(),
         adopted,
         new long[METRICS],
@@ -54,10 +51,10 @@ class DriverLedgerTest {
   void anAdoptedSlotHoldsNothingBackWhoeverAdoptedIt() {
     long filled = Lane.nextIncarnation();
     List<TaskReport.Part> parts = List.of(new TaskReport.Part("/sf/a", filled, 9, 100));
-    ledger.take(report("h", "2", "ok", SfMetric.UNACKED_FRAMES, 0, parts, List.of()));
+    ledger.merge(report("h", "2", "ok", SfMetric.UNACKED_FRAMES, 0, parts, List.of()));
     assertEquals(100, ledger.undeliveredRows());
-    List<LaneReport> adopted = List.of(new LaneReport("/sf/a", Lane.nextIncarnation(), 9, 9, 0, 0));
-    ledger.take(report("h", "1", "ok", SfMetric.UNACKED_FRAMES, 0, List.of(), adopted));
+    List<LaneReport> adopted = List.of(new LaneReport("/sf/a", Lane.nextIncarnation(), 9, 9));
+    ledger.merge(report("h", "1", "ok", SfMetric.UNACKED_FRAMES, 0, List.of(), adopted));
     assertEquals(0, ledger.undeliveredRows());
   }
 
@@ -75,31 +72,31 @@ class DriverLedgerTest {
   @Test
   void aSlotThatTwoExecutorsOfAHostSeeCountsOnce() {
     for (SfMetric metric : List.of(SfMetric.FAILED_SLOTS, SfMetric.STRANDED_SLOTS)) {
-      ledger.take(said("one", "1", metric, 2));
-      ledger.take(said("one", "2", metric, 2));
-      ledger.take(said("two", "3", metric, 1));
+      ledger.merge(said("one", "1", metric, 2));
+      ledger.merge(said("one", "2", metric, 2));
+      ledger.merge(said("two", "3", metric, 1));
       assertEquals(3, ledger.value(metric));
     }
-    ledger.take(said("one", "1", SfMetric.UNACKED_FRAMES, 2));
-    ledger.take(said("one", "2", SfMetric.UNACKED_FRAMES, 2));
+    ledger.merge(said("one", "1", SfMetric.UNACKED_FRAMES, 2));
+    ledger.merge(said("one", "2", SfMetric.UNACKED_FRAMES, 2));
     assertEquals(4, ledger.value(SfMetric.UNACKED_FRAMES), "lanes are each executor's own");
   }
 
   @Test
   void theWorstExecutorTellsTheHealth() {
     assertEquals("ok", ledger.health());
-    ledger.take(healthy("1", "unanswered since 12:00"));
-    ledger.take(healthy("2", "failed since 12:01"));
-    ledger.take(healthy("3", "reconnecting since 12:02"));
-    ledger.take(healthy("4", "ok"));
+    ledger.merge(healthy("1", "unanswered since 12:00"));
+    ledger.merge(healthy("2", "failed since 12:01"));
+    ledger.merge(healthy("3", "reconnecting since 12:02"));
+    ledger.merge(healthy("4", "ok"));
     assertEquals("failed since 12:01 (executor 2)", ledger.health());
   }
 
   @Test
   void anExecutorThatIsGoneLeavesItsCountersOnly() {
-    ledger.take(healthy("1", "reconnecting since 12:02"));
-    ledger.take(healthy("2", "ok"));
-    ledger.gone("1");
+    ledger.merge(healthy("1", "reconnecting since 12:02"));
+    ledger.merge(healthy("2", "ok"));
+    ledger.executorRemoved("1");
     assertEquals("ok", ledger.health());
     assertEquals(1, ledger.value(SfMetric.UNACKED_FRAMES));
   }

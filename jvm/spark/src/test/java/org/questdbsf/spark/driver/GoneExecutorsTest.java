@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.spark.TestSpark;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
@@ -22,12 +23,8 @@ class GoneExecutorsTest {
     long[] counted = new long[SfMetric.values().length];
     counted[SfMetric.FRAMES_SENT.ordinal()] = 4;
     return new TaskReport(
-        "h",
-        executor,
-        List.of(),
-        0,
-        0,
-        0,
+        new ExecutorId("h", executor),
+        TaskReport.Output.NONE,
         List.of(),
         List.of(),
         counted,
@@ -46,21 +43,21 @@ class GoneExecutorsTest {
 
   @Test
   void sparkSaysWhichExecutorIsGone() throws Exception {
-    GoneExecutors.listen(TestSpark.SESSION.sparkContext());
-    GoneExecutors.listen(TestSpark.SESSION.sparkContext());
+    QueryRegistry.listenForRemovedExecutors(TestSpark.SESSION.sparkContext());
+    QueryRegistry.listenForRemovedExecutors(TestSpark.SESSION.sparkContext());
     Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
     QueryRun run = new QueryRun(SfOptions.of(options), () -> {});
     QueryRegistry.begin("with executors", run);
     DriverLedger ledger = run.ledger();
-    ledger.take(unhealthy("8"));
-    ledger.take(unhealthy("9"));
+    ledger.merge(unhealthy("8"));
+    ledger.merge(unhealthy("9"));
     removed("8");
     assertTrue(ledger.health().endsWith("(executor 9)"), ledger::health);
     removed("9");
     assertEquals("ok", ledger.health());
     assertEquals(0, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
     assertEquals(8, ledger.value(SfMetric.FRAMES_SENT), "what it counted stays");
-    ledger.take(unhealthy("9"));
+    ledger.merge(unhealthy("9"));
     assertEquals("ok", ledger.health(), "a task that it finished may be committed later");
     assertEquals(0, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
     assertEquals(12, ledger.value(SfMetric.FRAMES_SENT));

@@ -39,7 +39,7 @@ class QueryEndListenerTest {
 
   @Test
   void ofATraceTheSinksErrorIsToldElseTheInnermost() {
-    String trace = QueryEndListener.trace(json("\"" + TRACE + "\""));
+    String trace = FailureCause.trace(json("\"" + TRACE + "\""));
     assertEquals("TABLE_MISSING: table 't' is not there", FailureCause.of(trace));
     assertEquals(
         "java.io.IOException: below",
@@ -53,12 +53,12 @@ class QueryEndListenerTest {
   @ParameterizedTest
   @ValueSource(strings = {"{}", "{\"exception\":null}", "{\"exception\":\"\"}"})
   void withoutAnExceptionItWasStopped(String json) {
-    assertEquals("", QueryEndListener.trace(json));
+    assertEquals("", FailureCause.trace(json));
   }
 
   @Test
   void whatCannotBeReadIsSaid() {
-    assertTrue(QueryEndListener.trace("no JSON").startsWith("ended for a reason"));
+    assertTrue(FailureCause.trace("no JSON").startsWith("ended for a reason"));
   }
 
   private static String end(String table, Runner runner) throws Exception {

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.report.LaneReport;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 
 /** Which queries the driver can be asked about. */
 class QueryRegistryTest {
@@ -27,23 +28,30 @@ class QueryRegistryTest {
 
   private static TaskReport report(long ackedFsn, TaskReport.Part... parts) {
     long[] none = new long[SfMetric.values().length];
-    List<LaneReport> lanes = List.of(new LaneReport("slot", 1, 9, ackedFsn, 0, 0));
+    List<LaneReport> lanes = List.of(new LaneReport("slot", 1, 9, ackedFsn));
     return new TaskReport(
-        "h", "1", List.of(parts), 0, 0, 0, lanes, List.of(), none, none, "ok", List.of());
+        new ExecutorId("h", "1"),
+        new TaskReport.Output(List.of(parts), 0, 0, 0),
+        lanes,
+        List.of(),
+        none,
+        none,
+        "ok",
+        List.of());
   }
 
   @Test
   void aRestartedStreamKeepsItsBacklog() {
     DriverLedger first = beginStoring("restarted");
     // Tasks are committed in the order of their partitions, not of their frames.
-    first.take(
+    first.merge(
         report(-1, new TaskReport.Part("slot", 1, 9, 30), new TaskReport.Part("slot", 1, 4, 7)));
     QueryRegistry.end("restarted", first, "stopped");
     DriverLedger second = beginStoring("restarted");
     assertEquals(37, second.undeliveredRows());
-    second.take(report(4));
+    second.merge(report(4));
     assertEquals(30, second.undeliveredRows());
-    second.take(report(9));
+    second.merge(report(9));
     assertEquals(0, second.undeliveredRows());
     QueryRegistry.end("restarted", second, "stopped");
   }
@@ -69,13 +77,19 @@ class QueryRegistryTest {
     Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
     for (int n = 0; n < 300; n++) {
       QueryRun run = new QueryRun(SfOptions.of(options), () -> {});
-      run.isOf("stream");
+      run.setStreamId("stream");
       QueryRegistry.begin("write " + n, run);
       long[] none = new long[SfMetric.values().length];
       run.ledger()
-          .take(
+          .merge(
               new TaskReport(
-                  "h", "1", List.of(), 10, 100, 0, List.of(), List.of(), none, none, "ok",
+                  new ExecutorId("h", "1"),
+                  new TaskReport.Output(List.of(), 10, 100, 0),
+                  List.of(),
+                  List.of(),
+                  none,
+                  none,
+                  "ok",
                   List.of()));
       QueryRegistry.end("write " + n, run.ledger(), "committed");
     }

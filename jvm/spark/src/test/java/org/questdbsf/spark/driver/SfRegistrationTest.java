@@ -115,9 +115,9 @@ class SfRegistrationTest {
   void errorsOnlyMeansErrorsOnly() {
     SfRegistration registration = new SfRegistration(event -> {}, true, "app", CAPACITY);
     assertFalse(registration.wants(event(1)));
-    assertTrue(registration.isOf("app"));
-    assertFalse(registration.isOf("other"));
-    assertFalse(registration.isOf(null));
+    assertTrue(registration.belongsTo("app"));
+    assertFalse(registration.belongsTo("other"));
+    assertFalse(registration.belongsTo(null));
   }
 
   @Test

@@ -64,7 +64,7 @@ class DeadLetterFilesTest {
     SenderError error =
         new SenderError(
             Category.WRITE_ERROR, Policy.DROP, 9, 0, 0, 0, "t", 1, "no", "h", Instant.EPOCH, null);
-    new FrameDeadLetters(dir.toString(), "query").store("slot", 0, new byte[] {1}, error);
+    DeadLetterFile.frameSink(dir.toString(), "query").store("slot", 0, new byte[] {1}, error);
     assertOwnersOnly(dir);
   }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
@@ -28,20 +29,27 @@ class LaneTelemetryTest {
 
   private static TaskReport report(List<SfEvent> events, long[] counted) {
     return new TaskReport(
-        "h", "1", List.of(), 0, 0, 0, List.of(), List.of(), counted, counted, "ok", events);
+        new ExecutorId("h", "1"),
+        TaskReport.Output.NONE,
+        List.of(),
+        List.of(),
+        counted,
+        counted,
+        "ok",
+        events);
   }
 
   @Test
   void eventsAreTakenOnceOldestFirst() {
-    telemetry.note(Pools.event("one"));
-    telemetry.note(Pools.event("two"));
+    telemetry.enqueue(Pools.event("one"));
+    telemetry.enqueue(Pools.event("two"));
     assertEquals(List.of("one", "two"), messages(telemetry.takeEvents()));
     assertEquals(List.of(), telemetry.takeEvents());
   }
 
   @Test
   void whereThereAreTooManyEventsTheOldestGoesAndIsCounted() {
-    IntStream.range(0, 300).forEach(n -> telemetry.note(Pools.event("event " + n)));
+    IntStream.range(0, 300).forEach(n -> telemetry.enqueue(Pools.event("event " + n)));
     assertEquals(44, total(telemetry, SfMetric.ERROR_NOTIFICATIONS_DROPPED));
     List<SfEvent> taken = telemetry.takeEvents();
     assertEquals(256, taken.size());
@@ -53,9 +61,9 @@ class LaneTelemetryTest {
   void aReportThatDidNotReachTheDriverIsPartOfTheNext() {
     long[] totals = new long[SfMetric.values().length];
     totals[SfMetric.FRAMES_SENT.ordinal()] = 7;
-    telemetry.note(Pools.event("one"));
+    telemetry.enqueue(Pools.event("one"));
     TaskReport lost = report(telemetry.takeEvents(), telemetry.driverDeltas().claim(totals));
-    telemetry.note(Pools.event("two"));
+    telemetry.enqueue(Pools.event("two"));
     telemetry.undelivered(lost);
     assertEquals(7, telemetry.driverDeltas().claim(totals)[SfMetric.FRAMES_SENT.ordinal()]);
     assertEquals(List.of("one", "two"), messages(telemetry.takeEvents()));
@@ -66,7 +74,7 @@ class LaneTelemetryTest {
   void reportsThatComeBackForEverAreBounded() {
     long[] nothing = new long[SfMetric.values().length];
     for (int n = 0; n < 300; n++) {
-      telemetry.note(Pools.event("event " + n));
+      telemetry.enqueue(Pools.event("event " + n));
       telemetry.undelivered(report(telemetry.takeEvents(), nothing));
     }
     assertEquals(44, total(telemetry, SfMetric.ERROR_NOTIFICATIONS_DROPPED));
@@ -95,7 +103,7 @@ class LaneTelemetryTest {
   @Test
   void newsAreOldWhenNothingWaitsAndNoLaneLeftLately() throws Exception {
     assertTrue(telemetry.isQuiet());
-    telemetry.note(Pools.event("one"));
+    telemetry.enqueue(Pools.event("one"));
     assertFalse(telemetry.isQuiet());
     telemetry.takeEvents();
     assertTrue(telemetry.isQuiet());
@@ -110,10 +118,10 @@ class LaneTelemetryTest {
     assertEquals("first", telemetry.queryId());
     telemetry.usedBy("second");
     assertEquals("second", telemetry.queryId());
-    telemetry.committed(5, 100);
-    telemetry.committed(6, 10);
-    assertEquals(11, telemetry.rows());
-    assertEquals(110, telemetry.bytes());
+    telemetry.committed(new TaskReport.Output(List.of(), 5, 100, 0));
+    telemetry.committed(new TaskReport.Output(List.of(), 6, 10, 0));
+    assertEquals(11, telemetry.committed(SfMetric.ROWS_WRITTEN));
+    assertEquals(110, telemetry.committed(SfMetric.BYTES_WRITTEN));
     assertNull(telemetry.worst(List.of()));
   }
 }

@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.spark.TestSpark;
 import org.questdbsf.spark.driver.DriverLedger;
-import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 
 /** What tasks of one pool report: everything once, whichever of them asks first. */
 @Timeout(300)
@@ -89,10 +89,12 @@ class TaskMetricsTest {
   @Test
   void theDriverIsToldOnceAndApartFromTheSqlTab() {
     tab(first, 5, 0);
-    TaskReport said = first.report(List.of(), 5, 50, 1);
+    TaskReport said = loan.pool().report(new TaskReport.Output(List.of(), 5, 50, 1));
     assertEquals(1, counted(said, SfMetric.FRAMES_WRITTEN));
-    assertEquals(List.of(5L, 50L, 1L), List.of(said.rows(), said.bytes(), said.rowsDropped()));
-    assertEquals(0, counted(second.report(List.of(), 0, 0, 0), SfMetric.FRAMES_WRITTEN));
+    assertEquals(
+        List.of(5L, 50L, 1L),
+        List.of(said.output().rows(), said.output().bytes(), said.output().rowsDropped()));
+    assertEquals(0, counted(loan.pool().report(TaskReport.Output.NONE), SfMetric.FRAMES_WRITTEN));
     assertEquals(1, said.gauges()[SfMetric.UNACKED_FRAMES.ordinal()]);
     LaneReport lane = said.lanes().get(0);
     assertEquals(loan.lane().slot(), lane.slot());
@@ -102,14 +104,14 @@ class TaskMetricsTest {
   @Test
   void healthNamesTheServerThatIsAwayAndTheAttempts() throws Exception {
     TestSpark.await(
-        () -> "a failed attempt in " + TaskMetrics.report(loan.pool()).health(),
-        () -> TaskMetrics.report(loan.pool()).health().contains("attempts"));
-    String health = TaskMetrics.report(loan.pool()).health();
+        () -> "a failed attempt in " + loan.pool().report().health(),
+        () -> loan.pool().report().health().contains("attempts"));
+    String health = loan.pool().report().health();
     assertTrue(
         health.matches("(connecting|reconnecting) since .*Z, host 127\\.0\\.0\\.1:1, .*: .*"),
         health);
     DriverLedger ledger = new DriverLedger(false);
-    ledger.take(TaskMetrics.report(loan.pool()));
+    ledger.merge(loan.pool().report());
     assertFalse(ledger.health().equals("ok"), "the driver reads the same words");
   }
 
@@ -117,11 +119,11 @@ class TaskMetricsTest {
   void withoutALaneAllIsWell() throws Exception {
     LanePools.Loan gone = Pools.borrow(Pools.settings(Pools.NOWHERE));
     gone.pool().discard(gone.lane());
-    TaskReport said = TaskMetrics.report(gone.pool());
+    TaskReport said = gone.pool().report();
     assertEquals("ok", said.health());
     assertEquals(1, said.lanes().size(), "how the lane that left ended");
     assertEquals(
-        "TaskReport[0 rows, " + said.host() + ", executor " + said.executorId() + "]",
+        "TaskReport[0 rows, " + said.executor().host() + ", executor " + said.executor().id() + "]",
         said.toString());
   }
 }

@@ -73,7 +73,7 @@ class TelemetryPublisherTest {
     BlockingQueue<String> heard = new LinkedBlockingQueue<>();
     try (SfRegistration registered =
         SfHandlers.add(event -> heard.add(event.message()), false, 64)) {
-      loan.pool().telemetry().note(Pools.event("of a forgotten query"));
+      loan.pool().telemetry().enqueue(Pools.event("of a forgotten query"));
       TelemetryPublisher.publish(loan.pool());
       for (String message = heard.poll(60, TimeUnit.SECONDS);
           !"of a forgotten query".equals(message);
@@ -107,7 +107,7 @@ class TelemetryPublisherTest {
     AtomicReference<Exception> failure = new AtomicReference<>();
     PluginContext context = driver(received, failure);
     Pools.publishRow(loan.lane());
-    loan.pool().telemetry().note(Pools.event("one"));
+    loan.pool().telemetry().enqueue(Pools.event("one"));
     for (Exception away : List.of(new IOException("away"), new IllegalStateException("stopped"))) {
       failure.set(away);
       TelemetryPublisher.send(context, loan.pool());
@@ -125,7 +125,7 @@ class TelemetryPublisherTest {
   @Test
   void newsAreSerializable() throws Exception {
     Pools.publishRow(loan.lane());
-    loan.pool().telemetry().note(Pools.event("one"));
+    loan.pool().telemetry().enqueue(Pools.event("one"));
     List<Object> received = new ArrayList<>();
     TelemetryPublisher.send(driver(received, new AtomicReference<>()), loan.pool());
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -18,7 +18,7 @@ class MetricSumTest {
   })
   void eachMetricInItsWay(SfMetric metric, long together) {
     MetricSum sum = new MetricSum(metric).add("/a", 2).add("/a", 3);
-    long other = metric.isOfHost() ? 2 : 1;
+    long other = metric.isPerHost() ? 2 : 1;
     assertEquals(together, sum.add("/b", other).value());
   }
 }

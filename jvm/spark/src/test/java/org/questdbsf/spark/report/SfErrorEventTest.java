@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Instant;
 import java.util.TreeSet;
+import org.apache.commons.lang3.SerializationUtils;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
@@ -94,6 +95,18 @@ class SfErrorEventTest {
     assertEquals("/letters/f", inner.path("dead_letter").asText());
     TreeSet<String> names = new TreeSet<>();
     inner.fieldNames().forEachRemaining(names::add);
-    assertEquals(SfErrorEvent.class.getRecordComponents().length, names.size(), names.toString());
+    assertEquals(
+        "at batch category dead_letter executor from_fsn from_row host message partition policy"
+            + " query_id server slot status table to_fsn to_row",
+        String.join(" ", names));
+  }
+
+  @Test
+  void theEnginesErrorReachesTheDriver() {
+    SenderError error = error(8, 8, null);
+    SfErrorEvent event = SfErrorEvent.of(error, "lane-1", ROWS, "q");
+    SfErrorEvent received = SerializationUtils.roundtrip(event);
+    assertEquals(event, received);
+    assertEquals(error, received.cause());
   }
 }

@@ -1,8 +1,9 @@
 package org.questdbsf.spark.driver;
 
-import java.lang.reflect.InvocationTargetException;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.ErrorCode;
@@ -16,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Refuses unsupported uses of Spark, each with a message that says what to do. */
-public final class StreamRules {
-  private static final Logger LOG = LoggerFactory.getLogger(StreamRules.class);
+public final class SparkRules {
+  private static final Logger LOG = LoggerFactory.getLogger(SparkRules.class);
 
-  private StreamRules() {}
+  private SparkRules() {}
 
   /** Spark's description of a running query; unknown values are null. */
   record Running(String outputMode, String trigger) {}
@@ -28,8 +29,8 @@ public final class StreamRules {
   public static SfException continuous() {
     return new SfException(
         ErrorCode.SPARK_UNSUPPORTED,
-        "Cannot write with a continuous trigger: its tasks have no end at which rows could be"
-            + " acknowledged. Use trigger(processingTime=...) or trigger(availableNow=True).");
+        "Cannot write with a continuous trigger: its tasks never finish, so their rows cannot be"
+            + " committed. Use trigger(processingTime=...) or trigger(availableNow=True).");
   }
 
   /** Returns the error for complete mode, which would overwrite the table. */
@@ -51,19 +52,18 @@ public final class StreamRules {
       Map<?, ?> queries = SparkSession.active().sharedState().activeStreamingQueries();
       Object query = queries.get(UUID.fromString(queryId));
       if (query != null) {
-        return new Running(asked(query, "outputMode"), asked(query, "trigger"));
+        return new Running(invoke(query, "outputMode"), invoke(query, "trigger"));
       }
     } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
-      LOG.warn("Cannot tell the output mode of query {}; it is taken as append.", queryId, e);
+      LOG.warn("Cannot determine the output mode of query {}; assuming append.", queryId, e);
     }
     // A continuous query builds its write before it is registered, on the thread of start().
-    boolean continuous = SparkUse.onStack(name -> name.endsWith(".ContinuousExecution"));
+    boolean continuous = onStack(name -> name.endsWith(".ContinuousExecution"));
     return new Running(null, continuous ? "ContinuousTrigger" : null);
   }
 
-  private static String asked(Object query, String what)
-      throws NoSuchMethodException, IllegalAccessException, InvocationTargetException {
-    return String.valueOf(query.getClass().getMethod(what).invoke(query));
+  private static String invoke(Object query, String method) throws ReflectiveOperationException {
+    return String.valueOf(query.getClass().getMethod(method).invoke(query));
   }
 
   /** Refuses unsupported output modes and triggers. */
@@ -76,7 +76,7 @@ public final class StreamRules {
       if (keys && running.outputMode() != null) {
         throw OptionRules.conflict(
             "update_keys is set, but the stream's output mode is "
-                + running.outputMode().toLowerCase(java.util.Locale.ROOT)
+                + running.outputMode().toLowerCase(Locale.ROOT)
                 + "; drop it, or use outputMode(\"update\").");
       }
       return;
@@ -84,7 +84,7 @@ public final class StreamRules {
     if (!keys) {
       throw OptionRules.missing(
           "outputMode(\"update\") needs update_keys, equal to the table's DEDUP UPSERT KEYS:"
-              + " without such keys each update would be one more row. Set it, or use"
+              + " without them, each update adds a row. Set it, or use"
               + " outputMode(\"append\").");
     }
     if (options.commitOn() == CommitOn.STORE) {
@@ -105,24 +105,24 @@ public final class StreamRules {
   public static void checkJar(SparkSession session) {
     String artifacts;
     try {
-      artifacts = "/" + asked(session, "sessionUUID") + "/"; // a directory for each session
+      artifacts = "/" + invoke(session, "sessionUUID") + "/"; // a directory for each session
     } catch (ReflectiveOperationException e) {
-      LOG.debug("Cannot tell whether the jar came with a session.", e);
+      LOG.debug("Cannot determine whether the jar is a session artifact.", e);
       return;
     }
     BuildInfo jar = BuildInfo.loaded();
     if (jar.place().contains(artifacts)) {
       throw new SfException(
           ErrorCode.SPARK_UNSUPPORTED,
-          "The sink's jar came with this session, by addArtifacts: Spark's driver could not read"
-              + " what its tasks report. Start the Spark server with the jar instead: --packages"
+          "The sink's jar was added with addArtifacts, so Spark's driver cannot read the task"
+              + " reports. Start the Spark server with the jar instead: --packages"
               + " org.questdbsf:questdb-sf-bundle:"
               + jar.version()
               + ", or --jars.");
     }
   }
 
-  /** Refuses slots on disks that Spark may take away before they are sent. */
+  /** Refuses slots on disks that Spark may remove before they are sent. */
   static void checkDisks(SfOptions options, SparkConf conf) {
     if (options.commitOn() != CommitOn.STORE || options.on(SfOption.SF_DIR_IS_PERSISTENT)) {
       return;
@@ -137,9 +137,52 @@ public final class StreamRules {
           "commit_on=store with "
               + why
               + " is refused: rows are committed when they are in sf_dir on the executor, which"
-              + " Spark may take away before they are sent. Use commit_on=ack; or, if "
+              + " Spark may remove before they are sent. Use commit_on=ack; or, if "
               + options.word(SfOption.SF_DIR)
-              + " outlives the executors and they come back to it, set sf_dir_is_persistent=on.");
+              + " outlives the executors and new executors reuse it, set sf_dir_is_persistent=on.");
     }
+  }
+
+  /** Returns the error for an attempt to read. */
+  public static SfException read() {
+    return new SfException(
+        ErrorCode.SPARK_UNSUPPORTED,
+        "Cannot read with format(\"questdb-sf\"): it is write-only. Read from QuestDB with"
+            + " format(\"jdbc\") over its PostgreSQL port.");
+  }
+
+  /** Refuses a read with an explicit schema, for which Spark requests a table as for a write. */
+  public static void refuseRead() {
+    if (onStack(name -> name.endsWith(".DataFrameReader"))) {
+      throw read();
+    }
+  }
+
+  /** Refuses CREATE TABLE and similar statements when Spark 3.5 asks for the provider's name. */
+  public static void refuseCatalog() {
+    if (onStack(name -> name.endsWith(".ResolveSessionCatalog")) && isOwnName()) {
+      throw SinkException.of(OptionRules.catalog());
+    }
+  }
+
+  /** Whether Spark chose this provider. It asks all for their names, then the chosen one again. */
+  private static boolean isOwnName() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .dropWhile(f -> f.getClassName().startsWith("org.questdbsf."))
+                    .findFirst()
+                    .map(f -> f.getMethodName().equals("lookupDataSourceV2"))
+                    .orElse(false));
+  }
+
+  /**
+   * Detects uses that Spark's interfaces do not reveal. If Spark renames a class, the check passes
+   * and Spark raises its own error.
+   */
+  private static boolean onStack(Predicate<String> className) {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> className.test(frame.getClassName())));
   }
 }
