@@ -124,4 +124,13 @@ class LaneTelemetryTest {
     assertEquals(110, telemetry.committed(SfMetric.BYTES_WRITTEN));
     assertNull(telemetry.worst(List.of()));
   }
+
+  @Test
+  void anExecutorCountsRowDeadLetters() {
+    LanePool pool = LanePools.of(Pools.settings(Pools.NOWHERE));
+    long before = LanePools.value(SfMetric.ROWS_DROPPED);
+    pool.telemetry().committed(new TaskReport.Output(List.of(), 5, 50, 2));
+    assertEquals(before + 2, LanePools.value(SfMetric.ROWS_DROPPED));
+    assertEquals(0, total(pool.telemetry(), SfMetric.ROWS_DROPPED), "the driver adds them itself");
+  }
 }
