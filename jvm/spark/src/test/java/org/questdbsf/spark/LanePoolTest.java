@@ -287,6 +287,7 @@ class LanePoolTest {
     LaneReport lane = new LaneReport(part.slot(), part.incarnation(), fsn, fsn);
     return new TaskReport(
         said.executor(),
+        0,
         TaskReport.Output.NONE,
         List.of(lane),
         List.of(),

@@ -97,6 +97,7 @@ class SuspendedTablesTest {
     long[] none = new long[gauges.length];
     return new TaskReport(
         new ExecutorId("host", executor),
+        0,
         TaskReport.Output.NONE,
         List.of(),
         List.of(),

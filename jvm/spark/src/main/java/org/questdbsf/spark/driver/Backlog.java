@@ -26,7 +26,7 @@ final class Backlog {
   private record Committed(long fsn, long rows) {}
 
   /** An executor's gauges by ordinal of {@link SfMetric}, and when they arrived. */
-  private record Gauges(long[] values, long atNanos) {}
+  private record Gauges(long[] values, long sequence, long atNanos) {}
 
   /** How long a report of suspended tables stays valid. */
   private static final long SUSPENDED_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -53,8 +53,13 @@ final class Backlog {
     this.clock = clock;
   }
 
-  synchronized void setGauges(ExecutorId executor, long[] values) {
-    gauges.put(executor, new Gauges(values, clock.nanoTime()));
+  /** Stores a report's gauges, unless a newer report has overtaken it. */
+  synchronized void setGauges(TaskReport report) {
+    Gauges last = gauges.get(report.executor());
+    if (last == null || report.sequence() >= last.sequence()) {
+      gauges.put(
+          report.executor(), new Gauges(report.gauges(), report.sequence(), clock.nanoTime()));
+    }
   }
 
   synchronized void removeGauges(String executorId) {

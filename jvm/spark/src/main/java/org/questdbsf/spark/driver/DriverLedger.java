@@ -33,6 +33,8 @@ public final class DriverLedger {
   private final class ExecutorState {
     final long[] counters = new long[SfMetric.values().length];
     String health = healthAtStart;
+    long newestSequence;
+    String newestHealth; // may be an "ok" that is not believed yet
   }
 
   private static final String OK = "ok";
@@ -89,9 +91,13 @@ public final class DriverLedger {
     count(counters, report);
     count(state.counters, report);
     if (!removedExecutors.contains(executor.id())) {
-      backlog.setGauges(executor, report.gauges());
-      if (!isUntried(state, report.health())) {
-        changeHealth(executor, state, report.health());
+      backlog.setGauges(report);
+      if (report.sequence() >= state.newestSequence) {
+        state.newestSequence = report.sequence();
+        state.newestHealth = report.health();
+      }
+      if (!isUntried(state, state.newestHealth)) {
+        changeHealth(executor, state, state.newestHealth);
       }
     }
     backlog.trackRows(report);

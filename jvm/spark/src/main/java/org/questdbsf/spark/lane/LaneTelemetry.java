@@ -106,6 +106,7 @@ public final class LaneTelemetry {
       TaskReport.Output output, List<Lane> open, List<Lane> counted, int failedSlots) {
     return new TaskReport(
         ExecutorId.here(),
+        Lane.nextIncarnation(), // also grows across JVMs, whose executor ids may repeat
         output,
         reports(counted),
         adopter == null ? List.of() : adopter.drained(),

@@ -7,6 +7,7 @@ import java.util.List;
  * A task's report to the driver at commit. Reports between commits have no rows.
  *
  * @param executor the sender of the report
+ * @param sequence orders an executor's reports; a task's report arrives only when its batch ends
  * @param output what the task wrote
  * @param lanes the progress of each lane in the executor's pool
  * @param adopted orphaned slots that the executor has fully drained
@@ -17,6 +18,7 @@ import java.util.List;
  */
 public record TaskReport(
     ExecutorId executor,
+    long sequence,
     Output output,
     List<LaneReport> lanes,
     List<LaneReport> adopted,

@@ -29,6 +29,7 @@ class DriverLedgerTest {
     gauges[gauge.ordinal()] = value;
     return new TaskReport(
         new ExecutorId(host, executor),
+        0,
         new TaskReport.Output(parts, 0, 0, 0),
         List.of(),
         adopted,

@@ -24,6 +24,7 @@ class GoneExecutorsTest {
     counted[SfMetric.FRAMES_SENT.ordinal()] = 4;
     return new TaskReport(
         new ExecutorId("h", executor),
+        0,
         TaskReport.Output.NONE,
         List.of(),
         List.of(),

@@ -31,6 +31,7 @@ class QueryRegistryTest {
     List<LaneReport> lanes = List.of(new LaneReport("slot", 1, 9, ackedFsn));
     return new TaskReport(
         new ExecutorId("h", "1"),
+        0,
         new TaskReport.Output(List.of(parts), 0, 0, 0),
         lanes,
         List.of(),
@@ -84,6 +85,7 @@ class QueryRegistryTest {
           .merge(
               new TaskReport(
                   new ExecutorId("h", "1"),
+                  0,
                   new TaskReport.Output(List.of(), 10, 100, 0),
                   List.of(),
                   List.of(),

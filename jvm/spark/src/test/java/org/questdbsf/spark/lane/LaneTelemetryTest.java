@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.spark.driver.DriverLedger;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -30,6 +31,7 @@ class LaneTelemetryTest {
   private static TaskReport report(List<SfEvent> events, long[] counted) {
     return new TaskReport(
         new ExecutorId("h", "1"),
+        0,
         TaskReport.Output.NONE,
         List.of(),
         List.of(),
@@ -132,5 +134,22 @@ class LaneTelemetryTest {
     pool.telemetry().committed(new TaskReport.Output(List.of(), 5, 50, 2));
     assertEquals(before + 2, LanePools.value(SfMetric.ROWS_DROPPED));
     assertEquals(0, total(pool.telemetry(), SfMetric.ROWS_DROPPED), "the driver adds them itself");
+  }
+
+  @Test
+  void aLateCommitKeepsNewerGaugesAndHealth() throws Exception {
+    LanePools.Loan loan = Pools.borrow(Pools.settings(Pools.NOWHERE));
+    Pools.publishRow(loan.lane());
+    while (loan.pool().report().health().equals("ok")) {
+      Thread.sleep(5); // until the first connect fails
+    }
+    TaskReport commit = loan.pool().report(new TaskReport.Output(List.of(), 5, 50, 0));
+    loan.pool().discard(loan.lane());
+    DriverLedger ledger = new DriverLedger(false);
+    ledger.merge(loan.pool().report());
+    ledger.commit(List.of(commit));
+    assertEquals(0, ledger.value(SfMetric.UNACKED_FRAMES));
+    assertEquals("ok", ledger.health());
+    assertEquals(5, ledger.value(SfMetric.ROWS_WRITTEN));
   }
 }
