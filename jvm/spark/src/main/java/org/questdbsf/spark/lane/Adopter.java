@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,7 +47,11 @@ final class Adopter implements DrainListener {
   private final LongAdder serverErrors = new LongAdder();
   private final LongAdder rowsDropped = new LongAdder();
   private final SuspendedTables suspended = new SuspendedTables(this::suspended);
+  private final CounterDeltas deltas = new CounterDeltas();
   private long eventsDropped;
+
+  /** Identifies the pool that was used last. It alone counts this adopter's work. */
+  private volatile Object owner;
 
   /** Starts draining immediately. */
   Adopter(SenderConfig config, DeadLetterSink deadLetters) {
@@ -128,13 +133,27 @@ final class Adopter implements DrainListener {
     return new ArrayList<>(drained);
   }
 
-  /** Adds counters by ordinal of {@link SfMetric}. */
-  synchronized void addTo(long[] totals) {
-    totals[SfMetric.DRAINERS_SUCCEEDED.ordinal()] += drainers.succeeded();
-    totals[SfMetric.DRAINERS_FAILED.ordinal()] += drainers.failed();
-    totals[SfMetric.SERVER_ERRORS.ordinal()] += serverErrors.sum();
-    totals[SfMetric.ROWS_DROPPED.ordinal()] += rowsDropped.sum();
-    totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] += eventsDropped;
+  void assignTo(Object pool) {
+    owner = pool;
+  }
+
+  /** Adds the counter increments since the last claim, if this pool is the owner. */
+  void claim(Object pool, long[] totals) {
+    if (pool.equals(owner)) {
+      long[] growth = deltas.claim(totals());
+      Arrays.setAll(totals, i -> totals[i] + growth[i]);
+    }
+  }
+
+  /** The counters, by ordinal of {@link SfMetric}. */
+  private synchronized long[] totals() {
+    long[] totals = new long[SfMetric.values().length];
+    totals[SfMetric.DRAINERS_SUCCEEDED.ordinal()] = drainers.succeeded();
+    totals[SfMetric.DRAINERS_FAILED.ordinal()] = drainers.failed();
+    totals[SfMetric.SERVER_ERRORS.ordinal()] = serverErrors.sum();
+    totals[SfMetric.ROWS_DROPPED.ordinal()] = rowsDropped.sum();
+    totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] = eventsDropped;
+    return totals;
   }
 
   /** The suspended-table state shared by adopted slots and lanes. */
@@ -143,9 +162,9 @@ final class Adopter implements DrainListener {
   }
 
   /** Adds to the gauges, by {@link SfMetric} ordinal, and to the set of suspended tables. */
-  void gauge(long[] gauges, Set<String> suspendedTables) {
+  void gauge(Object pool, long[] gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(drainers.suspendedTables());
-    gauges[SfMetric.DRAINERS_ACTIVE.ordinal()] += drainers.active();
+    gauges[SfMetric.DRAINERS_ACTIVE.ordinal()] += pool.equals(owner) ? drainers.active() : 0;
     gauges[SfMetric.FAILED_SLOTS.ordinal()] += drainers.failedSlots();
     gauges[SfMetric.STRANDED_SLOTS.ordinal()] += drainers.strandedSlots();
   }

@@ -35,7 +35,7 @@ public final class LaneTelemetry {
   private final CounterDeltas sqlTabDeltas = new CounterDeltas();
   private final CounterDeltas driverDeltas = new CounterDeltas();
   private final ArrayDeque<LaneReport> departed = new ArrayDeque<>();
-  private final long[] departedTotals = new long[SfMetric.values().length];
+  private final long[] retainedTotals = new long[SfMetric.values().length];
   private final ArrayDeque<SfEvent> events = new ArrayDeque<>();
   private final SuspendedTables suspended;
   private final long[] committed = new long[SfMetric.values().length];
@@ -53,8 +53,8 @@ public final class LaneTelemetry {
    */
   LaneTelemetry(Adopter adopter, String queryId) {
     this.adopter = adopter;
-    this.queryId = queryId;
     this.suspended = adopter == null ? new SuspendedTables(this::suspended) : adopter.suspended();
+    usedBy(queryId);
   }
 
   /** Runs on a send loop's thread, so it must not block. */
@@ -79,6 +79,9 @@ public final class LaneTelemetry {
 
   void usedBy(String query) {
     queryId = query;
+    if (adopter != null) {
+      adopter.assignTo(this);
+    }
   }
 
   boolean hasAdopter() {
@@ -92,7 +95,7 @@ public final class LaneTelemetry {
     if (departed.size() > MAX_DEPARTED) {
       departed.removeFirst();
     }
-    lane.addTo(departedTotals);
+    lane.addTo(retainedTotals);
   }
 
   synchronized List<LaneReport> reports(Collection<Lane> lanes) {
@@ -132,11 +135,11 @@ public final class LaneTelemetry {
   }
 
   synchronized long[] totals(Collection<Lane> lanes) {
-    long[] totals = departedTotals.clone();
-    lanes.forEach(lane -> lane.addTo(totals));
     if (adopter != null) {
-      adopter.addTo(totals);
+      adopter.claim(this, retainedTotals);
     }
+    long[] totals = retainedTotals.clone();
+    lanes.forEach(lane -> lane.addTo(totals));
     totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] += eventsDropped;
     totals[SfMetric.ACK_WAIT_MILLIS.ordinal()] += NANOSECONDS.toMillis(ackWaitNanos.sum());
     return totals;
@@ -148,7 +151,7 @@ public final class LaneTelemetry {
     Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
     lanes.forEach(lane -> lane.gauge(gauges, tables));
     if (adopter != null) {
-      adopter.gauge(gauges, tables);
+      adopter.gauge(this, gauges, tables);
     }
     gauges[SfMetric.SUSPENDED_TABLES.ordinal()] = tables.size();
     int failed = SfMetric.FAILED_SLOTS.ordinal();
