@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -129,7 +130,7 @@ final class Adopter implements DrainListener {
   }
 
   /** Fully drained slots, each with a higher incarnation than the lanes that filled it. */
-  synchronized List<LaneReport> drained() {
+  private synchronized List<LaneReport> drained() {
     return new ArrayList<>(drained);
   }
 
@@ -167,5 +168,15 @@ final class Adopter implements DrainListener {
     gauges[SfMetric.DRAINERS_ACTIVE.ordinal()] += pool.equals(owner) ? drainers.active() : 0;
     gauges[SfMetric.FAILED_SLOTS.ordinal()] += drainers.failedSlots();
     gauges[SfMetric.STRANDED_SLOTS.ordinal()] += drainers.strandedSlots();
+  }
+
+  /** Everything except events that a pool reports about its adopter. */
+  record Snapshot(List<Long> metrics, Set<String> suspendedTables, List<LaneReport> drained) {}
+
+  Snapshot snapshot(Object pool) {
+    long[] metrics = totals();
+    Set<String> tables = new HashSet<>();
+    gauge(pool, metrics, tables);
+    return new Snapshot(Arrays.stream(metrics).boxed().toList(), tables, drained());
   }
 }

@@ -41,6 +41,7 @@ public final class LaneTelemetry {
   private final long[] committed = new long[SfMetric.values().length];
   private final LongAdder ackWaitNanos = new LongAdder();
   private long eventsDropped;
+  private Adopter.Snapshot reportedAdopter; // null if the driver has none
   private final Clock clock = ExecutorJvm.ENGINE.clock();
   private long lastDeparture = clock.nanoTime() - REPORT_DEPARTED_NANOS;
   private volatile String queryId;
@@ -105,14 +106,15 @@ public final class LaneTelemetry {
   }
 
   /** Builds a report for the driver, which takes the queued events and the counter increments. */
-  TaskReport report(
+  synchronized TaskReport report(
       TaskReport.Output output, List<Lane> open, List<Lane> counted, int failedSlots) {
+    reportedAdopter = adopter == null ? null : adopter.snapshot(this);
     return new TaskReport(
         ExecutorId.here(),
         Lane.nextIncarnation(), // also grows across JVMs, whose executor ids may repeat
         output,
         reports(counted),
-        adopter == null ? List.of() : adopter.drained(),
+        adopter == null ? List.of() : reportedAdopter.drained(),
         driverDeltas.claim(totals(counted)),
         gauges(open, failedSlots),
         health(worst(open)),
@@ -210,6 +212,7 @@ public final class LaneTelemetry {
 
   /** Takes back an undelivered report, so that the next one includes its counts and events. */
   synchronized void undelivered(TaskReport report) {
+    reportedAdopter = null;
     driverDeltas.giveBack(report.counted());
     for (int i = report.events().size() - 1; i >= 0; i--) {
       events.addFirst(report.events().get(i));
@@ -227,10 +230,11 @@ public final class LaneTelemetry {
     return taken;
   }
 
-  /** Whether no event is queued and there has been enough time to report the last closed lane. */
+  /** Whether all events, the adopter's state and the last closed lane have been reported. */
   synchronized boolean isQuiet() {
     return events.isEmpty()
         && (adopter == null || !adopter.hasEvents())
+        && (adopter == null || adopter.snapshot(this).equals(reportedAdopter))
         && clock.nanoTime() - lastDeparture > REPORT_DEPARTED_NANOS;
   }
 }

@@ -1,6 +1,8 @@
 package org.questdbsf.spark.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -14,6 +16,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.TaskReport;
 
 /** How pools report the work of their adopter. */
 @Timeout(300)
@@ -42,5 +45,23 @@ class AdopterTest {
     first.usedBy("first");
     adopter.failed("slot", error, false);
     assertEquals(List.of(1L, 44L), List.of(dropped(first), dropped(second)));
+  }
+
+  private static TaskReport report(LaneTelemetry pool) {
+    return pool.report(TaskReport.Output.NONE, List.of(), List.of(), 0);
+  }
+
+  @Test
+  void aPoolWithoutLanesReportsADrain() {
+    Adopter adopter = adopter();
+    LaneTelemetry pool = new LaneTelemetry(adopter, "query");
+    report(pool);
+    assertTrue(pool.isQuiet());
+    adopter.drained("slot", 9);
+    assertFalse(pool.isQuiet());
+    pool.undelivered(report(pool));
+    assertFalse(pool.isQuiet(), "the report was lost");
+    assertEquals(1, report(pool).adopted().size());
+    assertTrue(pool.isQuiet());
   }
 }
