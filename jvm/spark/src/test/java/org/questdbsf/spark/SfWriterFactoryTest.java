@@ -30,7 +30,7 @@ class SfWriterFactoryTest {
         ErrorCode.VERSION_MISMATCH,
         () -> arrived(changed),
         "The driver runs version " + other + " (",
-        "this executor " + BuildInfo.loaded());
+        "this executor runs " + BuildInfo.loaded());
   }
 
   private static byte[] bytes() throws IOException {
