@@ -8,14 +8,16 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.spark.report.LaneReport;
+import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.spark.report.TaskReport.LaneReport;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
 
@@ -25,7 +27,7 @@ import org.questdbsf.table.SuspendedTables;
  * not change.
  */
 public final class LaneTelemetry {
-  private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long REPORT_DEPARTED_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final int MAX_DEPARTED = 256;
   private static final int MAX_EVENTS = 256;
 
@@ -33,15 +35,15 @@ public final class LaneTelemetry {
   private final CounterDeltas sqlTabDeltas = new CounterDeltas();
   private final CounterDeltas driverDeltas = new CounterDeltas();
   private final ArrayDeque<LaneReport> departed = new ArrayDeque<>();
-  private final long[] departedTotals = new long[SfMetric.values().length];
+  private final long[] retainedTotals = new long[SfMetric.values().length];
   private final ArrayDeque<SfEvent> events = new ArrayDeque<>();
   private final SuspendedTables suspended;
-  private final LongAdder rows = new LongAdder();
-  private final LongAdder bytes = new LongAdder();
+  private final long[] committed = new long[SfMetric.values().length];
   private final LongAdder ackWaitNanos = new LongAdder();
   private long eventsDropped;
+  private Adopter.Snapshot reportedAdopter; // null if the driver has none
   private final Clock clock = ExecutorJvm.ENGINE.clock();
-  private long lastDeparture = clock.nanoTime() - TELL_NANOS;
+  private long lastDeparture = clock.nanoTime() - REPORT_DEPARTED_NANOS;
   private volatile String queryId;
 
   /**
@@ -52,8 +54,8 @@ public final class LaneTelemetry {
    */
   LaneTelemetry(Adopter adopter, String queryId) {
     this.adopter = adopter;
-    this.queryId = queryId;
     this.suspended = adopter == null ? new SuspendedTables(this::suspended) : adopter.suspended();
+    usedBy(queryId);
   }
 
   /** Runs on a send loop's thread, so it must not block. */
@@ -61,8 +63,8 @@ public final class LaneTelemetry {
     SfEvent event = SfEvent.ofTable(clock.now(), queryId, text);
     Housekeeper.soon(
         () -> {
-          note(event);
-          LanePools.pushAll();
+          enqueue(event);
+          LanePools.publishAll();
         });
   }
 
@@ -78,6 +80,9 @@ public final class LaneTelemetry {
 
   void usedBy(String query) {
     queryId = query;
+    if (adopter != null) {
+      adopter.assignTo(this);
+    }
   }
 
   boolean hasAdopter() {
@@ -91,7 +96,7 @@ public final class LaneTelemetry {
     if (departed.size() > MAX_DEPARTED) {
       departed.removeFirst();
     }
-    lane.addTo(departedTotals);
+    lane.addTo(retainedTotals);
   }
 
   synchronized List<LaneReport> reports(Collection<Lane> lanes) {
@@ -100,33 +105,59 @@ public final class LaneTelemetry {
     return reports;
   }
 
-  /** Adopted slots that are fully drained. */
-  List<LaneReport> adopted() {
-    return adopter == null ? List.of() : adopter.drained();
+  /** Builds a report for the driver, which takes the queued events and the counter increments. */
+  synchronized TaskReport report(
+      TaskReport.Output output, List<Lane> open, List<Lane> counted, int failedSlots) {
+    reportedAdopter = adopter == null ? null : adopter.snapshot(this);
+    return new TaskReport(
+        ExecutorId.here(),
+        Lane.nextIncarnation(), // also grows across JVMs, whose executor ids may repeat
+        output,
+        reports(counted),
+        adopter == null ? List.of() : reportedAdopter.drained(),
+        driverDeltas.claim(totals(counted)),
+        gauges(open, failedSlots),
+        health(worst(open)),
+        takeEvents());
+  }
+
+  private static String health(SenderState state) {
+    if (state == null || state.kind() == SenderState.Kind.OK) {
+      return "ok";
+    }
+    StringBuilder text = new StringBuilder(state.kind().name().toLowerCase(Locale.ROOT));
+    text.append(" since ").append(state.since());
+    if (state.host() != null) {
+      text.append(", host ").append(state.host());
+    }
+    if (state.attempts() > 0) {
+      text.append(", ").append(state.attempts()).append(" attempts");
+    }
+    return state.cause() == null ? text.toString() : text + ": " + state.cause();
   }
 
   synchronized long[] totals(Collection<Lane> lanes) {
-    long[] totals = departedTotals.clone();
-    lanes.forEach(lane -> lane.addTo(totals));
     if (adopter != null) {
-      adopter.addTo(totals);
+      adopter.claim(this, retainedTotals);
     }
+    long[] totals = retainedTotals.clone();
+    lanes.forEach(lane -> lane.addTo(totals));
     totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] += eventsDropped;
     totals[SfMetric.ACK_WAIT_MILLIS.ordinal()] += NANOSECONDS.toMillis(ackWaitNanos.sum());
     return totals;
   }
 
-  /** The current gauges; {@code buried} slots were set aside by this pool. */
-  long[] gauges(Collection<Lane> lanes, int buried) {
+  /** The current gauges; {@code failedSlots} counts the slots that failed in this pool. */
+  long[] gauges(Collection<Lane> lanes, int failedSlots) {
     long[] gauges = new long[SfMetric.values().length];
     Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
     lanes.forEach(lane -> lane.gauge(gauges, tables));
     if (adopter != null) {
-      adopter.gauge(gauges, tables);
+      adopter.gauge(this, gauges, tables);
     }
     gauges[SfMetric.SUSPENDED_TABLES.ordinal()] = tables.size();
     int failed = SfMetric.FAILED_SLOTS.ordinal();
-    gauges[failed] = Math.max(gauges[failed], buried);
+    gauges[failed] = Math.max(gauges[failed], failedSlots);
     return gauges;
   }
 
@@ -149,10 +180,16 @@ public final class LaneTelemetry {
     return driverDeltas;
   }
 
-  /** Counts the rows and bytes that a task committed. */
-  public void committed(long moreRows, long moreBytes) {
-    rows.add(moreRows);
-    bytes.add(moreBytes);
+  /** Counts the output of a task that committed. */
+  public synchronized void committed(TaskReport.Output output) {
+    committed[SfMetric.ROWS_WRITTEN.ordinal()] += output.rows();
+    committed[SfMetric.BYTES_WRITTEN.ordinal()] += output.bytes();
+    committed[SfMetric.ROWS_DROPPED.ordinal()] += output.rowsDropped();
+  }
+
+  /** The committed tasks' part of a counter, which {@link #totals} leaves out. */
+  synchronized long committed(SfMetric metric) {
+    return committed[metric.ordinal()];
   }
 
   /** Counts how long a task waited for acknowledgements when it committed. */
@@ -160,18 +197,8 @@ public final class LaneTelemetry {
     ackWaitNanos.add(nanos);
   }
 
-  /** Rows of tasks that committed. */
-  long rows() {
-    return rows.sum();
-  }
-
-  /** Bytes of those rows. */
-  long bytes() {
-    return bytes.sum();
-  }
-
   /** Queues an event; drops the oldest if there are too many. */
-  public synchronized void note(SfEvent event) {
+  public synchronized void enqueue(SfEvent event) {
     events.addLast(event);
     dropOldest();
   }
@@ -185,6 +212,7 @@ public final class LaneTelemetry {
 
   /** Takes back an undelivered report, so that the next one includes its counts and events. */
   synchronized void undelivered(TaskReport report) {
+    reportedAdopter = null;
     driverDeltas.giveBack(report.counted());
     for (int i = report.events().size() - 1; i >= 0; i--) {
       events.addFirst(report.events().get(i));
@@ -202,10 +230,11 @@ public final class LaneTelemetry {
     return taken;
   }
 
-  /** Whether no event is queued and there has been enough time to report the last closed lane. */
+  /** Whether all events, the adopter's state and the last closed lane have been reported. */
   synchronized boolean isQuiet() {
     return events.isEmpty()
         && (adopter == null || !adopter.hasEvents())
-        && clock.nanoTime() - lastDeparture > TELL_NANOS;
+        && (adopter == null || adopter.snapshot(this).equals(reportedAdopter))
+        && clock.nanoTime() - lastDeparture > REPORT_DEPARTED_NANOS;
   }
 }
