@@ -208,6 +208,9 @@ final class AckTracker {
   void giveUp(long lastFsn) {
     context.counters().framesDropped.add(lastFsn - ring.ackedFsn());
     context.counters().bytesSettled.add(inFlight.releaseBytes(lastFsn));
+    for (long unsent = inFlight.nextFsn(); unsent <= lastFsn; unsent++) {
+      context.counters().bytesSettled.add(ring.frameLength(unsent));
+    }
     ring.acknowledge(lastFsn);
     onProgress.run();
   }

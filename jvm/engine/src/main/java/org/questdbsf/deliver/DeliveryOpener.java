@@ -48,14 +48,15 @@ final class DeliveryOpener {
     AutoCloseable storage = slot == null ? ring : slot;
     boolean opened = false;
     try {
+      String name = name(slot);
       SymbolDictionary dictionary = SymbolEpochs.dictionary();
       // Do this first, so that a slot that this version cannot send stays unchanged.
-      ReplayPlan plan = plan(slot, ring, dictionary);
+      ReplayPlan plan = new ReplayPlan(ring, name, dictionary);
       if (slot != null) {
         slot.takeIntoUse();
       }
       SlotTargetFile targetFile = slot == null ? null : new SlotTargetFile(slot, parts.target());
-      SendLoopContext context = setUp(slot, ring, dictionary, plan, targetFile);
+      SendLoopContext context = setUp(name, slot, ring, dictionary, plan, targetFile);
       Delivery delivery =
           new Delivery(
               context, new SendLoop(context, parts.pacer, parts.outages), storage, targetFile);
@@ -76,20 +77,15 @@ final class DeliveryOpener {
     }
   }
 
-  private ReplayPlan plan(Slot slot, SegmentRing ring, SymbolDictionary dictionary)
-      throws InterruptedException {
-    boolean leftovers = slot != null && ring.publishedFsn() > ring.ackedFsn();
-    return leftovers ? ReplayPlan.read(ring, name(slot), dictionary) : ReplayPlan.ofEmpty();
-  }
-
   private SendLoopContext setUp(
+      String name,
       Slot slot,
       SegmentRing ring,
       SymbolDictionary dictionary,
       ReplayPlan plan,
       SlotTargetFile targetFile) {
-    String name = name(slot);
     SenderCounters counters = new SenderCounters();
+    counters.bytesSettled.add(-plan.bytes());
     SenderStatus status = new SenderStatus(name, engine.clock());
     FrameSizeLimit sizeLimit =
         new FrameSizeLimit(

@@ -26,29 +26,11 @@ public final class ReplayPlan {
 
   private static final long NONE = Long.MAX_VALUE;
 
-  private final NavigableMap<Long, Long> groups;
-  private final long tailFirst;
-  private final long tailLast;
-  private final long appendAfter;
-  private final List<Long> dictionaryStarts;
-
-  private ReplayPlan(
-      NavigableMap<Long, Long> groups,
-      long tailFirst,
-      long tailLast,
-      long appendAfter,
-      List<Long> dictionaryStarts) {
-    this.groups = groups;
-    this.tailFirst = tailFirst;
-    this.tailLast = tailLast;
-    this.appendAfter = appendAfter;
-    this.dictionaryStarts = dictionaryStarts;
-  }
-
-  /** Returns the plan for an empty ring. */
-  public static ReplayPlan ofEmpty() {
-    return new ReplayPlan(new TreeMap<>(), NONE, NONE, -1, List.of());
-  }
+  private final NavigableMap<Long, Long> groups = new TreeMap<>();
+  private final List<Long> dictionaryStarts = new ArrayList<>();
+  private final long tailFirst; // NONE if the last group is complete
+  private final long last;
+  private final long bytes;
 
   /**
    * Reads all unacknowledged frames of a recovered ring, before its loop starts.
@@ -58,19 +40,19 @@ public final class ReplayPlan {
    * @throws SfException SLOT_NEWER_FORMAT if frames depend on an external dictionary. This is not
    *     damage, so the caller must not abandon the slot
    */
-  public static ReplayPlan read(SegmentRing ring, String slot, SymbolDictionary dictionary)
+  public ReplayPlan(SegmentRing ring, String slot, SymbolDictionary dictionary)
       throws InterruptedException {
     RecoveredSymbols symbols = new RecoveredSymbols();
-    TreeMap<Long, Long> groups = new TreeMap<>();
-    List<Long> starts = new ArrayList<>();
     byte[] frame = new byte[0];
     long open = NONE;
-    long last = ring.publishedFsn();
+    long total = 0;
+    last = ring.publishedFsn();
     for (long fsn = ring.ackedFsn() + 1; fsn <= last; fsn++) {
       if (Thread.interrupted()) { // the ring may hold gigabytes
         throw new InterruptedException();
       }
       int length = ring.frameLength(fsn);
+      total += length;
       frame = frame.length < length ? new byte[length + length / 2] : frame;
       ring.copyFrame(fsn, frame, 0);
       symbols.beginFrame();
@@ -79,7 +61,7 @@ public final class ReplayPlan {
         throw leansOnOthers(slot, fsn, look.deltaStart());
       }
       if (symbols.frameChangedMeaning() && open == NONE) { // a group stays on one connection
-        starts.add(fsn);
+        dictionaryStarts.add(fsn);
       }
       boolean deferred =
           MessageHeader.isQwp(frame, 0, length) && MessageHeader.isDeferred(frame, 0);
@@ -91,10 +73,10 @@ public final class ReplayPlan {
       }
     }
     if (dictionary != null && !symbols.into(dictionary)) {
-      starts.add(last + 1);
+      dictionaryStarts.add(last + 1);
     }
-    long tailLast = open == NONE ? NONE : last;
-    return new ReplayPlan(groups, open, tailLast, open != NONE ? last : -1, starts);
+    tailFirst = open;
+    bytes = total;
   }
 
   private static SfException leansOnOthers(String slot, long fsn, int deltaStart) {
@@ -103,6 +85,11 @@ public final class ReplayPlan {
         ("slot '%s', frame %s needs the symbols 0..%s, which are not in it; the slot was"
                 + " written in a newer format, drain it with the client that wrote it")
             .formatted(slot, fsn, deltaStart - 1));
+  }
+
+  /** The total size of the recovered frames. */
+  public long bytes() {
+    return bytes;
   }
 
   /** FSNs of the frames that redefine symbol ids, in ascending order. */
@@ -129,12 +116,12 @@ public final class ReplayPlan {
 
   /** Whether a frame belongs to the uncommitted tail, which must never be sent. */
   public boolean isRetired(long fsn) {
-    return fsn >= tailFirst && fsn <= tailLast;
+    return fsn >= tailFirst && fsn <= last;
   }
 
   /** Last FSN of the uncommitted tail. Valid only if {@link #isRetired} is true for some frame. */
   public long tailLast() {
-    return tailLast;
+    return last;
   }
 
   /**
@@ -142,6 +129,6 @@ public final class ReplayPlan {
    * uncommitted tail a new frame would commit half a transaction after the next crash.
    */
   public long appendAfter() {
-    return appendAfter;
+    return tailFirst == NONE ? -1 : last;
   }
 }

@@ -24,6 +24,7 @@ public final class SenderCounters {
   public final LongAdder rowsWritten = new LongAdder();
   public final LongAdder framesWritten = new LongAdder();
   public final LongAdder bytesWritten = new LongAdder();
+  // Starts at minus the size of the recovered frames, which bytesWritten does not count.
   public final LongAdder bytesSettled = new LongAdder();
   public final LongAdder serverErrors = new LongAdder();
   final LongAdder errorNotificationsDropped = new LongAdder();
@@ -103,10 +104,7 @@ public final class SenderCounters {
     return bytesWritten.sum();
   }
 
-  /**
-   * Bytes of published frames that are neither acknowledged nor dropped. Excludes frames from an
-   * earlier process.
-   */
+  /** Bytes of frames that are neither acknowledged nor dropped, including recovered ones. */
   public long unackedBytes() {
     long settled = bytesSettled.sum(); // read first, so it cannot run ahead of bytesWritten
     return Math.max(0, bytesWritten.sum() - settled);

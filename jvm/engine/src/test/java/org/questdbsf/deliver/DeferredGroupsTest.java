@@ -80,7 +80,7 @@ class DeferredGroupsTest {
             "foreign",
             ring,
             new SymbolEpochs(true, new SymbolDictionary(), List.of()),
-            ReplayPlan.read(ring, "foreign", null),
+            new ReplayPlan(ring, "foreign", null),
             builder.config,
             PolicyDefaults.ENGINE,
             AdmissionCheck.ADMIT_ALL,
@@ -141,6 +141,7 @@ class DeferredGroupsTest {
       start(server, "");
       assertEquals(2, context.plan().appendAfter());
       awaitAcked(2);
+      assertEquals(context.plan().bytes(), context.counters().bytesSettled.sum());
       append(3, false);
       awaitAcked(3);
       assertEquals(List.of(0L, 3L), self[0].all());
@@ -216,7 +217,7 @@ class DeferredGroupsTest {
     append(0, false);
     append(1, false);
     SymbolDictionary read = new SymbolDictionary();
-    ReplayPlan plan = ReplayPlan.read(ring, "s", read);
+    ReplayPlan plan = new ReplayPlan(ring, "s", read);
     assertEquals(-1, plan.appendAfter());
     assertEquals(2, read.size());
     assertEquals(1, plan.boundary(1));
@@ -233,7 +234,7 @@ class DeferredGroupsTest {
     encoder.encode(block, 0, 1, other, 0, 1);
     ring.append(encoder.array(), 0, encoder.length(), 1000, () -> "");
     SymbolDictionary read = new SymbolDictionary();
-    ReplayPlan plan = ReplayPlan.read(ring, "s", read);
+    ReplayPlan plan = new ReplayPlan(ring, "s", read);
     assertEquals(List.of(1L), plan.dictionaryStarts());
     assertEquals(-1, plan.appendAfter(), "new frames need not wait");
     assertEquals("s7", new String(read.utf8(0), StandardCharsets.UTF_8));

@@ -72,6 +72,29 @@ class SlotSenderTest {
   }
 
   @Test
+  void unackedBytesIncludeRecoveredFrames() throws Exception {
+    long recovered;
+    try (Sender sender = builder("127.0.0.1:1", "close_flush_timeout_millis=0;").build()) {
+      Senders.publish(sender, "t", 0, 10);
+      recovered = sender.counters().bytesWritten();
+    }
+    Recorder silent = new Recorder((session, sequence, n, message) -> {});
+    try (ScriptServer server = new ScriptServer(silent);
+        Sender sender = builder(server.address(), "close_flush_timeout_millis=0;").build()) {
+      long atOpen = sender.counters().unackedBytes();
+      Senders.publish(sender, "t", 10, 12);
+      assertTrueEventually(() -> silent.all().size() == 2, "both frames");
+      server.run(() -> server.open.get(0).ok(0));
+      sender.awaitAcked(0);
+      assertEquals(sender.counters().bytesWritten(), sender.counters().unackedBytes());
+      server.run(() -> server.open.get(0).ok(1));
+      sender.awaitAcked(1);
+      assertEquals(0, sender.counters().unackedBytes());
+      assertEquals(recovered, atOpen);
+    }
+  }
+
+  @Test
   void idsKeepTheirMeaningInTheNextSender() throws Exception {
     try (Sender sender = builder("127.0.0.1:1", "close_flush_timeout_millis=0;").build()) {
       Senders.publish(sender, "t", 0, 10);
