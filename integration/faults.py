@@ -175,7 +175,7 @@ FAULTS = (
     ),
     Fault(
         "what an OK does not account for counts all the same",
-        f"{ENGINE}/deliver/AckRejections.java",
+        f"{ENGINE}/deliver/AckTracker.java",
         "    context.counters().acksRejected.increment();\n",
         "    context.counters().acksRejected.increment();\n    context.ring().acknowledge(last);\n",
         (TABLES_DROPPED,),
@@ -190,7 +190,7 @@ FAULTS = (
     Fault(
         "an OK that may be of another table counts without a look",
         f"{ENGINE}/deliver/AckTracker.java",
-        "if (context.admission().identifiesTables(admitted.connection().endpoint())) {",
+        "if (context.admission().identifiesTables(admitted.endpoint())) {",
         "if (durable) {",
         (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
     ),
@@ -198,7 +198,7 @@ FAULTS = (
         "a replaced table is written to through the old connection",
         f"{ENGINE}/deliver/FrameTransmitter.java",
         "        case REPLACED -> {\n",
-        "        case REPLACED -> {\n          if (!stopSignal.stopping()) {\n            same.run();\n"
+        "        case REPLACED -> {\n          if (!stopSignal.stopping()) {\n            onUnchanged.run();\n"
         "            return null;\n          }\n",
         (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
     ),

@@ -398,7 +398,7 @@ def test_a_cap_that_becomes_smaller(
     server.await_count("t", 5000)
     server.script(max_batch_bytes=64 * 1024)
     source.add(rows(5000, 10_000))
-    eventually("a word about the cap", lambda: "the server takes 65536" in spark_log())
+    eventually("a word about the cap", lambda: "the server's cap is 65536" in spark_log())
     source.add(rows(10_000, 15_000))
     eventually("the third micro-batch", lambda: batches_done(query) == 3)
     assert server.count("t") == 5000

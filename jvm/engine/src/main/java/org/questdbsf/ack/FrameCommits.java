@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
+import org.questdbsf.ack.InFlight.IntQueue;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.replay.FramePeek;
 
@@ -184,12 +185,12 @@ final class FrameCommits {
 
   /** Removes the oldest message and visits the tables that it commits to. */
   void removeFirst(Visitor visitor) {
-    int what = commits.removeFirst();
+    int entry = commits.removeFirst();
     int millis = sentMillis.removeFirst();
-    if (what >= 0) {
-      addCommit(what, -1);
-      visitor.commits(what, millis);
-    } else if (what == SEVERAL) {
+    if (entry >= 0) {
+      addCommit(entry, -1);
+      visitor.commits(entry, millis);
+    } else if (entry == SEVERAL) {
       for (int table : several.removeFirst()) {
         addCommit(table, -1);
         visitor.commits(table, millis);

@@ -18,16 +18,9 @@ public final class InFlight {
 
   /** Resets the state for a new connection that starts at {@code fsn}. */
   public void begin(long fsn) {
-    nextFsn = fsn;
     nextSequence = 0;
     dictionaryMessages = 0;
-    okFsn = fsn - 1;
-    forgetSizes();
-  }
-
-  private void forgetSizes() {
-    sizes.clear();
-    firstSize = nextFsn;
+    skipTo(fsn);
   }
 
   /** Records that a dictionary message was sent. Allowed only before the first frame. */
@@ -56,7 +49,8 @@ public final class InFlight {
   public void skipTo(long fsn) {
     nextFsn = fsn;
     okFsn = fsn - 1;
-    forgetSizes();
+    sizes.clear();
+    firstSize = fsn;
   }
 
   /** The next frame to send. */
@@ -72,11 +66,6 @@ public final class InFlight {
   /** The sequence number of the last message sent, −1 if none. */
   public long lastSequence() {
     return nextSequence - 1;
-  }
-
-  /** Whether this sequence number belongs to the last message sent. */
-  public boolean isLastSent(long sequence) {
-    return sequence == nextSequence - 1;
   }
 
   /** Whether this sequence number belongs to a dictionary message. */
@@ -105,5 +94,38 @@ public final class InFlight {
   /** Whether a frame was sent on this connection. */
   public boolean sent(long fsn) {
     return fsn < nextFsn && !fresh();
+  }
+
+  /** A queue of ints that allocates only when it grows. Not thread-safe. */
+  static final class IntQueue {
+    private int[] items = new int[64]; // a power of two
+    private int first;
+    private int size;
+
+    void add(int item) {
+      if (size == items.length) {
+        int[] grown = new int[2 * size];
+        for (int i = 0; i < size; i++) {
+          grown[i] = items[first + i & size - 1];
+        }
+        items = grown;
+        first = 0;
+      }
+      items[first + size & items.length - 1] = item;
+      size++;
+    }
+
+    /** Removes and returns the oldest item. The queue must not be empty. */
+    int removeFirst() {
+      int item = items[first];
+      first = first + 1 & items.length - 1;
+      size--;
+      return item;
+    }
+
+    void clear() {
+      first = 0;
+      size = 0;
+    }
   }
 }

@@ -13,7 +13,7 @@ import org.questdbsf.net.ws.TableTxn;
  *
  * <p>Transactions of other writers can hide the shortfall. However, a replacement table must have
  * been created after the old table was last verified, and no server commits more than {@link
- * #MOST_TRANSACTIONS_A_MILLI} transactions per millisecond. A number too high for that interval
+ * #MAX_TRANSACTIONS_PER_MILLI} transactions per millisecond. A number too high for that interval
  * must belong to the old table. A lower one is {@link Verdict#UNDECIDED} and needs a check of the
  * table's identity.
  *
@@ -31,9 +31,9 @@ public final class OkAudit {
   }
 
   /** Upper bound for one table, across all its writers. */
-  private static final long MOST_TRANSACTIONS_A_MILLI = 10;
+  private static final long MAX_TRANSACTIONS_PER_MILLI = 10;
 
-  private static final long NANOS_A_MILLI = 1_000_000;
+  private static final long NANOS_PER_MILLI = 1_000_000;
 
   /** A table's state on this connection. Times are milliseconds since the connection opened. */
   private static final class Table {
@@ -46,18 +46,18 @@ public final class OkAudit {
     // State for the current OK.
     int commits;
     int newestSent;
-    long named;
+    long reported;
   }
 
-  private final FrameCommits onTheirWay = new FrameCommits();
+  private final FrameCommits inFlight = new FrameCommits();
   private final FrameCommits.Visitor count = this::count;
   private final List<Table> tables = new ArrayList<>();
   private final List<Table> touched = new ArrayList<>();
   private long audited;
   private long beganNanos;
-  private long looked;
-  private String why;
-  private String whichTable;
+  private long lastLookup;
+  private String reason;
+  private String unprovenTable;
 
   /**
    * Resets the audit for a new connection whose tables were just checked.
@@ -67,20 +67,20 @@ public final class OkAudit {
   public void begin(long now) {
     beganNanos = now;
     audited = -1;
-    looked = 0;
-    onTheirWay.begin();
+    lastLookup = 0;
+    inFlight.begin();
     tables.clear();
     touched.clear();
   }
 
   /** Records that a dictionary message was sent. */
   public void sentDictionary(long now) {
-    onTheirWay.sentDictionary((int) millis(now));
+    inFlight.sentDictionary((int) millis(now));
   }
 
   /** Inspects the next frame to send. Call before its bytes are masked. */
   public void next(byte[] frame, int offset, int length) {
-    onTheirWay.next(frame, offset, length);
+    inFlight.next(frame, offset, length);
   }
 
   /**
@@ -89,29 +89,29 @@ public final class OkAudit {
    * reveal a loss of the later ones.
    */
   public boolean shouldWait() {
-    int number = onTheirWay.tableOfNext();
+    int number = inFlight.tableOfNext();
     if (number != FrameCommits.SEVERAL) {
-      return number >= 0 && isFirstOnItsWay(number);
+      return number >= 0 && isFirstInFlight(number);
     }
-    if (onTheirWay.isInGroup()) {
+    if (inFlight.isInGroup()) {
       return false; // the server acknowledges nothing until the group ends
     }
-    for (int i = 0; i < onTheirWay.tables().size(); i++) {
-      if (isFirstOnItsWay(i)) {
+    for (int i = 0; i < inFlight.tables().size(); i++) {
+      if (isFirstInFlight(i)) {
         return true;
       }
     }
     return false;
   }
 
-  private boolean isFirstOnItsWay(int number) {
-    boolean named = number < tables.size() && tables.get(number).transaction > 0;
-    return !named && onTheirWay.commitsOf(number) > 0;
+  private boolean isFirstInFlight(int number) {
+    boolean reported = number < tables.size() && tables.get(number).transaction > 0;
+    return !reported && inFlight.commitsOf(number) > 0;
   }
 
   /** Whether the last frame sent belongs to an unfinished deferred group. */
   public boolean isInGroup() {
-    return onTheirWay.isInGroup();
+    return inFlight.isInGroup();
   }
 
   /** Whether OKs have covered all messages up to {@code sequence}. */
@@ -121,7 +121,7 @@ public final class OkAudit {
 
   /** Records that the frame passed to {@link #next} was sent. */
   public void sent(long now) {
-    onTheirWay.sent((int) millis(now));
+    inFlight.sent((int) millis(now));
   }
 
   /**
@@ -138,12 +138,12 @@ public final class OkAudit {
   }
 
   private boolean isKnown(TableTxn entry) {
-    return !onTheirWay.knowsTables() || onTheirWay.tables().find(entry.table()) >= 0;
+    return !inFlight.knowsTables() || inFlight.tables().find(entry.table()) >= 0;
   }
 
-  /** Records that an identity check started at {@code asked} found no table replaced. */
-  public void same(long asked) {
-    looked = Math.max(looked, millis(asked));
+  /** Records that an identity check started at {@code startedAt} found no table replaced. */
+  public void tablesUnchanged(long startedAt) {
+    lastLookup = Math.max(lastLookup, millis(startedAt));
   }
 
   /**
@@ -154,12 +154,12 @@ public final class OkAudit {
    */
   public Verdict judge(long sequence, List<TableTxn> entries, long now) {
     for (; audited < sequence; audited++) {
-      onTheirWay.removeFirst(count);
+      inFlight.removeFirst(count);
     }
     for (TableTxn entry : entries) {
-      int number = onTheirWay.tables().find(entry.table());
+      int number = inFlight.tables().find(entry.table());
       if (number >= 0 && number < tables.size()) {
-        tables.get(number).named = entry.seqTxn();
+        tables.get(number).reported = entry.seqTxn();
       }
     }
     Verdict worst = Verdict.PROVEN;
@@ -167,7 +167,7 @@ public final class OkAudit {
       Verdict verdict = judge(table, millis(now));
       worst = verdict.compareTo(worst) > 0 ? verdict : worst;
       table.commits = 0;
-      table.named = 0;
+      table.reported = 0;
     }
     touched.clear();
     return worst;
@@ -186,20 +186,20 @@ public final class OkAudit {
 
   private Verdict judge(Table table, long now) {
     long least = table.transaction + table.commits;
-    if (table.named < least) {
-      whichTable = onTheirWay.tables().name(tables.indexOf(table));
-      why =
-          table.named == 0
+    if (table.reported < least) {
+      unprovenTable = inFlight.tables().name(tables.indexOf(table));
+      reason =
+          table.reported == 0
               ? "names no transaction of the table"
-              : "names transaction %d of the table, which %d commits after transaction %d exceed"
-                  .formatted(table.named, table.commits, table.transaction);
+              : "names transaction %s of the table, too low for %s commits after transaction %s"
+                  .formatted(table.reported, table.commits, table.transaction);
       return Verdict.UNPROVEN;
     }
     // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
-    table.transaction = table.named;
-    long sinceProven = 1L + now - Math.max(looked, table.proven);
-    if (!countable || table.named <= MOST_TRANSACTIONS_A_MILLI * sinceProven) {
+    table.transaction = table.reported;
+    long sinceProven = 1L + now - Math.max(lastLookup, table.proven);
+    if (!countable || table.reported <= MAX_TRANSACTIONS_PER_MILLI * sinceProven) {
       return Verdict.UNDECIDED;
     }
     // A send time keeps only its low 32 bits, which is enough to compute the frame's age.
@@ -208,16 +208,16 @@ public final class OkAudit {
   }
 
   /** A human-readable reason why the last unproven OK failed the audit. */
-  public String why() {
-    return why;
+  public String reason() {
+    return reason;
   }
 
   /** The table that the last unproven OK did not account for. */
-  public String whichTable() {
-    return whichTable;
+  public String unprovenTable() {
+    return unprovenTable;
   }
 
   private long millis(long nanos) {
-    return (nanos - beganNanos) / NANOS_A_MILLI;
+    return (nanos - beganNanos) / NANOS_PER_MILLI;
   }
 }

@@ -82,12 +82,12 @@ final class TableNumbers {
 
   private void grow() {
     byte[][] names = spellings;
-    int[] theirs = numberOfSpelling;
+    int[] oldNumbers = numberOfSpelling;
     spellings = new byte[2 * names.length][];
     numberOfSpelling = new int[2 * names.length];
     for (int i = 0; i < names.length; i++) {
       if (names[i] != null) {
-        put(names[i], theirs[i]);
+        put(names[i], oldNumbers[i]);
       }
     }
   }

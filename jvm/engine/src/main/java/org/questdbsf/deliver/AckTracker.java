@@ -5,13 +5,21 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
+import org.questdbsf.config.Policy;
+import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.DurableAckLedger;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.net.ws.TableTxn;
+import org.questdbsf.reject.Category;
+import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Advances the ring's watermark from the server's cumulative acknowledgements. The watermark covers
@@ -19,15 +27,20 @@ import org.questdbsf.status.TerminalFailure;
  * durable mode it covers only durable frames. Loop's thread only.
  */
 final class AckTracker {
+  private static final Logger LOG = LoggerFactory.getLogger(AckTracker.class);
+
+  /** A dropped table explains one rejection, or two if it races with the replay, but no more. */
+  private static final int EXPLAINED_BY_DROPS = 2;
+
   /** How long undecided OKs wait for the next table lookup while frames are in flight. */
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final SendLoopContext context;
   private final Clock clock;
   private final SegmentRing ring;
   private final InFlight inFlight;
   private final OkAudit audit;
-  private final AckRejections rejections;
+  private final RefusalHandler refusals;
   private final TableActivity activity;
   private final Runnable onProgress;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
@@ -37,10 +50,12 @@ final class AckTracker {
 
   private long undecidedSince;
   private long newestUndecided;
-  private long lookAt;
-  private boolean lookFailed;
+  private long lookupAt;
+  private boolean lookupFailed;
   private boolean durable;
   private AdmittedConnection admitted;
+  private long rejectedHead = -1;
+  private int headRejections; // OKs rejected while rejectedHead was the head frame
 
   /**
    * @param onProgress runs whenever the watermark or the highest accepted OK may have advanced
@@ -49,7 +64,7 @@ final class AckTracker {
       SendLoopContext context,
       InFlight inFlight,
       OkAudit audit,
-      AckRejections rejections,
+      RefusalHandler refusals,
       TableActivity activity,
       Runnable onProgress) {
     this.context = context;
@@ -57,7 +72,7 @@ final class AckTracker {
     this.ring = context.ring();
     this.inFlight = inFlight;
     this.audit = audit;
-    this.rejections = rejections;
+    this.refusals = refusals;
     this.activity = activity;
     this.onProgress = onProgress;
   }
@@ -88,14 +103,14 @@ final class AckTracker {
     ServerReply.Ok ours = new ServerReply.Ok(ok.sequence(), tables);
     OkAudit.Verdict verdict = audit.judge(ok.sequence(), tables, now);
     if (verdict == OkAudit.Verdict.UNPROVEN) {
-      verdict = rejections.secondOpinion(ok, admitted);
+      verdict = reassess(ok);
     }
     switch (verdict) {
       case UNPROVEN -> {
-        return rejections.reject(ours, audit.whichTable(), audit.why(), admitted);
+        return reject(ours);
       }
       case UNDECIDED -> {
-        if (context.admission().identifiesTables(admitted.connection().endpoint())) {
+        if (context.admission().identifiesTables(admitted.endpoint())) {
           hold(ours, now);
         } else {
           accept(ours);
@@ -116,8 +131,8 @@ final class AckTracker {
   private void hold(ServerReply.Ok ok, long now) {
     if (undecided.isEmpty()) {
       undecidedSince = now;
-      lookAt = now + LOOK_NANOS;
-      lookFailed = false;
+      lookupAt = now + LOOKUP_NANOS;
+      lookupFailed = false;
     }
     undecided.add(ok);
     newestUndecided = now;
@@ -125,31 +140,27 @@ final class AckTracker {
 
   private void accept(ServerReply.Ok ok) {
     inFlight.ok(context.plan().boundary(inFlight.fsnOf(ok.sequence())));
-    if (durable) {
-      acknowledgeSequence(durableAcks.onOk(ok.sequence(), ok.tables()));
-    } else {
-      acknowledgeSequence(ok.sequence());
-    }
+    acknowledgeSequence(durable ? durableAcks.onOk(ok.sequence(), ok.tables()) : ok.sequence());
     onProgress.run();
   }
 
   /** Whether any OKs are waiting for a table lookup. */
-  boolean awaitsLook() {
+  boolean awaitsLookup() {
     return !undecided.isEmpty();
   }
 
   /**
    * Whether a lookup is due: the undecided OKs cover all sent frames or have waited long enough.
    */
-  boolean isLookDue(long now) {
+  boolean isLookupDue(long now) {
     return !undecided.isEmpty()
-        && (now - lookAt >= 0
-            || !lookFailed && inFlight.isLastSent(undecided.getLast().sequence()));
+        && (now - lookupAt >= 0
+            || !lookupFailed && undecided.getLast().sequence() == inFlight.lastSequence());
   }
 
-  /** Nanoseconds until the timer of {@link #isLookDue} expires. */
-  long untilLook(long now) {
-    return undecided.isEmpty() ? Long.MAX_VALUE : Math.max(1, lookAt - now);
+  /** Nanoseconds until the timer of {@link #isLookupDue} expires. */
+  long untilLookup(long now) {
+    return undecided.isEmpty() ? Long.MAX_VALUE : Math.max(1, lookupAt - now);
   }
 
   /**
@@ -157,8 +168,8 @@ final class AckTracker {
    * contain the rows acknowledged before it. A lookup cannot confirm an OK that is newer than
    * itself.
    */
-  void sameTables(long since) {
-    audit.same(since);
+  void tablesUnchanged(long since) {
+    audit.tablesUnchanged(since);
     while (!undecided.isEmpty() && since - newestUndecided >= 0) {
       accept(undecided.removeFirst());
     }
@@ -169,16 +180,15 @@ final class AckTracker {
    *
    * @return the reason to disconnect if OKs have waited too long, otherwise null
    */
-  Disconnect unknownTables(long now) {
-    lookAt = now + LOOK_NANOS;
-    lookFailed = true;
-    long longest = context.config().ackTimeoutMillis();
-    if (!undecided.isEmpty() && now - undecidedSince >= TimeUnit.MILLISECONDS.toNanos(longest)) {
-      return Disconnect.of(
-          Disconnect.Kind.TRANSPORT,
-          ("whether acknowledged rows went to the right tables could not be looked up through"
-                  + " SQL for %s ms (ack_timeout_millis)")
-              .formatted(longest));
+  Disconnect lookupInconclusive(long now) {
+    lookupAt = now + LOOKUP_NANOS;
+    lookupFailed = true;
+    long timeout = context.config().ackTimeoutMillis();
+    if (!undecided.isEmpty() && now - undecidedSince >= TimeUnit.MILLISECONDS.toNanos(timeout)) {
+      return Disconnect.transport(
+          ("could not verify through SQL that acknowledged rows reached the right tables within %s"
+                  + " ms (ack_timeout_millis)")
+              .formatted(timeout));
     }
     return null;
   }
@@ -205,7 +215,7 @@ final class AckTracker {
   }
 
   /** Drops the head frames through {@code lastFsn} by advancing the watermark. */
-  void giveUp(long lastFsn) {
+  void drop(long lastFsn) {
     context.counters().framesDropped.add(lastFsn - ring.ackedFsn());
     context.counters().bytesSettled.add(inFlight.releaseBytes(lastFsn));
     for (long unsent = inFlight.nextFsn(); unsent <= lastFsn; unsent++) {
@@ -213,5 +223,84 @@ final class AckTracker {
     }
     ring.acknowledge(lastFsn);
     onProgress.run();
+  }
+
+  /**
+   * Evaluates an unproven OK against earlier ones. Rejections on successive connections rule out a
+   * dropped table. In that case the tables are identified by SQL if possible, and a server that has
+   * never named a table is assumed not to name tables.
+   */
+  private OkAudit.Verdict reassess(ServerReply.Ok ok) {
+    Endpoint endpoint = admitted.endpoint();
+    boolean nameless = ok.tables().isEmpty() && !activity.namesTables();
+    if (nameless && activity.isNameless()) {
+      return OkAudit.Verdict.PROVEN;
+    }
+    if (rejectionsOfHead() < EXPLAINED_BY_DROPS) {
+      return OkAudit.Verdict.UNPROVEN;
+    }
+    if (nameless) {
+      if (activity.foundNameless()) {
+        reportNameless(endpoint);
+      }
+      return OkAudit.Verdict.PROVEN;
+    }
+    return context.admission().identifiesTables(endpoint)
+        ? OkAudit.Verdict.UNDECIDED
+        : OkAudit.Verdict.UNPROVEN;
+  }
+
+  private int rejectionsOfHead() {
+    return rejectedHead == context.head() ? headRejections : 0;
+  }
+
+  private void reportNameless(Endpoint endpoint) {
+    String text =
+        ("Server %s acknowledges rows without naming their tables. Its OKs cannot be audited, so"
+                + " rows lost when a table is dropped, renamed or recreated will go undetected.")
+            .formatted(endpoint);
+    LOG.warn("sender '{}': {}", context.name(), text);
+    context.notice(text);
+  }
+
+  /**
+   * Ignores an OK that does not prove what it acknowledges. The connection must be replaced,
+   * because the server may lose rows written through it. All unacknowledged frames are sent again.
+   *
+   * @return the reason to disconnect
+   * @throws TerminalFailure if repeated rejections make the head frame poison or exhaust the outage
+   *     budget
+   */
+  private Disconnect reject(ServerReply.Ok ok) throws TerminalFailure {
+    String table = audit.unprovenTable();
+    long first = context.head();
+    long last = inFlight.fsnOf(ok.sequence());
+    headRejections = rejectionsOfHead() + 1;
+    rejectedHead = first;
+    context.counters().acksRejected.increment();
+    context.admission().unproven(admitted.endpoint(), table);
+    String text =
+        ("the acknowledgement of frames %s to %s proves nothing for table '%s': it %s. The table"
+                + " was dropped, renamed or recreated, and the server discarded rows; all"
+                + " unacknowledged frames are sent again through a new connection")
+            .formatted(first, last, table, audit.reason());
+    Frames frames = new Frames(first, last, table, 0);
+    SenderError error =
+        context.error(
+            Category.PROTOCOL_VIOLATION,
+            Policy.RETRY,
+            -1,
+            ok.sequence(),
+            frames,
+            text,
+            admitted.host());
+    if (!context.inbox().logs()) {
+      LOG.warn("sender '{}': {}", context.name(), error.describe());
+    }
+    if (headRejections > EXPLAINED_BY_DROPS) {
+      return refusals.refused(error, Retryability.UNCLEAR);
+    }
+    context.inbox().offer(error);
+    return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
   }
 }

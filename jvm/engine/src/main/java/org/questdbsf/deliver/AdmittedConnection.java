@@ -1,5 +1,6 @@
 package org.questdbsf.deliver;
 
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.QwpConnection;
 
 /**
@@ -10,6 +11,10 @@ import org.questdbsf.net.ws.QwpConnection;
  * @param admissionVersion version of the admission check that admitted it
  */
 record AdmittedConnection(QwpConnection connection, int number, long admissionVersion) {
+  Endpoint endpoint() {
+    return connection.endpoint();
+  }
+
   String host() {
     return connection.endpoint().toString();
   }

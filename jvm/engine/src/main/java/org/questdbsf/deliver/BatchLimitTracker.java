@@ -38,7 +38,7 @@ final class BatchLimitTracker {
   }
 
   /** Whether every host's cap has been too small for the whole window. */
-  boolean hopeless(long now) {
+  boolean allTooSmall(long now) {
     for (long since : tooSmallSince) {
       if (since == NEVER || now - since < windowNanos) {
         return false;

@@ -5,7 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.random.RandomGenerator;
+import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.questdbsf.config.InitialConnect;
 import org.questdbsf.error.ErrorCode;
@@ -60,9 +60,7 @@ final class Connector {
       StopSignal stopSignal,
       ReconnectPacer pacer,
       OutageClock outages,
-      BatchLimitTracker batchLimits,
-      NoProgressLog noProgress,
-      RandomGenerator random) {
+      NoProgressLog noProgress) {
     this.context = context;
     this.clock = context.clock();
     this.quietUntil = clock.nanoTime();
@@ -70,13 +68,20 @@ final class Connector {
     this.stopSignal = stopSignal;
     this.pacer = pacer;
     this.outages = outages;
-    this.batchLimits = batchLimits;
+    long window = context.config().catchUpCapGapMinEscalationWindowMillis();
+    this.batchLimits = new BatchLimitTracker(context.config().endpoints().size(), window);
     this.noProgress = noProgress;
     this.settings = context.config().connectSettings();
     this.hosts = new HostTracker(settings.endpoints());
     long initial = context.config().reconnectInitialBackoffMillis();
     long max = Math.max(initial, context.config().reconnectMaxBackoffMillis());
-    this.backoff = new Backoff(initial, max, random);
+    this.backoff = new Backoff(initial, max, new SplittableRandom());
+  }
+
+  /** Records that frames were acknowledged or dropped. */
+  void progressed() {
+    pacer.progressed();
+    batchLimits.forgetAll();
   }
 
   /** Records a disconnect and pauses if required. Call it before the next {@link #connect}. */
@@ -94,7 +99,7 @@ final class Connector {
     planned = disconnect.kind() == Disconnect.Kind.DICTIONARY;
     attempts = 0;
     hosts.beginRound(false);
-    say("sender '{}': connection to {} given up: {}", context.name(), lastHost, cause);
+    log("sender '{}': disconnected from {}: {}", context.name(), lastHost, cause);
     stopSignal.pause(MILLISECONDS.toNanos(disconnect.pauseMillis()));
   }
 
@@ -109,23 +114,17 @@ final class Connector {
     boolean first = !context.status().connectedOnce();
     outage = first ? outages.begin(clock) : new OutageClock.Start(clock.nanoTime(), clock.now());
     attempts = 0;
-    ConnectRound round = new ConnectRound();
-    boolean firstOfRound = true;
     while (true) {
-      int next = hosts.pickNext();
-      if (next < 0) {
-        endRound(round);
-        round = new ConnectRound();
-        firstOfRound = true;
-        continue;
+      ConnectRound round = new ConnectRound();
+      for (int next = hosts.pickNext(); next >= 0; next = hosts.pickNext()) {
+        pace(round.failures.isEmpty());
+        AdmittedConnection admitted = attempt(next, round);
+        if (admitted != null) {
+          connected(next, admitted);
+          return admitted;
+        }
       }
-      pace(firstOfRound);
-      firstOfRound = false;
-      AdmittedConnection admitted = attempt(next, round);
-      if (admitted != null) {
-        connected(next, admitted);
-        return admitted;
-      }
+      endRound(round);
     }
   }
 
@@ -152,13 +151,12 @@ final class Connector {
     if (number > 1 && !isRoutine()) {
       context.counters().reconnectAttempts.increment();
     }
+    var events = mailbox.eventsOf(number);
     QwpConnection connection;
     try {
       connection =
           stopSignal.interruptibly(
-              () ->
-                  QwpConnection.open(
-                      endpoint, settings, mailbox.eventsOf(number), context.engine()));
+              () -> QwpConnection.open(endpoint, settings, events, context.engine()));
     } catch (ConnectFailure failure) {
       refused(next, failure, round);
       return null;
@@ -196,7 +194,7 @@ final class Connector {
     context.sizeLimit().seen(connection.endpoint(), connection.maxBatchBytes());
     long version = context.admission().version();
     AdmittedConnection admitted = new AdmittedConnection(connection, number, version);
-    int head = context.ring().frameLength(context.ring().ackedFsn() + 1);
+    int head = context.ring().frameLength(context.head());
     if (admitted.tooLarge(head)) {
       cause = tooLarge(head, connection.maxBatchBytes());
       round.failed(connection.endpoint(), Kind.ROLE_TOPOLOGY, cause);
@@ -223,7 +221,7 @@ final class Connector {
   }
 
   static String tooLarge(long bytes, int cap) {
-    return "the next frame has " + bytes + " bytes, the server takes " + cap;
+    return "the next frame has " + bytes + " bytes, but the server's cap is " + cap;
   }
 
   private void connected(int next, AdmittedConnection admitted) {
@@ -237,11 +235,7 @@ final class Connector {
       context.counters().reconnectsSucceeded.increment();
     }
     context.status().connected(admitted.host());
-    say(
-        "sender '{}': connected to {} after {} attempts",
-        context.name(),
-        admitted.host(),
-        attempts);
+    log("sender '{}': connected to {} after {} attempts", context.name(), lastHost, attempts);
   }
 
   /** Whether this reconnect only switches dictionaries and no attempt has failed yet. */
@@ -253,7 +247,7 @@ final class Connector {
    * Logs at most one line a second, so that a flapping server cannot fill the disk. Routine
    * reconnects are not reported.
    */
-  private void say(String format, Object... values) {
+  private void log(String format, Object... values) {
     long now = clock.nanoTime();
     if (!isRoutine() && now - quietUntil >= 0) {
       quietUntil = now + SECONDS.toNanos(1);
@@ -274,33 +268,27 @@ final class Connector {
           ErrorCode.DURABLE_ACK_UNAVAILABLE,
           "no server grants durable acknowledgements (" + round.describe() + ")");
     }
-    if (batchLimits.hopeless(now)) {
+    if (batchLimits.allTooSmall(now)) {
       throw failed(
           ErrorCode.FRAME_TOO_LARGE,
-          ("every server has refused the size of the next frame for %s ms (%s); raise"
-                  + " http.recv.buffer.size of a server")
+          ("the next frame has been too large for every server for %s ms (%s); raise"
+                  + " http.recv.buffer.size on a server")
               .formatted(
                   context.config().catchUpCapGapMinEscalationWindowMillis(), round.describe()));
     }
-    if (!context.status().connectedOnce() && isStrictAboutFirst()) {
+    if (!context.status().connectedOnce()
+        && context.config().initialConnect() == InitialConnect.OFF) {
       throw failed(
           ErrorCode.CONNECT_FAILED,
-          "no server accepted a connection ("
-              + round.describe()
-              + "); with initial_connect_retry=on or async it is tried again");
+          "no server accepted a connection (%s); to retry, set initial_connect_retry=on or async"
+              .formatted(round.describe()));
     }
-    long sleep =
-        MILLISECONDS.toNanos(
-            round.onlyRoles() ? backoff.roleRejectSleepMillis() : backoff.nextSleepMillis());
-    stopSignal.pause(Math.min(sleep, leftOfBudget(now, round)));
+    long sleep = round.onlyRoles() ? backoff.roleRejectSleepMillis() : backoff.nextSleepMillis();
+    stopSignal.pause(Math.min(MILLISECONDS.toNanos(sleep), remainingBudget(now, round)));
     hosts.beginRound(true);
   }
 
-  private boolean isStrictAboutFirst() {
-    return context.config().initialConnect() == InitialConnect.OFF;
-  }
-
-  private long leftOfBudget(long now, ConnectRound round) throws TerminalFailure {
+  private long remainingBudget(long now, ConnectRound round) throws TerminalFailure {
     long budget = context.config().reconnectMaxDurationMillis();
     if (budget == 0) {
       return Long.MAX_VALUE;
@@ -328,13 +316,13 @@ final class Connector {
 
   /** The failures in one round of connection attempts. */
   private static final class ConnectRound {
-    private final Map<Endpoint, String> answers = new LinkedHashMap<>();
+    private final Map<Endpoint, String> failures = new LinkedHashMap<>();
     private int auth;
     private int durableNotGranted;
     private int roles;
 
     void failed(Endpoint endpoint, Kind kind, String message) {
-      answers.put(endpoint, message);
+      failures.put(endpoint, message);
       switch (kind) {
         case AUTH -> auth++;
         case DURABLE_NOT_GRANTED -> durableNotGranted++;
@@ -345,23 +333,23 @@ final class Connector {
 
     /** Whether every host refused the credentials. */
     boolean onlyAuth() {
-      return auth == answers.size();
+      return auth == failures.size();
     }
 
     /** Whether every host refused durable acknowledgements. */
     boolean onlyDurableNotGranted() {
-      return durableNotGranted == answers.size();
+      return durableNotGranted == failures.size();
     }
 
     /** Whether every host refused writes or had too small a cap. */
     boolean onlyRoles() {
-      return roles == answers.size();
+      return roles == failures.size();
     }
 
     /** Lists each host's failure. */
     String describe() {
-      return answers.entrySet().stream()
-          .map(answer -> answer.getKey() + ": " + answer.getValue())
+      return failures.entrySet().stream()
+          .map(failure -> failure.getKey() + ": " + failure.getValue())
           .collect(Collectors.joining("; "));
     }
   }

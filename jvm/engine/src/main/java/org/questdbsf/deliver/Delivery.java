@@ -1,18 +1,10 @@
 package org.questdbsf.deliver;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.questdbsf.config.InitialConnect;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.reject.SenderError;
 import org.questdbsf.slot.log.SegmentRing;
-import org.questdbsf.status.SenderCounters;
-import org.questdbsf.status.SenderState;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTargetFile;
 import org.slf4j.Logger;
@@ -34,7 +26,7 @@ public final class Delivery implements AutoCloseable {
 
   /** Builds a delivery that has no producer. */
   public static final class Builder extends DeliveryParts<Builder> {
-    private Builder(SenderConfig config) {
+    public Builder(SenderConfig config) {
       super(config);
     }
 
@@ -45,16 +37,13 @@ public final class Delivery implements AutoCloseable {
 
     /** Opens the ring and starts sending. The default admission check admits everything. */
     public Delivery start() throws InterruptedException {
-      Delivery delivery = open(this, admission == null ? AdmissionCheck.ADMIT_ALL : admission);
-      boolean started = false;
+      Delivery delivery = open(admission == null ? AdmissionCheck.ADMIT_ALL : admission);
       try {
         delivery.start();
-        started = true;
         return delivery;
-      } finally {
-        if (!started) {
-          delivery.discard();
-        }
+      } catch (Throwable e) {
+        delivery.discard();
+        throw e;
       }
     }
   }
@@ -79,32 +68,9 @@ public final class Delivery implements AutoCloseable {
     this.targetFile = targetFile;
   }
 
-  /** Returns a builder for a delivery that has no producer. */
-  public static Builder builder(SenderConfig config) {
-    return new Builder(config);
-  }
-
-  /**
-   * Opens the ring; nothing is sent before {@link #start}.
-   *
-   * @throws SfException when the slot cannot be opened
-   * @throws InterruptedException when interrupted; nothing is left open
-   */
-  public static Delivery open(DeliveryParts<?> parts, AdmissionCheck admission)
-      throws InterruptedException {
-    return new DeliveryOpener(parts, admission).open();
-  }
-
   /** Starts sending. Call it only once. */
   public void start() {
     loop.start();
-  }
-
-  /** Waits for the first connection, unless {@code initial_connect_retry=async}. */
-  public void awaitFirstConnection() throws InterruptedException {
-    if (context.config().initialConnect() != InitialConnect.ASYNC) {
-      context.status().await(context.status()::connectedOnce, -1);
-    }
   }
 
   /** Registers a resource to close after the loop stops and before the ring and slot close. */
@@ -122,65 +88,6 @@ public final class Delivery implements AutoCloseable {
     return targetFile;
   }
 
-  /** FSN of the newest published frame, −1 when there is none. */
-  public long publishedFsn() {
-    return ring.publishedFsn();
-  }
-
-  /** Highest acknowledged or dropped FSN, −1 when there is none. */
-  public long ackedFsn() {
-    return ring.ackedFsn();
-  }
-
-  /**
-   * Waits until a frame is acknowledged or dropped.
-   *
-   * @throws SfException the terminal error, or SENDER_CLOSED
-   */
-  public void awaitAcked(long fsn) throws InterruptedException {
-    context.status().await(() -> ring.ackedFsn() >= fsn, -1);
-  }
-
-  /**
-   * As {@link #awaitAcked(long)}, for at most {@code millis} milliseconds.
-   *
-   * @return whether it was acknowledged
-   */
-  public boolean awaitAcked(long fsn, long millis) throws InterruptedException {
-    return context
-        .status()
-        .await(() -> ring.ackedFsn() >= fsn, MILLISECONDS.toNanos(Math.max(0, millis)));
-  }
-
-  /** Age of the oldest unacknowledged frame, or 0 if there is none. */
-  public long oldestUnackedMillis() {
-    long oldest = ring.ackedFsn() + 1;
-    return oldest > ring.publishedFsn()
-        ? 0
-        : Math.max(
-            0, NANOSECONDS.toMillis(context.clock().nanoTime() - context.times().of(oldest)));
-  }
-
-  /** Throws the terminal error, if there is one. */
-  public void checkError() {
-    context.status().checkError();
-  }
-
-  /** The terminal error, if any. */
-  public Optional<SenderError> terminalError() {
-    return context.status().terminalError();
-  }
-
-  /** The current state. */
-  public SenderState state() {
-    return context.status().state();
-  }
-
-  /** The cumulative counters. */
-  public SenderCounters counters() {
-    return context.counters();
-  }
-
   /** Throws SENDER_CLOSED once closing has begun. */
   public void checkOpen() {
     if (closing.get()) {
@@ -193,7 +100,7 @@ public final class Delivery implements AutoCloseable {
     if (closing.compareAndSet(false, true)) {
       SfException failure = release(StopSignal.Stop.DISCARD);
       if (failure != null) {
-        LOG.warn("sender '{}': discarded, with a failure", context.name(), failure);
+        LOG.warn("sender '{}': cleanup failed during discard", context.name(), failure);
       }
     }
   }
@@ -238,7 +145,7 @@ public final class Delivery implements AutoCloseable {
     long rows = context.counters().rowsDropped();
     if (rows > 0) {
       LOG.warn(
-          "sender '{}': closed; rows that servers refused and that are in no table: {}; {}",
+          "sender '{}': closed; rows refused and dropped: {}; {}",
           context.name(),
           rows,
           context.deadLetters() == null ? "they were not kept" : "they were kept as dead letters");
@@ -268,20 +175,14 @@ public final class Delivery implements AutoCloseable {
     loop.stop(how);
     boolean stopped = loop.join();
     context.inbox().close();
-    SfException failure = null;
-    if (alsoClosed != null) {
-      failure = closeAndCatch(alsoClosed);
-    }
+    SfException failure = alsoClosed == null ? null : closeAndCatch(alsoClosed);
     if (!stopped) {
       // Releasing segments while the loop reads them could crash the JVM.
-      LOG.error("sender '{}': its thread did not end; ring and slot stay open", context.name());
+      LOG.error("sender '{}': the send loop did not stop; ring and slot stay open", context.name());
       return failure;
     }
-    return first(failure, closeAndCatch(storage));
-  }
-
-  private static SfException first(SfException a, SfException b) {
-    return a != null ? a : b;
+    SfException storageFailure = closeAndCatch(storage);
+    return failure != null ? failure : storageFailure;
   }
 
   private SfException closeAndCatch(AutoCloseable part) {

@@ -1,18 +1,36 @@
 package org.questdbsf.deliver;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.reject.PolicyDefaults;
+import org.questdbsf.replay.ReplayPlan;
+import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
+import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.slot.recovery.RecoveryReport;
+import org.questdbsf.status.ErrorInbox;
+import org.questdbsf.status.PublishTimestamps;
+import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderErrorHandler;
+import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTarget;
+import org.questdbsf.target.SlotTargetFile;
 
 /**
  * Base builder for a {@link Delivery}. Everything except the settings has a default.
@@ -20,6 +38,8 @@ import org.questdbsf.target.SlotTarget;
  * @param <B> the builder itself
  */
 public abstract class DeliveryParts<B extends DeliveryParts<B>> {
+  private static final PerContext<AtomicLong> UNNAMED = PerContext.of(AtomicLong::new);
+
   protected final SenderConfig config;
   protected EngineContext context = EngineContext.shared();
   protected AdmissionCheck admission; // null if not set
@@ -27,12 +47,12 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   protected Slot slot;
   protected DeadLetterSink deadLetters;
   PolicyDefaults policyDefaults;
-  SegmentBudget budget;
+  private SegmentBudget budget;
   private SegmentKeeper keeper;
-  String name;
-  SlotTarget target;
-  OutageClock outages = new OutageClock();
-  ReconnectPacer pacer = new ReconnectPacer(ReconnectPacer.MOST_A_SECOND);
+  private String name;
+  private SlotTarget target;
+  private OutageClock outages = new OutageClock();
+  private ReconnectPacer pacer = new ReconnectPacer(ReconnectPacer.MAX_PER_SECOND);
 
   protected DeliveryParts(SenderConfig config) {
     this.config = Objects.requireNonNull(config, "config");
@@ -132,5 +152,108 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   /** Returns the destination of the frames. */
   protected final SlotTarget target() {
     return target != null ? target : SlotTarget.of(config, List.of(), "questdb-sf");
+  }
+
+  /**
+   * Opens the ring; nothing is sent before {@link Delivery#start}. Leaves nothing open on failure.
+   *
+   * @throws org.questdbsf.error.SfException when the slot cannot be opened
+   */
+  protected final Delivery open(AdmissionCheck check) throws InterruptedException {
+    ClearCredentials.warn(config, context.warnOnce());
+    Slot slot = this.slot != null ? this.slot : openSlot();
+    SegmentRing ring =
+        slot == null ? SegmentRing.memory(config.ringSettings(), share(), keeper()) : slot.ring();
+    try {
+      return assemble(slot, ring, check);
+    } catch (Throwable e) {
+      if (slot != null) {
+        slot.close();
+      } else {
+        ring.close();
+      }
+      throw e;
+    }
+  }
+
+  private Delivery assemble(Slot slot, SegmentRing ring, AdmissionCheck check)
+      throws InterruptedException {
+    String name = this.name != null ? this.name : defaultName(slot);
+    SymbolDictionary dictionary = SymbolEpochs.dictionary();
+    // Do this first, so that a slot that this version cannot send stays unchanged.
+    ReplayPlan plan = new ReplayPlan(ring, name, dictionary);
+    SlotTargetFile targetFile = null;
+    DeadLetterSink sink = deadLetters;
+    if (slot != null) {
+      slot.takeIntoUse();
+      targetFile = new SlotTargetFile(slot, target());
+      sink = sink != null ? sink : new LocalDeadLetters(slot.directory().getParent());
+    }
+    SenderCounters counters = new SenderCounters();
+    counters.bytesSettled.add(-plan.bytes());
+    SenderStatus status = new SenderStatus(name, context.clock());
+    FrameSizeLimit sizeLimit =
+        new FrameSizeLimit(
+            ring.maxFrameBytes(),
+            config.endpoints().size(),
+            targetFile == null ? 0 : targetFile.rememberedCap(),
+            targetFile == null ? seen -> {} : targetFile::rememberCap);
+    int capacity = config.errorInboxCapacity();
+    SendLoopContext loop =
+        new SendLoopContext(
+            context,
+            name,
+            ring,
+            new SymbolEpochs(slot != null, dictionary, plan.dictionaryStarts()),
+            plan,
+            config,
+            policyDefaults,
+            check,
+            sink,
+            counters,
+            status,
+            new PublishTimestamps(context.clock().nanoTime()),
+            sizeLimit,
+            new ErrorInbox(name, capacity, errorHandler, status::delivered, counters, context),
+            slot == null ? note -> {} : slot::noteOutage);
+    if (slot != null) {
+      reportMissing(slot, loop);
+    }
+    AutoCloseable storage = slot == null ? ring : slot;
+    return new Delivery(loop, new SendLoop(loop, pacer, outages), storage, targetFile);
+  }
+
+  private static void reportMissing(Slot slot, SendLoopContext loop) {
+    for (RecoveryReport.Missing gap : slot.report().missing()) {
+      loop.counters().framesMissing.add(gap.toFsn() - gap.fromFsn() + 1);
+      Frames frames = new Frames(gap.fromFsn(), gap.toFsn(), null, 0);
+      String text =
+          "slot " + slot.directory() + " was opened without these frames: they " + gap.why();
+      loop.inbox().offer(loop.error(Category.LOCAL_FAILURE, Policy.DROP, frames, text, null));
+    }
+  }
+
+  private String defaultName(Slot slot) {
+    return slot != null ? slot.name() : "memory-" + UNNAMED.in(context).incrementAndGet();
+  }
+
+  private Slot openSlot() throws InterruptedException {
+    Path sfDir = config.sfDir().orElse(null);
+    if (sfDir == null) {
+      return null;
+    }
+    SegmentBudget.Share share = share();
+    try {
+      return Slot.openToLook(
+          sfDir, config.senderId(), config.ringSettings(), share, keeper(), context.disk());
+    } catch (Throwable e) {
+      share.close();
+      throw e;
+    }
+  }
+
+  private SegmentBudget.Share share() {
+    SegmentBudget from = budget != null ? budget : new SegmentBudget(config.totalBytes());
+    return from.open(config.segmentBytes());
   }
 }

@@ -25,4 +25,8 @@ record Disconnect(Kind kind, String cause, long pauseMillis) {
   static Disconnect of(Kind kind, String cause) {
     return new Disconnect(kind, cause, 0);
   }
+
+  static Disconnect transport(String cause) {
+    return of(Kind.TRANSPORT, cause);
+  }
 }

@@ -11,16 +11,16 @@ import org.questdbsf.net.Endpoint;
  */
 public final class FrameSizeLimit {
   /** Below the smallest receive buffer that servers are known to run with. */
-  static final int UNTIL_SEEN = 120 * 1024;
+  static final int DEFAULT_LIMIT = 120 * 1024;
 
   /** A smaller cap is unusable; the host is skipped until it accepts the frames. */
-  static final int LEAST = 4096;
+  static final int MIN_CAP = 4096;
 
   private final int maxFrameBytes;
   private final int hosts;
   private final int remembered;
   private final IntConsumer onChange;
-  private final Map<Endpoint, Integer> stated = new HashMap<>();
+  private final Map<Endpoint, Integer> advertised = new HashMap<>();
   private volatile int smallest;
   private volatile int largest; // 0 until all hosts have advertised a cap
 
@@ -34,27 +34,27 @@ public final class FrameSizeLimit {
   public FrameSizeLimit(int maxFrameBytes, int hosts, int remembered, IntConsumer onChange) {
     this.maxFrameBytes = maxFrameBytes;
     this.hosts = hosts;
-    this.remembered = remembered < LEAST ? 0 : remembered;
+    this.remembered = remembered < MIN_CAP ? 0 : remembered;
     this.smallest = this.remembered;
     this.onChange = onChange;
   }
 
   /** Records a host's cap, which is 0 if it advertised none. */
   void seen(Endpoint host, int cap) {
-    if (cap < LEAST) {
+    if (cap < MIN_CAP) {
       return;
     }
-    stated.put(host, cap);
-    int least = remembered == 0 || stated.size() >= hosts ? Integer.MAX_VALUE : remembered;
-    int most = 0;
-    for (int other : stated.values()) {
-      least = Math.min(least, other);
-      most = Math.max(most, other);
+    advertised.put(host, cap);
+    int min = remembered == 0 || advertised.size() >= hosts ? Integer.MAX_VALUE : remembered;
+    int max = 0;
+    for (int other : advertised.values()) {
+      min = Math.min(min, other);
+      max = Math.max(max, other);
     }
-    largest = stated.size() >= hosts ? most : 0;
-    if (least != smallest) {
-      smallest = least;
-      onChange.accept(least);
+    largest = advertised.size() >= hosts ? max : 0;
+    if (min != smallest) {
+      smallest = min;
+      onChange.accept(min);
     }
   }
 
@@ -66,7 +66,7 @@ public final class FrameSizeLimit {
   /** The maximum size of a new frame, in bytes. */
   public int limit() {
     int cap = smallest;
-    return cap == 0 ? Math.min(maxFrameBytes, UNTIL_SEEN) : limit(cap);
+    return cap == 0 ? Math.min(maxFrameBytes, DEFAULT_LIMIT) : limit(cap);
   }
 
   /** Whether all hosts have advertised a cap and a frame of this size is too large for each. */

@@ -4,10 +4,11 @@ import io.netty.buffer.ByteBuf;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.ServerReply;
-import org.questdbsf.reject.PoisonDetector;
+import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.replay.FramePeek;
 import org.questdbsf.replay.SymbolEpochs;
@@ -22,12 +23,12 @@ import org.questdbsf.table.AdmissionDenied;
  * instance per loop; loop's thread only.
  */
 final class FrameTransmitter {
-  private static final int FRAMES_BETWEEN_MAIL = 16;
+  private static final int FRAMES_PER_PASS = 16;
 
   /**
    * Bounds reply handling so that other work can run: replies may arrive faster than they are read.
    */
-  private static final int MOST_MAIL = 256;
+  private static final int EVENTS_PER_PASS = 256;
 
   private static final long CLOSE_MILLIS = 1000;
 
@@ -35,9 +36,11 @@ final class FrameTransmitter {
   private static final long ACK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long DISCARD_MILLIS = 250;
+  private static final int DICTIONARY_HEADROOM = MessageHeader.SIZE + 16;
+  private static final int DEFAULT_DICTIONARY_CAP = 64 * 1024;
 
   /** The connection counts as unhealthy after this long without an acknowledgement. */
-  private static final long UNWELL = TimeUnit.SECONDS.toNanos(5);
+  private static final long UNANSWERED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final SendLoopContext context;
   private final Clock clock;
@@ -45,14 +48,12 @@ final class FrameTransmitter {
   private final Mailbox mailbox;
   private final StopSignal stopSignal;
   private final StopAndWait stopAndWait;
-  private final InFlight inFlight;
-  private final RefusalRetry refusalRetry;
+  private final InFlight inFlight = new InFlight();
+  private final RefusalHandler refusals;
   private final OkAudit audit = new OkAudit();
   private final AckTracker acks;
-  private final NackHandler nacks;
-  private final DictionaryCatchUp catchUp;
-  private final ReconnectPacer pacer;
-  private final BatchLimitTracker batchLimits;
+  private final MessageEncoder catchUp; // null if each frame carries its symbols
+  private final Connector connector;
   private final NoProgressLog noProgress;
   private final SymbolEpochs symbols;
 
@@ -60,7 +61,7 @@ final class FrameTransmitter {
   private AdmittedConnection admitted;
   private long admissionVersion;
   private long highestSent = -1;
-  private boolean patient;
+  private boolean mayWaitForOk;
   private long waitFor; // message whose OK the next frame waits for
   private long waitUntil;
   private long ackedBefore;
@@ -70,27 +71,21 @@ final class FrameTransmitter {
       SendLoopContext context,
       Mailbox mailbox,
       StopSignal stopSignal,
-      ReconnectPacer pacer,
-      BatchLimitTracker batchLimits,
-      NoProgressLog noProgress,
-      PoisonDetector poison) {
+      Connector connector,
+      NoProgressLog noProgress) {
     this.context = context;
     this.clock = context.clock();
     this.ring = context.ring();
     this.mailbox = mailbox;
     this.stopSignal = stopSignal;
-    this.pacer = pacer;
-    this.batchLimits = batchLimits;
+    this.connector = connector;
     this.noProgress = noProgress;
     TableActivity activity = TableActivity.of(context.config().endpoints(), context.engine());
-    this.inFlight = new InFlight();
     this.stopAndWait = new StopAndWait(context.plan());
-    this.refusalRetry = new RefusalRetry(context, inFlight, stopAndWait, poison, activity);
-    AckRejections rejections = new AckRejections(context, inFlight, refusalRetry, activity);
-    this.acks = new AckTracker(context, inFlight, audit, rejections, activity, this::progressed);
-    this.nacks = new NackHandler(context, inFlight, stopAndWait, refusalRetry, acks);
+    this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
+    this.acks = new AckTracker(context, inFlight, audit, refusals, activity, this::progressed);
     this.symbols = context.symbols();
-    this.catchUp = symbols.inEachFrame() ? null : new DictionaryCatchUp(this::sentDictionary);
+    this.catchUp = symbols.inEachFrame() ? null : new MessageEncoder();
     this.ackedBefore = ring.ackedFsn();
   }
 
@@ -106,14 +101,14 @@ final class FrameTransmitter {
     inFlight.begin(ring.ackedFsn() + 1);
     symbols.enter(ring.ackedFsn() + 1);
     acks.begin(next);
-    patient = true;
+    mayWaitForOk = true;
     waitFor = -1;
     okBefore = inFlight.okFsn();
     long pingMillis = context.config().durableAckKeepaliveIntervalMillis();
     keepalive =
         new KeepaliveMonitor(context.config().ackTimeoutMillis(), pingMillis, clock.nanoTime());
     while (true) {
-      Disconnect disconnect = readMail();
+      Disconnect disconnect = readEvents();
       if (disconnect != null) {
         return disconnect;
       }
@@ -121,9 +116,9 @@ final class FrameTransmitter {
         finish();
         return null;
       }
-      disconnect = ship();
+      disconnect = sendFrames();
       if (disconnect == null) {
-        disconnect = listen();
+        disconnect = awaitWork();
       }
       if (disconnect != null) {
         return disconnect;
@@ -131,8 +126,8 @@ final class FrameTransmitter {
     }
   }
 
-  private Disconnect readMail() throws TerminalFailure, InterruptedException {
-    for (int read = 0; read < MOST_MAIL; read++) {
+  private Disconnect readEvents() throws TerminalFailure, InterruptedException {
+    for (int read = 0; read < EVENTS_PER_PASS; read++) {
       Mailbox.Event event = mailbox.poll();
       if (event == null) {
         return null;
@@ -140,15 +135,15 @@ final class FrameTransmitter {
       if (event.connection() != admitted.number()) {
         continue;
       }
-      if (acks.awaitsLook() && endsConnection(event)) {
+      if (acks.awaitsLookup() && endsConnection(event)) {
         // Resolve the undecided OKs first, to avoid resending their frames.
-        Disconnect disconnect = lookSince(clock.nanoTime());
+        Disconnect disconnect = checkTables(clock.nanoTime());
         if (disconnect != null) {
           return disconnect;
         }
       }
       if (event instanceof Mailbox.Closed closed) {
-        return refusalRetry.closed(closed.info(), admitted.host());
+        return refusals.closed(closed.info(), admitted.host());
       }
       Mailbox.Reply reply = (Mailbox.Reply) event;
       admitted.connection().taken(reply.bytes());
@@ -167,7 +162,7 @@ final class FrameTransmitter {
 
   private Disconnect read(ServerReply reply) throws TerminalFailure {
     if (reply instanceof ServerReply.Nack nack) {
-      return nacks.onNack(nack, admitted.host());
+      return refusals.onNack(nack, admitted.host(), acks::drop);
     }
     if (reply instanceof ServerReply.DurableAck durable) {
       acks.onDurableAck(durable);
@@ -179,8 +174,8 @@ final class FrameTransmitter {
 
   private void progressed() {
     stopAndWait.settled(ring.ackedFsn());
-    refusalRetry.settled(inFlight.okFsn());
-    refusalRetry.settled(ring.ackedFsn());
+    refusals.settled(inFlight.okFsn());
+    refusals.settled(ring.ackedFsn());
     if (inFlight.okFsn() != okBefore || ring.ackedFsn() != ackedBefore) {
       okBefore = inFlight.okFsn();
       keepalive.progressed(clock.nanoTime());
@@ -188,13 +183,12 @@ final class FrameTransmitter {
     if (ring.ackedFsn() != ackedBefore) {
       ackedBefore = ring.ackedFsn();
       keepalive.confirmed(clock.nanoTime());
-      pacer.progressed();
-      batchLimits.forgetAll();
+      connector.progressed();
       context.status().progressed();
     }
   }
 
-  private boolean somethingToShip() {
+  private boolean hasWork() {
     long fsn = inFlight.nextFsn();
     return stopSignal.stopping()
         || (admitted.connection().isWritable()
@@ -209,8 +203,8 @@ final class FrameTransmitter {
     if (audit.isAnswered(waitFor)) {
       return false;
     }
-    patient &= clock.nanoTime() - waitUntil < 0;
-    return patient;
+    mayWaitForOk &= clock.nanoTime() - waitUntil < 0;
+    return mayWaitForOk;
   }
 
   private boolean waitsToBeHead(long fsn) {
@@ -218,9 +212,9 @@ final class FrameTransmitter {
     return alone && fsn > ring.ackedFsn() + 1;
   }
 
-  private Disconnect ship() throws TerminalFailure, InterruptedException {
+  private Disconnect sendFrames() throws TerminalFailure, InterruptedException {
     skipRetired();
-    for (int sent = 0; sent < FRAMES_BETWEEN_MAIL && somethingToShip(); sent++) {
+    for (int sent = 0; sent < FRAMES_PER_PASS && hasWork(); sent++) {
       if (stopSignal.stopping()) {
         return null;
       }
@@ -228,14 +222,13 @@ final class FrameTransmitter {
       long version = context.admission().version();
       if (version != admissionVersion) {
         Disconnect disconnect =
-            askAdmission(
-                () -> context.admission().admitMore(admitted.connection().endpoint()), () -> {});
+            runCheck(() -> context.admission().admitMore(admitted.endpoint()), () -> {});
         if (disconnect != null) {
           return disconnect;
         }
         admissionVersion = version;
       }
-      Disconnect disconnect = lookAgain();
+      Disconnect disconnect = checkTablesIfDue();
       if (disconnect != null) {
         return disconnect;
       }
@@ -243,7 +236,7 @@ final class FrameTransmitter {
       if (symbols.begins(fsn)) {
         if (!inFlight.fresh()) {
           return Disconnect.of(
-              Disconnect.Kind.DICTIONARY, "the next frames go by an empty symbol dictionary");
+              Disconnect.Kind.DICTIONARY, "the next frames need a new symbol dictionary");
         }
         symbols.enter(fsn);
       }
@@ -263,50 +256,51 @@ final class FrameTransmitter {
   private void skipRetired() {
     long fsn = inFlight.nextFsn();
     if (context.plan().isRetired(fsn) && ring.ackedFsn() == fsn - 1) {
-      acks.giveUp(context.plan().tailLast());
+      acks.drop(context.plan().tailLast());
       inFlight.skipTo(context.plan().tailLast() + 1);
     }
   }
 
-  private Disconnect lookAgain() throws TerminalFailure, InterruptedException {
+  private Disconnect checkTablesIfDue() throws TerminalFailure, InterruptedException {
     long now = clock.nanoTime();
-    if (acks.isLookDue(now)) {
-      return lookSince(now); // the OKs are valid only if the tables are still the same
+    if (acks.isLookupDue(now)) {
+      return checkTables(now); // the OKs are valid only if the tables are still the same
     }
-    boolean quiet = inFlight.okFsn() + 1 >= inFlight.nextFsn();
-    return context.admission().isDue(quiet, now)
-        ? lookSince(now - context.admission().mayBeOld(quiet))
+    boolean idle = inFlight.okFsn() + 1 >= inFlight.nextFsn();
+    return context.admission().isDue(idle, now)
+        ? checkTables(now - context.admission().mayBeOld(idle))
         : null;
   }
 
-  private Disconnect lookSince(long since) throws TerminalFailure, InterruptedException {
-    Endpoint endpoint = admitted.connection().endpoint();
-    return askAdmission(
-        () -> context.admission().admitAgain(endpoint, since), () -> acks.sameTables(since));
+  private Disconnect checkTables(long since) throws TerminalFailure, InterruptedException {
+    return runCheck(
+        () -> context.admission().admitAgain(admitted.endpoint(), since),
+        () -> acks.tablesUnchanged(since));
   }
 
-  private Disconnect askAdmission(
-      StopSignal.Interruptible<AdmissionCheck.LookResult, AdmissionDenied> question, Runnable same)
+  private Disconnect runCheck(
+      StopSignal.Interruptible<AdmissionCheck.LookResult, AdmissionDenied> check,
+      Runnable onUnchanged)
       throws TerminalFailure, InterruptedException {
     try {
-      switch (stopSignal.interruptibly(question)) {
+      switch (stopSignal.interruptibly(check)) {
         case REPLACED -> {
           return Disconnect.of(
               Disconnect.Kind.FRAME,
-              "a table was dropped, renamed or recreated; a server loses what comes through a"
-                  + " connection that has written to the old one");
+              "a table was dropped, renamed or recreated; the server loses rows sent on a"
+                  + " connection that wrote to the old table");
         }
         case UNKNOWN -> {
-          return acks.unknownTables(clock.nanoTime());
+          return acks.lookupInconclusive(clock.nanoTime());
         }
-        case SAME -> same.run();
+        case SAME -> onUnchanged.run();
       }
       return null;
     } catch (AdmissionDenied denied) {
       if (denied.terminal()) {
         throw context.admissionDenied(denied, admitted.host());
       }
-      return Disconnect.of(Disconnect.Kind.TRANSPORT, denied.getMessage());
+      return Disconnect.transport(denied.getMessage());
     }
   }
 
@@ -322,7 +316,7 @@ final class FrameTransmitter {
       int offset = message.arrayOffset() + message.writerIndex();
       ring.copyFrame(fsn, message.array(), offset);
       audit.next(message.array(), offset, length);
-      if (patient
+      if (mayWaitForOk
           && audit.shouldWait()
           && !context.admission().identifiesTables(connection.endpoint())) {
         waitFor = inFlight.lastSequence();
@@ -331,8 +325,8 @@ final class FrameTransmitter {
       }
       if (catchUp != null && inFlight.fresh()) {
         int known = FramePeek.at(message.array(), offset, length).deltaStart();
-        if (!catchUp.send(admitted, symbols.shipping(), known)) {
-          return Disconnect.of(Disconnect.Kind.CAP, "a symbol is larger than the server takes");
+        if (!sendDictionary(symbols.shipping(), known)) {
+          return Disconnect.of(Disconnect.Kind.CAP, "a symbol exceeds the server's cap");
         }
       }
       message.writerIndex(message.writerIndex() + length);
@@ -359,20 +353,48 @@ final class FrameTransmitter {
     return null;
   }
 
-  private void sentDictionary() {
-    inFlight.sentDictionary();
-    audit.sentDictionary(clock.nanoTime());
+  /**
+   * Sends a new connection the symbols below {@code end}, which earlier frames defined
+   * (docs/protocol.md, "Columns"): as many messages as the server's cap requires, in order.
+   *
+   * @return false, with nothing sent, if a single symbol exceeds the server's cap
+   */
+  private boolean sendDictionary(SymbolDictionary dictionary, int end) {
+    int cap = admitted.connection().maxBatchBytes();
+    long capacity = (cap == 0 ? DEFAULT_DICTIONARY_CAP : cap) - DICTIONARY_HEADROOM;
+    for (int id = 0; cap > 0 && id < end; id++) {
+      if (dictionary.encodedBytes(id, id + 1) > capacity) {
+        return false;
+      }
+    }
+    int from = 0;
+    while (from < end) {
+      long bytes = dictionary.encodedBytes(from, from + 1);
+      int to = from + 1;
+      while (to < end && bytes + dictionary.encodedBytes(to, to + 1) <= capacity) {
+        bytes += dictionary.encodedBytes(to, to + 1);
+        to++;
+      }
+      catchUp.encodeDictionary(dictionary, from, to);
+      ByteBuf message = admitted.connection().allocate(catchUp.length());
+      message.writeBytes(catchUp.array(), 0, catchUp.length());
+      admitted.connection().send(message);
+      inFlight.sentDictionary();
+      audit.sentDictionary(clock.nanoTime());
+      from = to;
+    }
+    return true;
   }
 
-  private Disconnect listen() throws TerminalFailure, InterruptedException {
+  private Disconnect awaitWork() throws TerminalFailure, InterruptedException {
     long now = clock.nanoTime();
     noProgress.check(now);
     QwpConnection connection = admitted.connection();
     long settled = Math.max(ring.ackedFsn(), inFlight.okFsn());
     keepalive.unacknowledged(inFlight.sent(settled + 1), now); // durable confirmations take longer
     boolean pending = acks.confirmationsPending();
-    if (pending || acks.isLookDue(now)) {
-      Disconnect disconnect = lookAgain();
+    if (pending || acks.isLookupDue(now)) {
+      Disconnect disconnect = checkTablesIfDue();
       if (disconnect != null) {
         return disconnect;
       }
@@ -381,7 +403,7 @@ final class FrameTransmitter {
     long waited = keepalive.waited(now);
     switch (verdict) {
       case DEAD -> {
-        return refusalRetry.unacknowledged(admitted.host(), keepalive.lacksConfirmations(now));
+        return refusals.unacknowledged(admitted.host(), keepalive.lacksConfirmations(now));
       }
       case PING -> {
         connection.ping();
@@ -389,25 +411,25 @@ final class FrameTransmitter {
       }
       case NOTHING -> {}
     }
-    if (waited >= UNWELL) {
+    if (waited >= UNANSWERED_NANOS) {
       context.status().unanswered(waited, admitted.host());
     }
     long nanos = keepalive.nanosToNextCheck(now, pending);
-    nanos = Math.min(nanos, acks.untilLook(now));
-    if (!audit.isAnswered(waitFor) && patient) {
+    nanos = Math.min(nanos, acks.untilLookup(now));
+    if (!audit.isAnswered(waitFor) && mayWaitForOk) {
       nanos = Math.max(1, Math.min(nanos, waitUntil - now));
     }
-    mailbox.await(nanos, this::somethingToShip);
+    mailbox.await(nanos, this::hasWork);
     return null;
   }
 
   /** Closes the connection and processes the remaining replies. */
   private void finish() throws TerminalFailure {
-    boolean polite = stopSignal.how() == StopSignal.Stop.CLOSE;
-    admitted.connection().close(polite ? CLOSE_MILLIS : DISCARD_MILLIS);
+    boolean graceful = stopSignal.how() == StopSignal.Stop.CLOSE;
+    admitted.connection().close(graceful ? CLOSE_MILLIS : DISCARD_MILLIS);
     for (Mailbox.Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
       if (event.connection() == admitted.number() && event instanceof Mailbox.Reply reply) {
-        if (polite && read(reply.reply()) != null) {
+        if (graceful && read(reply.reply()) != null) {
           return; // ignore all replies after a refusal
         }
       }

@@ -22,7 +22,7 @@ final class NoProgressLog {
   private static final Logger LOG = LoggerFactory.getLogger(NoProgressLog.class);
 
   private final SendLoopContext context;
-  private boolean waited;
+  private boolean wasPending;
   private boolean warned;
   private long acked;
   private long since;
@@ -70,27 +70,23 @@ final class NoProgressLog {
    * @return the message to log, or null
    */
   String check(long now, long ackedFsn, long publishedFsn) {
-    boolean waits = publishedFsn > ackedFsn;
-    if (!waits || !waited || ackedFsn != acked) {
-      String over =
-          warned ? "frames are acknowledged again after " + seconds(now - since) + " s" : null;
-      waited = waits;
+    long seconds = NANOSECONDS.toSeconds(now - since);
+    boolean pending = publishedFsn > ackedFsn;
+    if (!pending || !wasPending || ackedFsn != acked) {
+      String recovery = warned ? "frames are acknowledged again after " + seconds + " s" : null;
+      wasPending = pending;
       warned = false;
       acked = ackedFsn;
       since = now;
       next = now + FIRST;
-      return over;
+      return recovery;
     }
     if (now - next < 0) {
       return null;
     }
     warned = true;
     next = now + AGAIN;
-    return "no frame was acknowledged for %s s, %s wait"
-        .formatted(seconds(now - since), publishedFsn - ackedFsn);
-  }
-
-  private static long seconds(long nanos) {
-    return NANOSECONDS.toSeconds(nanos);
+    return "no frame was acknowledged for %s s, %s pending"
+        .formatted(seconds, publishedFsn - ackedFsn);
   }
 }

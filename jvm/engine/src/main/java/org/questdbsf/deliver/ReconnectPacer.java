@@ -9,28 +9,28 @@ import static java.util.concurrent.TimeUnit.SECONDS;
  * times are nanoseconds.
  */
 public final class ReconnectPacer {
-  public static final int MOST_A_SECOND = 20;
+  public static final int MAX_PER_SECOND = 20;
 
   private static final long SECOND = SECONDS.toNanos(1);
   private static final long SLOW_DOWN_AFTER = SECONDS.toNanos(10);
 
-  private final int most;
+  private final int limit;
   private final long[] attempts;
   private int made;
   private boolean noProgress;
   private long noProgressSince;
   private long lastRound;
 
-  public ReconnectPacer(int mostASecond) {
-    this.most = mostASecond;
-    this.attempts = new long[mostASecond];
+  public ReconnectPacer(int maxPerSecond) {
+    this.limit = maxPerSecond;
+    this.attempts = new long[maxPerSecond];
   }
 
   /** Nanoseconds to wait before the next attempt; 0 when it may start now. */
   long waitNanos(boolean firstOfRound, long now) {
     long wait = 0;
-    if (made >= most) {
-      wait = attempts[made % most] + SECOND - now;
+    if (made >= limit) {
+      wait = attempts[made % limit] + SECOND - now;
     }
     if (firstOfRound && noProgress && now - noProgressSince >= SLOW_DOWN_AFTER) {
       wait = Math.max(wait, lastRound + SECOND - now);
@@ -40,9 +40,9 @@ public final class ReconnectPacer {
 
   /** Records the start of an attempt. */
   void attempt(boolean firstOfRound, long now) {
-    attempts[made % most] = now;
+    attempts[made % limit] = now;
     // Wrap to avoid overflow, but keep made >= most once the array is full.
-    made = made + 1 == 2 * most ? most : made + 1;
+    made = made + 1 == 2 * limit ? limit : made + 1;
     if (firstOfRound) {
       lastRound = now;
     }

@@ -1,12 +1,9 @@
 package org.questdbsf.deliver;
 
-import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.PoisonDetector;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.status.TerminalFailure;
@@ -26,14 +23,14 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li><b>connecting</b> ({@link Connector}): hosts, back-off, pacing, admission check, head
  *       frame.
- *   <li><b>catching up</b> ({@link DictionaryCatchUp}): sends earlier symbols before the first
- *       frame of a connection.
+ *   <li><b>catching up</b> ({@link FrameTransmitter}): sends earlier symbols before the first frame
+ *       of a connection.
  *   <li><b>sending</b> ({@link FrameTransmitter}): sends the ring's frames, starting at {@code
  *       ackedFsn + 1}.
  *   <li><b>draining</b>: sends only a close frame and processes the remaining acknowledgements.
  *   <li><b>failed</b>: a {@link TerminalFailure} is latched; frames stay in the ring.
- *   <li>Mailbox: <i>reply</i> (OK, durable ack: {@link AckTracker}; NACK: {@link NackHandler}),
- *       <i>closed</i> ({@link RefusalRetry}), and wake-ups: published, writable, stop.
+ *   <li>Mailbox: <i>reply</i> (OK, durable ack: {@link AckTracker}; NACK: {@link RefusalHandler}),
+ *       <i>closed</i> ({@link RefusalHandler}), and wake-ups: published, writable, stop.
  *   <li>Events from an abandoned connection are recognised by its number and ignored.
  *   <li>The watermark moves only by acknowledgements, by a drop, and past an aborted transaction.
  *   <li>Time: {@link KeepaliveMonitor} bounds each wait; every other wait has an event that ends
@@ -53,36 +50,17 @@ public final class SendLoop {
   private final FrameTransmitter transmitter;
   private final Thread thread;
 
-  SendLoop(SendLoopContext context) {
-    this(context, new ReconnectPacer(ReconnectPacer.MOST_A_SECOND), new OutageClock());
-  }
-
   public SendLoop(SendLoopContext context, ReconnectPacer pacer, OutageClock outages) {
     this.context = context;
     this.stopSignal = new StopSignal(mailbox, context.clock());
-    SenderConfig config = context.config();
-    SplittableRandom random = new SplittableRandom();
-    BatchLimitTracker batchLimits =
-        new BatchLimitTracker(
-            config.endpoints().size(), config.catchUpCapGapMinEscalationWindowMillis());
-    PoisonDetector poison =
-        new PoisonDetector(
-            config.maxFrameRejections(),
-            config.poisonMinEscalationWindowMillis(),
-            config.reconnectInitialBackoffMillis(),
-            config.reconnectMaxBackoffMillis(),
-            random);
     NoProgressLog noProgress = new NoProgressLog(context);
-    this.connector =
-        new Connector(
-            context, mailbox, stopSignal, pacer, outages, batchLimits, noProgress, random);
-    this.transmitter =
-        new FrameTransmitter(context, mailbox, stopSignal, pacer, batchLimits, noProgress, poison);
+    this.connector = new Connector(context, mailbox, stopSignal, pacer, outages, noProgress);
+    this.transmitter = new FrameTransmitter(context, mailbox, stopSignal, connector, noProgress);
     LogContext log = LogContext.current().withSlot(context.name());
     this.thread = new Thread(() -> run(log), "questdb-sf-send-" + context.name());
     this.thread.setDaemon(true);
     context.ring().onPublished(mailbox::wake);
-    context.admission().onNotice(text -> context.inbox().offer(context.notice(text)));
+    context.admission().onNotice(context::notice);
   }
 
   public void start() {
@@ -92,28 +70,21 @@ public final class SendLoop {
   private void run(LogContext log) {
     try (var scope = log.open()) {
       while (!stopSignal.stopping()) {
-        shipUntilLost();
+        runConnection();
       }
     } catch (TerminalFailure failure) {
       fail(failure);
-    } catch (SfException failure) {
-      fail(
-          context.failure(
-              failure.code(), Category.LOCAL_FAILURE, failure.getMessage(), null, failure));
-    } catch (RuntimeException | Error failure) {
-      fail(
-          context.failure(
-              ErrorCode.INTERNAL_FAULT,
-              Category.LOCAL_FAILURE,
-              "unexpected: " + failure,
-              null,
-              failure));
+    } catch (SfException e) {
+      fail(context.failure(e.code(), Category.LOCAL_FAILURE, e.getMessage(), null, e));
+    } catch (RuntimeException | Error e) {
+      String text = "unexpected: " + e;
+      fail(context.failure(ErrorCode.INTERNAL_FAULT, Category.LOCAL_FAILURE, text, null, e));
     } finally {
       context.status().ended();
     }
   }
 
-  private void shipUntilLost() throws TerminalFailure {
+  private void runConnection() throws TerminalFailure {
     try {
       AdmittedConnection admitted = connector.connect();
       Disconnect disconnect = null;

@@ -7,6 +7,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.ReplayPlan;
@@ -54,56 +55,65 @@ public record SendLoopContext(
     ErrorInbox inbox,
     Consumer<Map<String, String>> outageNote) {
 
+  /** The frames that an error is about; see {@link SenderError}. */
+  public record Frames(long from, long to, String table, int rows) {}
+
   /** The engine's clock. */
   public Clock clock() {
     return engine.clock();
   }
 
+  /** The FSN of the first unacknowledged frame. */
+  long head() {
+    return ring.ackedFsn() + 1;
+  }
+
+  /** Creates the policy for refusals. */
+  public ErrorPolicy errorPolicy() {
+    return new ErrorPolicy(config, defaults, deadLetters != null);
+  }
+
+  /** Creates an error about a server's reply. */
+  SenderError error(
+      Category category,
+      Policy policy,
+      int status,
+      long sequence,
+      Frames frames,
+      String message,
+      String host) {
+    return new SenderError(
+        category,
+        policy,
+        status,
+        sequence,
+        frames.from(),
+        frames.to(),
+        frames.table(),
+        frames.rows(),
+        message,
+        host,
+        clock().now(),
+        null);
+  }
+
+  /** Creates a client-side error. */
+  public SenderError error(
+      Category category, Policy policy, Frames frames, String message, String host) {
+    return error(category, policy, -1, -1, frames, message, host);
+  }
+
   /** Creates a client-side terminal failure that covers all unacknowledged frames. */
   TerminalFailure failure(
       ErrorCode code, Category category, String message, String host, Throwable cause) {
-    return failure(code, category, null, message, host, cause);
+    Frames frames = new Frames(head(), ring.publishedFsn(), null, 0);
+    return new TerminalFailure(code, error(category, Policy.HALT, frames, message, host), cause);
   }
 
-  private TerminalFailure failure(
-      ErrorCode code,
-      Category category,
-      String table,
-      String message,
-      String host,
-      Throwable cause) {
-    SenderError error =
-        new SenderError(
-            category,
-            Policy.HALT,
-            -1,
-            -1,
-            ring.ackedFsn() + 1,
-            ring.publishedFsn(),
-            table,
-            0,
-            message,
-            host,
-            clock().now(),
-            null);
-    return new TerminalFailure(code, error, cause);
-  }
-
-  /** Creates a non-fatal notice. */
-  SenderError notice(String message) {
-    return new SenderError(
-        Category.SCHEMA_MISMATCH,
-        Policy.RETRY,
-        -1,
-        -1,
-        ring.ackedFsn() + 1,
-        ring.ackedFsn(),
-        null,
-        0,
-        message,
-        null,
-        clock().now(),
-        null);
+  /** Reports a non-fatal notice. */
+  void notice(String message) {
+    Frames none = new Frames(head(), ring.ackedFsn(), null, 0);
+    inbox.offer(error(Category.SCHEMA_MISMATCH, Policy.RETRY, none, message, null));
   }
 
   /** Creates the terminal failure for a permanent denial of admission. */
@@ -115,7 +125,8 @@ public record SendLoopContext(
           case TABLE_MISMATCH -> Category.SCHEMA_MISMATCH;
           default -> Category.PROTOCOL_VIOLATION;
         };
-    return failure(
-        code, category, denied.table(), denied.error().getMessage(), host, denied.error());
+    Frames frames = new Frames(head(), ring.publishedFsn(), denied.table(), 0);
+    SenderError error = error(category, Policy.HALT, frames, denied.error().getMessage(), host);
+    return new TerminalFailure(code, error, denied.error());
   }
 }

@@ -1,15 +1,13 @@
 /**
  * Sends frames from the ring to the server. {@link org.questdbsf.deliver.Delivery} combines a ring
- * with its send loop. {@code DeliveryOpener} assembles it from {@link
- * org.questdbsf.deliver.DeliveryParts}.
+ * with its send loop. It is assembled by {@link org.questdbsf.deliver.DeliveryParts}.
  *
  * <p>Then read in this order: {@code SendLoop} (states and events, with {@code SendLoopContext} and
  * {@code StopSignal}), {@code Connector} (gets the next connection, an {@code AdmittedConnection}:
  * {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code BatchLimitTracker},
  * {@code NoProgressLog}), {@code FrameTransmitter} (sends on it until there is a {@code
- * Disconnect}; reads the {@code Mailbox}; {@code DictionaryCatchUp}, {@code FrameSizeLimit}, {@code
- * KeepaliveMonitor}), {@code AckTracker} with {@code AckRejections}. When frames are refused:
- * {@code NackHandler}, {@code StopAndWait}, {@code RefusalRetry}.
+ * Disconnect}; reads the {@code Mailbox}; {@code FrameSizeLimit}, {@code KeepaliveMonitor}), {@code
+ * AckTracker}. When frames are refused: {@code RefusalHandler}, {@code StopAndWait}.
  *
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: rows,
  * {@code Sender}, an adopter of orphans.

@@ -16,6 +16,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.JsonString;
+import org.questdbsf.orphan.OrphanScanner.Orphan;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
@@ -40,12 +41,12 @@ import org.questdbsf.target.SlotTarget;
 public final class DrainCommand {
   static final int DRAINED = 0;
   public static final int REFUSED = 1;
-  static final int COULD_NOT = 2;
+  static final int FAILED = 2;
 
   private static final String USAGE = "usage: drain SLOT [--any-target]";
   private static final String ANY_TARGET = "--any-target";
   private static final String OUTAGE_MILLIS = "300000";
-  private static final long LOOK_MILLIS = 50;
+  private static final long POLL_MILLIS = 50;
   private static final long REPORT_NANOS = 2_000_000_000L;
   private static final Set<ErrorCode> REFUSALS =
       Set.of(
@@ -85,7 +86,7 @@ public final class DrainCommand {
     boolean any = args.length == 3 && args[2].equals(ANY_TARGET);
     if (!(args.length == 2 || any) || !args[0].equals("drain")) {
       progress.println(USAGE + ", with a connect string in " + SenderConfig.ENVIRONMENT_VARIABLE);
-      return COULD_NOT;
+      return FAILED;
     }
     return new DrainCommand(Path.of(args[1]), any, connectString, progress).run(result);
   }
@@ -97,7 +98,7 @@ public final class DrainCommand {
       drain();
     } catch (SfException e) {
       error = e;
-      status = REFUSALS.contains(e.code()) ? REFUSED : COULD_NOT;
+      status = REFUSALS.contains(e.code()) ? REFUSED : FAILED;
       progress.println("not drained: " + e.getMessage());
     }
     result.println(json(error));
@@ -106,7 +107,7 @@ public final class DrainCommand {
 
   private void drain() throws InterruptedException {
     if (!Files.isDirectory(slot) || slot.getParent() == null) {
-      throw new SfException(ErrorCode.DISK_FAILED, slot + " is not a directory; name a slot.");
+      throw new SfException(ErrorCode.DISK_FAILED, slot + " is not a directory; specify a slot.");
     }
     SenderConfig config = config();
     String name = slot.getFileName().toString();
@@ -115,20 +116,18 @@ public final class DrainCommand {
       progress.println("slot " + slot + " holds no frames");
       return;
     }
-    Optional<SlotTarget> target = target(info, config);
-    progress.println("slot " + slot + " is sent to " + config.endpoints());
-    Drainer drainer =
-        Drainer.open(
-            new OrphanScanner.Orphan(name, target),
-            config,
-            new LocalDeadLetters(slot.getParent()),
-            null,
-            new SuspendedTables(),
-            SegmentKeeper.of(context),
-            context);
+    Orphan orphan = Orphan.of(info, SlotTarget.of(config, List.of(), "questdb-sf slots drain"));
+    if (orphan.mismatch() != null) {
+      checkTarget(orphan.mismatch());
+    }
+    progress.println("sending slot " + slot + " to " + config.endpoints());
+    var deadLetters = new LocalDeadLetters(slot.getParent());
+    SegmentKeeper keeper = SegmentKeeper.of(context);
+    var setup = new Drainer.Setup(config, deadLetters, new SuspendedTables(), keeper, context);
+    Drainer drainer = Drainer.open(orphan, setup, null);
     try {
       await(drainer);
-      drainer.clearFailed();
+      drainer.slot().clearFailed();
     } finally {
       drainer.close();
     }
@@ -139,7 +138,7 @@ public final class DrainCommand {
     if (connectString == null || connectString.isBlank()) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
-          "no server is named; put a connect string into %s, for example ws::addr=host:9000;"
+          "no server is configured; set %s to a connect string, for example ws::addr=host:9000;"
               .formatted(SenderConfig.ENVIRONMENT_VARIABLE));
     }
     Map<ConnectKey, String> keys = new EnumMap<>(ConnectKey.class);
@@ -153,33 +152,15 @@ public final class DrainCommand {
     return SenderConfig.of(keys, ConfigPreset.SINK);
   }
 
-  /** Reads the slot's target and checks it against the configured servers. */
-  private Optional<SlotTarget> target(SlotInfo info, SenderConfig config) {
-    if (info.target().isEmpty()) {
-      return permitted("it does not say where its frames belong (no .target)");
-    }
-    SlotTarget target;
-    try {
-      target = SlotTarget.fromMap(info.name(), info.target());
-    } catch (SfException e) {
-      return permitted("its .target cannot be read (" + e.getMessage() + ")");
-    }
-    target
-        .difference(SlotTarget.of(config, List.of(), "questdb-sf slots drain"))
-        .ifPresent(why -> permitted("it belongs to another target: " + why));
-    return Optional.of(target);
-  }
-
-  private Optional<SlotTarget> permitted(String doubt) {
+  /** Refuses a slot that may belong to other servers, unless the user allows any target. */
+  private void checkTarget(String mismatch) {
     if (!anyTarget) {
       throw new SfException(
           ErrorCode.SLOT_REFUSED,
-          ("slot %s: %s. Nothing was sent. If its rows shall go to this server all the same,"
-                  + " add %s.")
-              .formatted(slot, doubt, ANY_TARGET));
+          "slot %s: %s. Nothing was sent. To send its rows to this server anyway, add %s."
+              .formatted(slot, mismatch, ANY_TARGET));
     }
-    progress.println("sent all the same (" + ANY_TARGET + "): " + doubt);
-    return Optional.empty();
+    progress.println("sending anyway (" + ANY_TARGET + "): " + mismatch);
   }
 
   private void await(Drainer drainer) throws InterruptedException {
@@ -189,7 +170,7 @@ public final class DrainCommand {
       published = drainer.publishedFsn();
       Optional<SfException> error = drainer.error();
       if (error.isPresent()) {
-        drainer.noteError(error.get());
+        drainer.recordError(error.get());
         throw error.get();
       }
       if (acked >= published) {
@@ -197,10 +178,11 @@ public final class DrainCommand {
       }
       if (context.clock().nanoTime() - reportedAt >= REPORT_NANOS) {
         reportedAt = context.clock().nanoTime();
+        SenderState state = drainer.delivery().context().status().state();
         progress.println(
-            "frame " + acked + " of " + published + " acknowledged; " + describe(drainer.state()));
+            "frame " + acked + " of " + published + " acknowledged; " + describe(state));
       }
-      Thread.sleep(LOOK_MILLIS);
+      Thread.sleep(POLL_MILLIS);
     }
   }
 

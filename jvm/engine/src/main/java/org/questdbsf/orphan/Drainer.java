@@ -1,6 +1,5 @@
 package org.questdbsf.orphan;
 
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.config.SenderConfig;
@@ -13,7 +12,6 @@ import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.table.TableCheck;
 import org.slf4j.Logger;
@@ -21,71 +19,51 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends one adopted slot. One thread opens it and one thread closes it; any thread may query it.
+ *
+ * @param check null if the slot has no usable target
  */
-final class Drainer {
+record Drainer(Slot slot, Delivery delivery, TableCheck check) {
   private static final Logger LOG = LoggerFactory.getLogger(Drainer.class);
 
-  private final Slot slot;
-  private final Delivery delivery;
-  private final TableCheck check; // null if the slot has no usable target
-
-  private Drainer(Slot slot, Delivery delivery, TableCheck check) {
-    this.slot = slot;
-    this.delivery = delivery;
-    this.check = check;
-  }
+  /** The settings and services that the drainers of a pool share. */
+  record Setup(
+      SenderConfig config,
+      DeadLetterSink deadLetters,
+      SuspendedTables suspended,
+      SegmentKeeper keeper,
+      EngineContext context) {}
 
   /**
-   * Locks and recovers an orphan and begins to send it, to the servers of {@code config}.
+   * Locks and recovers an orphan and begins to send it, to the servers of {@code setup}.
    *
    * @throws SfException SLOT_LOCKED if another owner locked it first; SLOT_REFUSED if it is damaged
    */
-  static Drainer open(
-      OrphanScanner.Orphan orphan,
-      SenderConfig config,
-      DeadLetterSink deadLetters,
-      SenderErrorHandler errors,
-      SuspendedTables suspended,
-      SegmentKeeper keeper,
-      EngineContext context)
+  static Drainer open(OrphanScanner.Orphan orphan, Setup setup, SenderErrorHandler errors)
       throws InterruptedException {
-    Path sfDir = config.sfDir().orElseThrow();
-    TableCheck check =
-        check(orphan, config, suspended, context); // first, so that a refused target locks nothing
+    SenderConfig config = setup.config();
+    EngineContext context = setup.context();
+    Delivery.Builder builder = new Delivery.Builder(config).context(context).name(orphan.name());
+    TableCheck check = null;
+    if (orphan.target().isPresent()) { // first, so that a refused target locks nothing
+      check = new TableCheck(new SqlOverHttp(config.connectSettings(), context), setup.suspended());
+      orphan.target().get().tables().forEach(check::require);
+      builder.target(orphan.target().get()).admission(check);
+    }
     // An orphan's frames are already on disk, so it does not use the lanes' budget.
     SegmentBudget budget = new SegmentBudget(2 * config.segmentBytes());
     Slot slot =
         Slot.openToLook(
-            sfDir,
+            config.sfDir().orElseThrow(),
             orphan.name(),
             config.ringSettings(),
             budget.open(config.segmentBytes()),
-            keeper,
+            setup.keeper(),
             context.disk());
-    Delivery.Builder builder = Delivery.builder(config).context(context).openedSlot(slot);
-    builder.name(orphan.name()).keeper(keeper).deadLetters(deadLetters);
-    orphan.target().ifPresent(builder::target);
-    if (check != null) {
-      builder.admission(check);
-    }
+    builder.openedSlot(slot).keeper(setup.keeper()).deadLetters(setup.deadLetters());
     if (errors != null) {
       builder.errorHandler(errors);
     }
     return new Drainer(slot, builder.start(), check);
-  }
-
-  private static TableCheck check(
-      OrphanScanner.Orphan orphan,
-      SenderConfig config,
-      SuspendedTables suspended,
-      EngineContext context) {
-    if (orphan.target().isEmpty()) {
-      return null;
-    }
-    TableCheck check =
-        new TableCheck(new SqlOverHttp(config.connectSettings(), context), suspended);
-    orphan.target().get().tables().forEach(check::require);
-    return check;
   }
 
   /** The slot's suspended tables; see {@link TableCheck#suspendedTables}. Any thread. */
@@ -98,21 +76,21 @@ final class Drainer {
   }
 
   long ackedFsn() {
-    return delivery.ackedFsn();
+    return slot.ring().ackedFsn();
   }
 
   long publishedFsn() {
-    return delivery.publishedFsn();
+    return slot.ring().publishedFsn();
   }
 
   boolean isDrained() {
-    return delivery.ackedFsn() >= delivery.publishedFsn();
+    return slot.ring().ackedFsn() >= slot.ring().publishedFsn();
   }
 
   /** The terminal error, if any. */
   Optional<SfException> error() {
     try {
-      delivery.checkError();
+      delivery.context().status().checkError();
       return Optional.empty();
     } catch (SfException e) {
       return Optional.of(e);
@@ -125,17 +103,8 @@ final class Drainer {
   }
 
   /** Writes the error to {@code .last_error}, for display. */
-  void noteError(SfException error) {
+  void recordError(SfException error) {
     slot.writeLastError(reason(error));
-  }
-
-  /** Makes the slot available for adoption again. */
-  void clearFailed() {
-    slot.clearFailed();
-  }
-
-  SenderState state() {
-    return delivery.state();
   }
 
   private String reason(SfException error) {
@@ -148,7 +117,7 @@ final class Drainer {
     try {
       delivery.close();
     } catch (SfException e) {
-      LOG.warn("Orphaned slot {} is given back with a failure", name(), e);
+      LOG.warn("Failed to release orphaned slot {} cleanly", name(), e);
     }
   }
 }

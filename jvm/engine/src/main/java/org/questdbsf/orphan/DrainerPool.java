@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -13,13 +15,10 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
-import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,31 +37,49 @@ import org.slf4j.LoggerFactory;
  */
 public final class DrainerPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrainerPool.class);
-  private static final long LOOK_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
   private static final long CLOSE_MILLIS = 60_000;
-  private static final Set<ErrorCode> PROVEN =
+  private static final Set<ErrorCode> PERMANENT =
       Set.of(ErrorCode.SLOT_REFUSED, ErrorCode.SERVER_REJECTED, ErrorCode.POISON_FRAME);
-  private static final Set<ErrorCode> SPEC_GIVES_UP =
+  private static final Set<ErrorCode> PERMANENT_FOR_SENDER =
       Set.of(
           ErrorCode.AUTH_FAILED,
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
           ErrorCode.DURABLE_ACK_UNAVAILABLE);
 
-  /** A slot being sent: {@code publishedFsn − ackedFsn} frames are left. */
-  public record Progress(String slot, long ackedFsn, long publishedFsn) {}
+  /**
+   * Receives events about orphaned slots that the pool works on. Called on the pool's thread: must
+   * be quick, and must not call back into the pool.
+   */
+  public interface DrainListener {
+
+    /**
+     * Called when a slot is adopted. Frames {@code ackedFsn + 1} to {@code publishedFsn} are
+     * pending.
+     */
+    default void started(String slot, long ackedFsn, long publishedFsn) {}
+
+    /** Called when all frames of a slot are acknowledged. */
+    default void drained(String slot, long publishedFsn) {}
+
+    /**
+     * Called when a slot could not be drained.
+     *
+     * @param givenUp true if it was marked {@code .failed}; false if it will be retried
+     */
+    default void failed(String slot, SfException error, boolean givenUp) {}
+  }
 
   private final SenderConfig config;
   private final OrphanScanner scanner;
-  private final DeadLetterSink deadLetters;
+  private final Drainer.Setup setup;
   private final Function<String, SenderErrorHandler> errors;
   private final DrainListener listener;
-  private final SuspendedTables suspended;
-  private final SegmentKeeper keeper;
   private final EngineContext context;
   private final Clock clock;
   private final Executor workers;
-  private final DrainerTurns turns;
-  private final DrainerEnds ending;
+  private final Scheduler scheduler;
+  private final SlotReleaser ending;
   private final long scanMillis;
   private final List<Drainer> active = new CopyOnWriteArrayList<>();
   private final DrainerRetries retries;
@@ -89,21 +106,18 @@ public final class DrainerPool implements AutoCloseable {
     boolean sink = drain.preset() == ConfigPreset.SINK;
     this.config = sink ? drain.with(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, "0") : drain;
     this.scanner = new OrphanScanner(builder.config, builder.own, builder.context.disk());
-    this.deadLetters = builder.deadLetters;
     this.errors = builder.errors;
     this.listener = builder.listener;
-    this.suspended = builder.suspended;
-    this.keeper = builder.keeper;
     this.context = builder.context;
+    this.setup =
+        new Drainer.Setup(config, builder.deadLetters, builder.suspended, builder.keeper, context);
     this.clock = context.clock();
     this.nextScan = clock.nanoTime();
     this.workers = builder.workers;
     this.scanMillis = builder.scanMillis;
     this.retries = new DrainerRetries(scanMillis, clock);
-    this.ending = new DrainerEnds(workers, clock);
-    this.turns =
-        new DrainerTurns(
-            DrainerThreads.of(context), workers, this::turn, this::untilNextTurn, this::complain);
+    this.ending = new SlotReleaser(workers, clock);
+    this.scheduler = new Scheduler();
   }
 
   /**
@@ -117,13 +131,6 @@ public final class DrainerPool implements AutoCloseable {
   /** The number of slots being drained. */
   public int active() {
     return active.size();
-  }
-
-  /** The progress of each slot being drained. */
-  public List<Progress> progress() {
-    return active.stream()
-        .map(drainer -> new Progress(drainer.name(), drainer.ackedFsn(), drainer.publishedFsn()))
-        .toList();
   }
 
   /** The number of slots that this pool drained. */
@@ -155,28 +162,29 @@ public final class DrainerPool implements AutoCloseable {
 
   /** Starts scanning immediately. */
   void begin() {
-    turns.next(0);
+    scheduler.next(0);
   }
 
   private void turn() {
     try {
-      look();
+      pollDrainers();
       if (scanIsDue()) {
         scan();
       }
     } catch (RuntimeException | Error e) { // rethrowing would stop adoption permanently
-      complain(e);
+      logFailure(e);
     }
+    scheduler.next(untilNextTurn());
   }
 
-  private void complain(Throwable e) {
-    LOG.error("Adopting orphans in {} failed; it is tried again", config.sfDir().get(), e);
+  private void logFailure(Throwable e) {
+    LOG.error("Adopting orphans in {} failed; will retry", config.sfDir().get(), e);
   }
 
   private synchronized long untilNextTurn() {
     long untilScan = TimeUnit.NANOSECONDS.toMillis(nextScan - clock.nanoTime());
     boolean busy = !active.isEmpty() || !starting.isEmpty() || !ending.isEmpty();
-    return busy ? LOOK_MILLIS : Math.max(1, untilScan);
+    return busy ? POLL_MILLIS : Math.max(1, untilScan);
   }
 
   /** Whether a scan is due. Also schedules the next, so a failed scan is not retried at once. */
@@ -194,7 +202,7 @@ public final class DrainerPool implements AutoCloseable {
     ends++;
   }
 
-  private void look() {
+  private void pollDrainers() {
     for (Drainer drainer : active) {
       SfException error = drainer.error().orElse(null);
       if (error != null) {
@@ -219,15 +227,13 @@ public final class DrainerPool implements AutoCloseable {
     try {
       how.run();
     } catch (RuntimeException | Error e) { // from a listener; the slot is already released
-      complain(e);
+      logFailure(e);
     } finally {
-      ended(drainer.name());
+      synchronized (this) {
+        ending.remove(drainer.name());
+        scanSoon();
+      }
     }
-  }
-
-  private synchronized void ended(String slot) {
-    ending.remove(slot);
-    scanSoon();
   }
 
   private void drained(Drainer drainer) {
@@ -248,10 +254,10 @@ public final class DrainerPool implements AutoCloseable {
         drainer.markFailed(error);
         countFailed();
       } else {
-        drainer.noteError(error);
+        drainer.recordError(error);
       }
-    } catch (SfException unwritten) {
-      error.addSuppressed(unwritten);
+    } catch (SfException writeFailure) {
+      error.addSuppressed(writeFailure);
       givenUp = false;
     } finally {
       drainer.close();
@@ -265,8 +271,9 @@ public final class DrainerPool implements AutoCloseable {
   }
 
   private boolean givesUp(ErrorCode code) {
-    boolean spec = config.preset() == ConfigPreset.ENGINE && SPEC_GIVES_UP.contains(code);
-    return spec || PROVEN.contains(code);
+    boolean forSender =
+        config.preset() == ConfigPreset.ENGINE && PERMANENT_FOR_SENDER.contains(code);
+    return forSender || PERMANENT.contains(code);
   }
 
   private void report(String slot, SfException error, boolean givenUp) {
@@ -274,7 +281,7 @@ public final class DrainerPool implements AutoCloseable {
       LOG.error("Orphaned slot {} is marked .failed: {}", slot, error.getMessage());
     } else {
       long delay = retries.failed(slot);
-      LOG.warn("Orphaned slot {} is tried again in {} ms: {}", slot, delay, error.getMessage());
+      LOG.warn("Orphaned slot {} will be retried in {} ms: {}", slot, delay, error.getMessage());
     }
     listener.failed(slot, error, givenUp);
   }
@@ -296,20 +303,17 @@ public final class DrainerPool implements AutoCloseable {
 
   /** Claims a slot, unless any drainer ended during the scan: the slot may now be marked failed. */
   private synchronized boolean claim(String slot, long endsBefore) {
-    boolean room = active.size() + starting.size() < config.maxBackgroundDrainers();
-    boolean mayBegin = room && !closed && ends == endsBefore;
+    boolean hasCapacity = active.size() + starting.size() < config.maxBackgroundDrainers();
+    boolean mayBegin = hasCapacity && !closed && ends == endsBefore;
     return mayBegin && !ending.contains(slot) && retries.isDue(slot) && starting.add(slot);
   }
 
   private void adopt(OrphanScanner.Orphan orphan) {
-    boolean begun = false;
     try {
       workers.execute(() -> start(orphan));
-      begun = true;
-    } finally {
-      if (!begun) { // no thread available; the next scan retries
-        unclaim(orphan.name());
-      }
+    } catch (RuntimeException | Error e) { // no thread available; the next scan retries
+      unclaim(orphan.name());
+      throw e;
     }
   }
 
@@ -326,17 +330,17 @@ public final class DrainerPool implements AutoCloseable {
         return;
       }
       LOG.info(
-          "Orphaned slot {} is adopted: frames {} to {} are to be sent",
+          "Adopted orphaned slot {}: sending frames {} to {}",
           orphan.name(),
           drainer.ackedFsn() + 1,
           drainer.publishedFsn());
       listener.started(orphan.name(), drainer.ackedFsn(), drainer.publishedFsn());
     } catch (InterruptedException e) {
-      LOG.debug("Opening orphaned slot {} is interrupted by close", orphan.name());
+      LOG.debug("Opening orphaned slot {} was interrupted by close", orphan.name());
     } catch (SfException e) {
-      unopened(orphan, e);
+      openFailed(orphan, e);
     } catch (RuntimeException | Error e) {
-      complain(e);
+      logFailure(e);
     } finally {
       unclaim(orphan.name());
     }
@@ -346,9 +350,9 @@ public final class DrainerPool implements AutoCloseable {
     return !closed && active.add(drainer);
   }
 
-  private void unopened(OrphanScanner.Orphan orphan, SfException e) {
+  private void openFailed(OrphanScanner.Orphan orphan, SfException e) {
     if (e.code() == ErrorCode.SLOT_LOCKED) {
-      LOG.debug("Slot {} was taken meanwhile", orphan.name());
+      LOG.debug("Slot {} was locked by another owner", orphan.name());
       return;
     }
     report(orphan.name(), e, e.code() == ErrorCode.SLOT_REFUSED && markRefused(orphan, e));
@@ -359,8 +363,8 @@ public final class DrainerPool implements AutoCloseable {
     try {
       SlotDirectory.markFailed(
           config.sfDir().orElseThrow(), orphan.name(), error.getMessage(), context.disk());
-    } catch (SfException unwritten) {
-      error.addSuppressed(unwritten);
+    } catch (SfException writeFailure) {
+      error.addSuppressed(writeFailure);
       return false;
     }
     countFailed();
@@ -376,8 +380,7 @@ public final class DrainerPool implements AutoCloseable {
       opening.add(Thread.currentThread());
     }
     try {
-      SenderErrorHandler handler = errors.apply(orphan.name());
-      return Drainer.open(orphan, config, deadLetters, handler, suspended, keeper, context);
+      return Drainer.open(orphan, setup, errors.apply(orphan.name()));
     } finally {
       synchronized (this) {
         opening.remove(Thread.currentThread());
@@ -396,14 +399,52 @@ public final class DrainerPool implements AutoCloseable {
   public void close() {
     synchronized (this) {
       closed = true;
-      turns.close();
+      scheduler.close();
       opening.forEach(Thread::interrupt);
     }
     for (Drainer drainer : active) {
       end(drainer, drainer::close);
     }
     if (!ending.await(CLOSE_MILLIS)) {
-      LOG.warn("Some orphaned slots in {} take long to be given back", config.sfDir().get());
+      LOG.warn("Timed out waiting to release orphaned slots in {}", config.sfDir().get());
+    }
+  }
+
+  /**
+   * Runs the pool's turns sequentially, each on a thread that may block. If no thread is available,
+   * the turn is retried shortly. Thread-safe.
+   */
+  private final class Scheduler {
+    private static final long NO_THREAD_MILLIS = 1000;
+
+    private final DrainerThreads threads = DrainerThreads.of(context);
+    private final ScheduledFuture<?> keepAlive = threads.keepTimer();
+    private ScheduledFuture<?> next;
+    private boolean closed;
+
+    /** Schedules a turn after a delay. */
+    synchronized void next(long millis) {
+      if (!closed) {
+        next = threads.schedule(this::begin, millis);
+      }
+    }
+
+    private void begin() {
+      try {
+        workers.execute(DrainerPool.this::turn);
+      } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available
+        logFailure(e);
+        next(NO_THREAD_MILLIS);
+      }
+    }
+
+    /** Stops scheduling turns. */
+    synchronized void close() {
+      closed = true;
+      keepAlive.cancel(false);
+      if (next != null) {
+        next.cancel(false);
+      }
     }
   }
 }

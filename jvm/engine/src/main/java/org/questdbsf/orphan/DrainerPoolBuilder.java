@@ -3,6 +3,7 @@ package org.questdbsf.orphan;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.EngineContext;
@@ -17,7 +18,7 @@ public final class DrainerPoolBuilder {
   final SlotTarget own;
   DeadLetterSink deadLetters;
   Function<String, SenderErrorHandler> errors = slot -> null;
-  DrainListener listener = DrainListener.NONE;
+  DrainListener listener = new DrainListener() {};
   SuspendedTables suspended = new SuspendedTables();
   EngineContext context = EngineContext.shared();
   SegmentKeeper keeper;
@@ -33,11 +34,6 @@ public final class DrainerPoolBuilder {
   public DrainerPoolBuilder deadLetters(DeadLetterSink sink) {
     this.deadLetters = sink;
     return this;
-  }
-
-  /** Sets the handler for rejections; by default they are logged. */
-  public DrainerPoolBuilder errorHandler(SenderErrorHandler handler) {
-    return errorHandlers(slot -> handler);
   }
 
   /** Sets a function from slot name to handler. If it returns null, errors are logged. */

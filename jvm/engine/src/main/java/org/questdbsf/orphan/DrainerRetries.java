@@ -7,7 +7,7 @@ import org.questdbsf.runtime.Clock;
 
 /** Schedules retries, with back-off, for slots that could not be drained. Thread-safe. */
 final class DrainerRetries {
-  private static final long LONGEST_MILLIS = 600_000;
+  private static final long MAX_DELAY_MILLIS = 600_000;
 
   private record Retry(long notBefore, long delayMillis) {}
 
@@ -36,7 +36,7 @@ final class DrainerRetries {
    */
   synchronized long failed(String slot) {
     Retry before = retries.get(slot);
-    long delay = before == null ? firstMillis : Math.min(LONGEST_MILLIS, before.delayMillis * 2);
+    long delay = before == null ? firstMillis : Math.min(MAX_DELAY_MILLIS, before.delayMillis * 2);
     long notBefore = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delay);
     retries.put(slot, new Retry(notBefore, delay));
     return delay;

@@ -13,7 +13,7 @@ import org.questdbsf.runtime.PerContext;
  * thread for each task that may block on a disk or server. All exit when idle.
  */
 final class DrainerThreads {
-  private static final long FOR_GOOD_DAYS = 36_500;
+  private static final long FOREVER_DAYS = 36_500;
   private static final PerContext<DrainerThreads> SHARED = PerContext.of(DrainerThreads::new);
 
   private final ScheduledThreadPoolExecutor timer = timer();
@@ -55,7 +55,7 @@ final class DrainerThreads {
 
   /** Keeps the timer thread alive until cancelled, because a new thread may not be available. */
   ScheduledFuture<?> keepTimer() {
-    return timer.schedule(() -> {}, FOR_GOOD_DAYS, TimeUnit.DAYS);
+    return timer.schedule(() -> {}, FOREVER_DAYS, TimeUnit.DAYS);
   }
 
   /** Runs a task now, on a thread of its own. */

@@ -25,6 +25,10 @@ import org.slf4j.LoggerFactory;
  */
 final class OrphanScanner {
   private static final Logger LOG = LoggerFactory.getLogger(OrphanScanner.class);
+  private static final String RETRY_ADVICE = "To retry its frames: questdb-sf slots clear-failed ";
+  private static final String DRAIN_ADVICE =
+      "To send its frames to a server of your choice:"
+          + " QDB_CLIENT_CONF='ws::addr=HOST:PORT;' questdb-sf slots drain --any-target ";
 
   /**
    * The result of one scan.
@@ -35,8 +39,28 @@ final class OrphanScanner {
    */
   record Scan(List<Orphan> candidates, int stranded, int failed) {}
 
-  /** A slot to drain; the target is empty if the slot has none. */
-  record Orphan(String name, Optional<SlotTarget> target) {}
+  /**
+   * A slot to drain.
+   *
+   * @param target empty if the slot has no readable target
+   * @param mismatch why the slot may not belong to the sender's target, or null if it does
+   */
+  record Orphan(String name, Optional<SlotTarget> target, String mismatch) {
+    static Orphan of(SlotInfo slot, SlotTarget own) {
+      if (slot.target().isEmpty()) {
+        return new Orphan(slot.name(), Optional.empty(), "its destination is unknown (no .target)");
+      }
+      SlotTarget target;
+      try {
+        target = SlotTarget.fromMap(slot.name(), slot.target());
+      } catch (SfException e) {
+        String why = "its .target cannot be read (" + e.getMessage() + ")";
+        return new Orphan(slot.name(), Optional.empty(), why);
+      }
+      var mismatch = target.difference(own).map(why -> "it belongs to another target: " + why);
+      return new Orphan(slot.name(), Optional.of(target), mismatch.orElse(null));
+    }
+  }
 
   private final Path sfDir;
   private final String ownSlot;
@@ -44,7 +68,7 @@ final class OrphanScanner {
   private final SlotTarget own;
   private final boolean adoptWithoutTarget;
   private final DiskIo io;
-  private final Set<String> named = new HashSet<>();
+  private final Set<String> warned = new HashSet<>();
 
   /**
    * Creates a scanner for the slots that a sender may adopt.
@@ -80,74 +104,35 @@ final class OrphanScanner {
       boolean inScope = !slot.name().equals(ownSlot) && scope.test(slot);
       if (inScope && slot.problem().isPresent()) {
         failed++;
-        nameUnreadable(slot);
+        String why = "it cannot be read (" + slot.problem().get() + ")";
+        warnOnce(slot, why, "Fix its permissions, or move it out of sf_dir");
       }
       if (!inScope || !slot.hasSegments() || slot.quarantined()) {
         continue;
       }
       if (slot.failed()) {
         failed++;
-        if (named.add(slot.name())) {
-          LOG.warn(
-              "Slot {} holds frames and is not adopted: it has failed before, .failed in it says"
-                  + " why. To have it tried again: questdb-sf slots clear-failed {}",
-              slot.directory(),
-              slot.directory());
-        }
+        warnOnce(slot, "it failed earlier (see its .failed file)", RETRY_ADVICE + slot.directory());
         continue;
       }
       if (slot.locked()) {
         continue;
       }
-      Orphan orphan = judge(slot);
-      if (orphan == null) {
-        stranded++;
-      } else {
-        named.remove(slot.name());
+      Orphan orphan = Orphan.of(slot, own);
+      if (orphan.mismatch() == null || (adoptWithoutTarget && slot.target().isEmpty())) {
+        warned.remove(slot.name());
         candidates.add(orphan);
+      } else {
+        stranded++;
+        warnOnce(slot, orphan.mismatch(), DRAIN_ADVICE + slot.directory());
       }
     }
     return new Scan(candidates, stranded, failed);
   }
 
-  private void nameUnreadable(SlotInfo slot) {
-    if (named.add(slot.name())) {
-      LOG.warn(
-          "{} cannot be looked at ({}) and is not adopted, whatever it holds; the other slots are."
-              + " Fix its permissions, or move it out of sf_dir",
-          slot.directory(),
-          slot.problem().orElseThrow());
-    }
-  }
-
-  private Orphan judge(SlotInfo slot) {
-    if (slot.target().isEmpty()) {
-      if (adoptWithoutTarget) {
-        return new Orphan(slot.name(), Optional.empty());
-      }
-      nameOnce(slot, "does not say where its frames belong (no .target)");
-      return null;
-    }
-    SlotTarget target;
-    try {
-      target = SlotTarget.fromMap(slot.name(), slot.target());
-    } catch (SfException e) {
-      nameOnce(slot, "cannot be judged (" + e.getMessage() + ")");
-      return null;
-    }
-    Optional<String> difference = target.difference(own);
-    difference.ifPresent(why -> nameOnce(slot, "belongs to another target: " + why));
-    return difference.isPresent() ? null : new Orphan(slot.name(), Optional.of(target));
-  }
-
-  private void nameOnce(SlotInfo slot, String why) {
-    if (named.add(slot.name())) {
-      LOG.warn(
-          "Slot {} holds frames and is not adopted: it {}. To send them to a server of your choice:"
-              + " QDB_CLIENT_CONF='ws::addr=HOST:PORT;' questdb-sf slots drain --any-target {}",
-          slot.directory(),
-          why,
-          slot.directory());
+  private void warnOnce(SlotInfo slot, String why, String advice) {
+    if (warned.add(slot.name())) {
+      LOG.warn("Slot {} is not adopted: {}. {}", slot.directory(), why, advice);
     }
   }
 }

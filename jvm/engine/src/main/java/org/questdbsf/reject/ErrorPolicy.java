@@ -6,12 +6,12 @@ import java.util.Optional;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.reject.Refusal.Hope;
+import org.questdbsf.reject.Refusal.Retryability;
 
 /**
  * Selects the {@link Policy} for a refusal: the key of its category, else {@code on_server_error},
- * else the default for its {@link Hope}. {@code NackHandler} in {@code deliver} applies the policy.
- * Immutable.
+ * else the default for its {@link Retryability}. {@code RefusalHandler} in {@code deliver} applies
+ * the policy. Immutable.
  */
 public final class ErrorPolicy {
   private static final Map<Category, ConnectKey> KEYS =
@@ -24,17 +24,17 @@ public final class ErrorPolicy {
           Category.UNKNOWN, ConnectKey.ON_UNKNOWN_ERROR);
 
   private final PolicyDefaults defaults;
-  private final boolean canKeep;
+  private final boolean hasDeadLetters;
   private final Map<Category, Policy> configured = new EnumMap<>(Category.class);
 
   /**
    * @param config supplies the configured policies
    * @param defaults the policies for unset keys
-   * @param canKeep whether a dead-letter sink exists; if not, nothing is dropped by default
+   * @param hasDeadLetters whether a dead-letter sink exists; if not, nothing is dropped by default
    */
-  public ErrorPolicy(SenderConfig config, PolicyDefaults defaults, boolean canKeep) {
+  public ErrorPolicy(SenderConfig config, PolicyDefaults defaults, boolean hasDeadLetters) {
     this.defaults = defaults;
-    this.canKeep = canKeep;
+    this.hasDeadLetters = hasDeadLetters;
     for (Category category : Category.values()) {
       Optional.ofNullable(KEYS.get(category))
           .flatMap(config::errorPolicy)
@@ -44,26 +44,26 @@ public final class ErrorPolicy {
   }
 
   /** The policy for a refusal of this category. */
-  public Policy of(Category category, Hope hope) {
-    if (hope == Hope.NEW_CONNECTION) {
+  public Policy of(Category category, Retryability retryability) {
+    if (retryability == Retryability.NEW_CONNECTION) {
       return Policy.RETRY;
     }
-    Policy asked = configured.get(category);
-    return asked != null ? asked : byDefault(category, hope);
+    Policy explicit = configured.get(category);
+    return explicit != null ? explicit : byDefault(category, retryability);
   }
 
-  private Policy byDefault(Category category, Hope hope) {
+  private Policy byDefault(Category category, Retryability retryability) {
     return switch (category) {
       case NOT_WRITABLE -> Policy.RETRY_OTHER;
       case UNKNOWN -> defaults == PolicyDefaults.ENGINE ? Policy.HALT : Policy.RETRY;
       case SCHEMA_MISMATCH, WRITE_ERROR, LOCAL_FAILURE ->
-          hope == Hope.NONE ? aside() : Policy.RETRY;
-      default -> hope == Hope.NONE ? Policy.HALT : Policy.RETRY;
+          retryability == Retryability.PERMANENT ? forBadRows() : Policy.RETRY;
+      default -> retryability == Retryability.PERMANENT ? Policy.HALT : Policy.RETRY;
     };
   }
 
   /** The default policy if only the frame's own rows are at fault, so later frames can succeed. */
-  private Policy aside() {
-    return defaults == PolicyDefaults.ENGINE && canKeep ? Policy.DROP : Policy.HALT;
+  private Policy forBadRows() {
+    return defaults == PolicyDefaults.ENGINE && hasDeadLetters ? Policy.DROP : Policy.HALT;
   }
 }

@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  */
 public final class PoisonDetector {
   private static final long NONE = -1;
-  private static final int MOST_DOUBLINGS = 6;
+  private static final int MAX_DOUBLINGS = 6;
 
   private final int maxStrikes;
   private final long windowNanos;
@@ -89,8 +89,8 @@ public final class PoisonDetector {
     if (refusals == 0) {
       return 0;
     }
-    long dose = initialPauseMillis << Math.min(refusals - 1, MOST_DOUBLINGS);
-    dose = Math.max(1, Math.min(dose, maxPauseMillis));
-    return dose + random.nextLong(dose);
+    long pause = initialPauseMillis << Math.min(refusals - 1, MAX_DOUBLINGS);
+    pause = Math.max(1, Math.min(pause, maxPauseMillis));
+    return pause + random.nextLong(pause);
   }
 }

@@ -6,84 +6,84 @@ import java.util.List;
  * Classifies an error frame by whether resending can help. Uses only the status and the message
  * prefix, because the rest contains user-defined table and column names.
  *
- * @param hope whether sending it again can help
+ * @param retryability whether sending it again can help
  * @param advice what to do, as a sentence; empty if the server's message is enough
  */
-public record Refusal(Hope hope, String advice) {
+public record Refusal(Retryability retryability, String advice) {
   /** Whether sending the frame again can help. */
-  public enum Hope {
+  public enum Retryability {
     /** Specific to this connection: the next one accepts the frame, regardless of policy. */
     NEW_CONNECTION,
     /** A transient server condition. */
-    PASSING,
+    TRANSIENT,
     /** The cause is unknown. */
     UNCLEAR,
     /** The same bytes will be refused until the table or the server changes. */
-    NONE
+    PERMANENT
   }
 
   /** A known server message prefix and its meaning. */
-  private record Known(Category category, String beginning, Refusal meaning) {}
+  private record Known(Category category, String prefix, Refusal meaning) {}
 
-  private static final Refusal PASSING = new Refusal(Hope.PASSING, "");
-  private static final Refusal UNCLEAR = new Refusal(Hope.UNCLEAR, "");
-  private static final Refusal FINAL = new Refusal(Hope.NONE, "");
-  private static final Refusal NEW_CONNECTION = new Refusal(Hope.NEW_CONNECTION, "");
+  private static final Refusal TRANSIENT = new Refusal(Retryability.TRANSIENT, "");
+  private static final Refusal UNCLEAR = new Refusal(Retryability.UNCLEAR, "");
+  private static final Refusal PERMANENT = new Refusal(Retryability.PERMANENT, "");
+  private static final Refusal NEW_CONNECTION = new Refusal(Retryability.NEW_CONNECTION, "");
 
   private static final List<Known> KNOWN =
       List.of(
           new Known(
               Category.INTERNAL_ERROR,
               "failed to create table update details for: ",
-              hopeless(
-                  "Either it is a view; or it is not there, and the server may not create it"
-                      + " (line.auto.create.new.tables) or the name of the table or of a column is"
-                      + " invalid. Create it, or write to a table.")),
+              permanent(
+                  "The target is a view, or a missing table that the server cannot create"
+                      + " (line.auto.create.new.tables is off, or a table or column name is"
+                      + " invalid). Create the table, or write to another one.")),
           new Known(
               Category.SCHEMA_MISMATCH,
               "cannot insert into non-WAL table: ",
-              hopeless(
-                  "Only WAL tables take rows this way: ALTER TABLE … SET TYPE WAL and a restart of"
-                      + " the server, or CREATE TABLE … TIMESTAMP(…) PARTITION BY … WAL.")),
+              permanent(
+                  "QWP requires a WAL table. Run ALTER TABLE … SET TYPE WAL and restart the server,"
+                      + " or use CREATE TABLE … TIMESTAMP(…) PARTITION BY … WAL.")),
           new Known(
               Category.SCHEMA_MISMATCH,
               "new columns not allowed [",
-              hopeless(
-                  "Add the column by ALTER TABLE, or have the server do it"
+              permanent(
+                  "Add the column with ALTER TABLE, or let the server add it"
                       + " (line.auto.create.new.columns).")),
           new Known(
-              Category.SCHEMA_MISMATCH, "invalid column name [", hopeless("Rename the column.")),
+              Category.SCHEMA_MISMATCH, "invalid column name [", permanent("Rename the column.")),
           new Known(
               Category.SECURITY_ERROR,
               "replica access is read-only",
-              hopeless("This server takes no writes (readonly=true); name another in addr.")),
-          new Known(Category.WRITE_ERROR, "designated timestamp", FINAL),
-          new Known(Category.WRITE_ERROR, "invalid GeoHash column type: ", FINAL),
-          new Known(Category.WRITE_ERROR, "cannot convert invalid UTF-8 sequence", FINAL),
+              permanent("This server is read-only (readonly=true); set addr to a writable one.")),
+          new Known(Category.WRITE_ERROR, "designated timestamp", PERMANENT),
+          new Known(Category.WRITE_ERROR, "invalid GeoHash column type: ", PERMANENT),
+          new Known(Category.WRITE_ERROR, "cannot convert invalid UTF-8 sequence", PERMANENT),
           new Known(
               Category.INTERNAL_ERROR,
               "commit error: cached query plan cannot be used because table schema has changed [",
               NEW_CONNECTION),
           new Known(Category.WRITE_ERROR, "too many distinct tables, limit: ", NEW_CONNECTION),
-          new Known(Category.INTERNAL_ERROR, "No space left", PASSING),
-          new Known(Category.WRITE_ERROR, "No space left", PASSING),
-          new Known(Category.INTERNAL_ERROR, "could not ", PASSING),
-          new Known(Category.WRITE_ERROR, "global RSS memory limit exceeded [", PASSING),
-          new Known(Category.WRITE_ERROR, "metadata changed too many times", PASSING),
-          new Known(Category.WRITE_ERROR, "replica access is read-only", PASSING),
-          new Known(Category.WRITE_ERROR, "table busy [", PASSING),
-          new Known(Category.WRITE_ERROR, "table is dropped [", PASSING));
+          new Known(Category.INTERNAL_ERROR, "No space left", TRANSIENT),
+          new Known(Category.WRITE_ERROR, "No space left", TRANSIENT),
+          new Known(Category.INTERNAL_ERROR, "could not ", TRANSIENT),
+          new Known(Category.WRITE_ERROR, "global RSS memory limit exceeded [", TRANSIENT),
+          new Known(Category.WRITE_ERROR, "metadata changed too many times", TRANSIENT),
+          new Known(Category.WRITE_ERROR, "replica access is read-only", TRANSIENT),
+          new Known(Category.WRITE_ERROR, "table busy [", TRANSIENT),
+          new Known(Category.WRITE_ERROR, "table is dropped [", TRANSIENT));
 
   /** Classifies an error frame by its category and message. */
   public static Refusal of(Category category, String text) {
     for (Known known : KNOWN) {
-      if (known.category == category && text.startsWith(known.beginning)) {
+      if (known.category == category && text.startsWith(known.prefix)) {
         return known.meaning;
       }
     }
     return switch (category) {
-      case SCHEMA_MISMATCH, PARSE_ERROR, SECURITY_ERROR -> FINAL;
-      case NOT_WRITABLE -> PASSING;
+      case SCHEMA_MISMATCH, PARSE_ERROR, SECURITY_ERROR -> PERMANENT;
+      case NOT_WRITABLE -> TRANSIENT;
       // A new connection resends the whole dictionary.
       case DICTIONARY_GAP -> NEW_CONNECTION;
       default -> UNCLEAR;
@@ -95,7 +95,7 @@ public record Refusal(Hope hope, String advice) {
     return advice.isEmpty() ? text : text + ". " + advice;
   }
 
-  private static Refusal hopeless(String advice) {
-    return new Refusal(Hope.NONE, advice);
+  private static Refusal permanent(String advice) {
+    return new Refusal(Retryability.PERMANENT, advice);
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Classifies a server's refusal and selects its policy. {@code NackHandler} in {@code deliver} acts
- * on it: {@link org.questdbsf.reject.Category}, {@code Refusal} (can sending it again help?),
+ * Classifies a server's refusal and selects its policy. {@code RefusalHandler} in {@code deliver}
+ * acts on it: {@link org.questdbsf.reject.Category}, {@code Refusal} (can sending it again help?),
  * {@code ErrorPolicy} with {@code PolicyDefaults}, {@link org.questdbsf.reject.SenderError} (passed
- * to the handler), {@code PoisonDetector}, {@code UnansweredEnds} and {@code TableActivity}
+ * to the handler), {@code PoisonDetector}, {@code UnansweredDisconnects} and {@code TableActivity}
  * (distinguish a bad frame from a transient failure), {@link org.questdbsf.reject.DeadLetterSink}
  * (where dropped frames are kept; {@code LocalDeadLetters}: beside the slots).
  *

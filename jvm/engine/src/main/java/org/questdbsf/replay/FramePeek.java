@@ -1,7 +1,12 @@
 package org.questdbsf.replay;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.slot.log.SegmentRing;
 
 /**
  * Reads where a message's dictionary section starts and which table the message is for. A malformed
@@ -31,6 +36,13 @@ public final class FramePeek {
   private String table;
   private int rows;
 
+  /** Copies and inspects a published, unacknowledged frame. Loop thread only. */
+  public static FramePeek of(SegmentRing ring, long fsn) {
+    byte[] frame = new byte[ring.frameLength(fsn)];
+    ring.copyFrame(fsn, frame, 0);
+    return at(frame, 0, frame.length);
+  }
+
   /** Inspects a message. */
   public static FramePeek at(byte[] bytes, int offset, int length) {
     return at(bytes, offset, length, IGNORE);
@@ -38,12 +50,12 @@ public final class FramePeek {
 
   /** Inspects a message and passes its symbols to the callback. */
   static FramePeek at(byte[] bytes, int offset, int length, Symbols symbols) {
-    FramePeek look = new FramePeek();
-    look.read(bytes, offset, length, symbols);
-    if (look.hasOneTable()) {
-      look.table = new String(bytes, look.nameAt, look.nameLength, StandardCharsets.UTF_8);
+    FramePeek peek = new FramePeek();
+    peek.read(bytes, offset, length, symbols);
+    if (peek.hasOneTable()) {
+      peek.table = new String(bytes, peek.nameAt, peek.nameLength, StandardCharsets.UTF_8);
     }
-    return look;
+    return peek;
   }
 
   /** Inspects a message without allocating. Does not set {@link #table}. */
@@ -88,11 +100,6 @@ public final class FramePeek {
     return deltaStart + deltaCount;
   }
 
-  /** Offset of the table blocks in the inspected array. */
-  int bodyAt() {
-    return bodyAt;
-  }
-
   /** The number of table blocks in the header, even if they are malformed. */
   public int tableCount() {
     return tableCount;
@@ -121,6 +128,25 @@ public final class FramePeek {
   /** The row count, or 0 unless the message has exactly one table. */
   public int rows() {
     return broken ? 0 : rows;
+  }
+
+  /**
+   * Returns the frame that {@link #of} read, with every symbol that it may refer to.
+   *
+   * @param dictionary the connection's dictionary
+   */
+  public byte[] selfContained(SymbolDictionary dictionary) {
+    if (broken || deltaStart == 0) {
+      return bytes;
+    }
+    MessageEncoder symbols = new MessageEncoder();
+    symbols.encodeDictionary(dictionary, 0, deltaEnd());
+    int lengthAt = MessageHeader.SIZE - Integer.BYTES;
+    byte[] whole = Arrays.copyOf(symbols.array(), symbols.length() + end - bodyAt);
+    System.arraycopy(bytes, bodyAt, whole, symbols.length(), end - bodyAt);
+    System.arraycopy(bytes, 0, whole, 0, lengthAt);
+    LittleEndian.putInt(whole, lengthAt, whole.length - MessageHeader.SIZE);
+    return whole;
   }
 
   private void readSymbols(Symbols symbols) {

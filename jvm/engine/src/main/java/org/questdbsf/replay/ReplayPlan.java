@@ -1,6 +1,7 @@
 package org.questdbsf.replay;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -8,6 +9,7 @@ import java.util.TreeMap;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.slot.log.SegmentRing;
 
@@ -55,12 +57,16 @@ public final class ReplayPlan {
       total += length;
       frame = frame.length < length ? new byte[length + length / 2] : frame;
       ring.copyFrame(fsn, frame, 0);
-      symbols.beginFrame();
-      FramePeek look = FramePeek.at(frame, 0, length, symbols);
-      if (look.deltaStart() > 0) {
-        throw leansOnOthers(slot, fsn, look.deltaStart());
+      symbols.redefined = false;
+      FramePeek peek = FramePeek.at(frame, 0, length, symbols);
+      if (peek.deltaStart() > 0) {
+        throw new SfException(
+            ErrorCode.SLOT_NEWER_FORMAT,
+            ("slot '%s', frame %s needs the symbols 0..%s, which are not in it; the slot was"
+                    + " written in a newer format, drain it with the client that wrote it")
+                .formatted(slot, fsn, peek.deltaStart() - 1));
       }
-      if (symbols.frameChangedMeaning() && open == NONE) { // a group stays on one connection
+      if (symbols.redefined && open == NONE) { // a group stays on one connection
         dictionaryStarts.add(fsn);
       }
       boolean deferred =
@@ -77,14 +83,6 @@ public final class ReplayPlan {
     }
     tailFirst = open;
     bytes = total;
-  }
-
-  private static SfException leansOnOthers(String slot, long fsn, int deltaStart) {
-    return new SfException(
-        ErrorCode.SLOT_NEWER_FORMAT,
-        ("slot '%s', frame %s needs the symbols 0..%s, which are not in it; the slot was"
-                + " written in a newer format, drain it with the client that wrote it")
-            .formatted(slot, fsn, deltaStart - 1));
   }
 
   /** The total size of the recovered frames. */
@@ -130,5 +128,45 @@ public final class ReplayPlan {
    */
   public long appendAfter() {
     return tailFirst == NONE ? -1 : last;
+  }
+
+  /**
+   * The union of the dictionaries of a slot's last frames. A frame that redefines an id starts a
+   * new union. The dictionary can be continued only if each text has one id and every server
+   * accepts its size.
+   */
+  public static final class RecoveredSymbols implements FramePeek.Symbols {
+    private final List<byte[]> texts = new ArrayList<>();
+    private boolean gap;
+    private boolean redefined; // the current frame redefined an id of an earlier frame
+
+    @Override
+    public void symbol(int id, byte[] bytes, int offset, int length) {
+      if (id < texts.size()) {
+        byte[] known = texts.get(id);
+        if (Arrays.equals(known, 0, known.length, bytes, offset, offset + length)) {
+          return;
+        }
+        texts.subList(id, texts.size()).clear();
+        redefined = true;
+      }
+      gap |= id > texts.size();
+      texts.add(Arrays.copyOfRange(bytes, offset, offset + length));
+    }
+
+    /** Fills an empty dictionary. If that is not possible, leaves it empty and returns false. */
+    public boolean into(SymbolDictionary dictionary) {
+      if (gap || texts.size() > QwpLimits.MAX_SYMBOLS) {
+        return false;
+      }
+      for (int id = 0; id < texts.size(); id++) {
+        byte[] text = texts.get(id);
+        if (dictionary.idOf(text, 0, text.length) != id) {
+          dictionary.rollbackTo(0);
+          return false;
+        }
+      }
+      return true;
+    }
   }
 }

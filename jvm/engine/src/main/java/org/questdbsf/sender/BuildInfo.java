@@ -59,9 +59,9 @@ public record BuildInfo(String version, String place) {
    * {@code file:/a/classes/} to paths.
    */
   private static String placeOf(String entry) {
-    String around = entry.substring(0, entry.length() - ENTRY.length());
-    String whole = around.replaceFirst("^jar:", "").replaceFirst("!?/$", "");
-    return whole.startsWith("file:") ? Path.of(URI.create(whole)).toString() : whole;
+    String container = entry.substring(0, entry.length() - ENTRY.length());
+    String url = container.replaceFirst("^jar:", "").replaceFirst("!?/$", "");
+    return url.startsWith("file:") ? Path.of(URI.create(url)).toString() : url;
   }
 
   /** Returns the version and location, for display. */

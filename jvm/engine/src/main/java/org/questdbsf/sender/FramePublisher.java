@@ -42,9 +42,9 @@ final class FramePublisher {
   private final long deadlineMillis;
   private final MessageEncoder encoder;
   private final RowSize rowSize = new RowSize();
-  private final Supplier<String> stallDetail = this::doing;
+  private final Supplier<String> stallDetail = this::describeState;
 
-  private int shippedSymbols; // number of symbols in the current dictionary already published
+  private int publishedSymbols; // number of symbols in the current dictionary already published
   private volatile long appendingSince;
 
   /**
@@ -58,12 +58,12 @@ final class FramePublisher {
     this.ring = context.ring();
     this.sizeLimit = context.sizeLimit();
     this.symbols = context.symbols();
-    this.shippedSymbols = symbols.inEachFrame() ? symbols.current().size() : 0;
+    this.publishedSymbols = symbols.inEachFrame() ? symbols.current().size() : 0;
     this.tables = tables;
     this.deadlineMillis = deadlineMillis;
     // The buffer never needs to exceed the maximum frame size.
-    long room = Math.min(context.config().initBufSize(), ring.maxFrameBytes());
-    this.encoder = new MessageEncoder((int) room);
+    long capacity = Math.min(context.config().initBufSize(), ring.maxFrameBytes());
+    this.encoder = new MessageEncoder((int) capacity);
   }
 
   /**
@@ -76,11 +76,11 @@ final class FramePublisher {
   long publish(TableBlock block, long firstNumber, OnTooLarge onTooLarge)
       throws InterruptedException {
     if (tables != null && block.hasNewColumns()) {
-      tables.announce(block);
+      tables.register(block);
     }
     awaitAppendable();
     while (block.published() < block.rows()) {
-      if (isFull(shippedSymbols)) {
+      if (isFull(publishedSymbols)) {
         retireSymbols();
       }
       block.moveTo(symbols.current());
@@ -103,13 +103,12 @@ final class FramePublisher {
    * Refuses the open row if its exact size exceeds {@link FrameSizeLimit#limit}. {@link
    * TableBlock#rowBytes} is only an upper bound.
    */
-  void checkLargeRow(TableBlock block) throws InterruptedException {
-    long bytes = rowSize.messageBytes(block, block.rows());
-    if (bytes > sizeLimit.limit()) {
-      awaitFirstCap();
-    }
-    if (bytes > sizeLimit.limit()) {
-      throw tooLarge(block, block.rows(), "the row", bytes);
+  void checkRow(TableBlock block) throws InterruptedException {
+    if (block.rowBytes() > sizeLimit.limit()) {
+      long bytes = rowSize.messageBytes(block, block.rows());
+      if (!fits(bytes)) {
+        throw tooLarge(block, block.rows(), "the row", bytes);
+      }
     }
   }
 
@@ -121,29 +120,29 @@ final class FramePublisher {
 
   private void retireSymbols() {
     symbols.retire(ring.publishedFsn() + 1);
-    shippedSymbols = 0;
+    publishedSymbols = 0;
   }
 
   /** Waits for the recovered frames that must be acknowledged before any append. */
   private void awaitAppendable() throws InterruptedException {
-    long clear = context.plan().appendAfter();
-    if (ring.ackedFsn() < clear) {
-      await(() -> ring.ackedFsn() >= clear, "recovered frames to be acknowledged");
+    long lastRecovered = context.plan().appendAfter();
+    if (ring.ackedFsn() < lastRecovered) {
+      await(() -> ring.ackedFsn() >= lastRecovered, "recovered frames to be acknowledged");
     }
   }
 
-  private void await(BooleanSupplier holds, String what) throws InterruptedException {
+  private void await(BooleanSupplier condition, String what) throws InterruptedException {
     long nanos = deadlineMillis < 0 ? -1 : TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
-    if (!context.status().await(holds, nanos)) {
+    if (!context.status().await(condition, nanos)) {
       throw new SfException(
           ErrorCode.BACKPRESSURE_TIMEOUT,
           "sender '%s' waited %s ms (sf_append_deadline_millis) for %s; %s"
-              .formatted(context.name(), deadlineMillis, what, doing()));
+              .formatted(context.name(), deadlineMillis, what, describeState()));
     }
   }
 
   /** Describes the send loop's state for back-pressure messages. */
-  private String doing() {
+  private String describeState() {
     SenderState state = context.status().state();
     String host = state.host() == null ? "no host yet" : "host " + state.host();
     return switch (state.kind()) {
@@ -163,11 +162,7 @@ final class FramePublisher {
     if (to > from) {
       return to;
     }
-    long bytes = rowSize.messageBytes(block, from);
-    if (bytes > sizeLimit.limit()) {
-      awaitFirstCap();
-    }
-    if (bytes <= sizeLimit.limit()) {
+    if (fits(rowSize.messageBytes(block, from))) {
       // The row fits alone, so start a dictionary without the symbols of earlier rows.
       retireSymbols();
       block.moveTo(symbols.current());
@@ -175,11 +170,12 @@ final class FramePublisher {
     return largestFrame(block, from, rows);
   }
 
-  /** Waits for the first connection if no cap is known. The cap may exceed the default limit. */
-  private void awaitFirstCap() throws InterruptedException {
-    if (sizeLimit.smallest() == 0) {
-      await(() -> context.status().connectedOnce(), "a server to say how large a frame may be");
+  /** Whether a frame fits. If not, and no cap is known yet, waits for the first connection. */
+  private boolean fits(long bytes) throws InterruptedException {
+    if (bytes > sizeLimit.limit() && sizeLimit.smallest() == 0) {
+      await(() -> context.status().connectedOnce(), "a server to advertise its frame size limit");
     }
+    return bytes <= sizeLimit.limit();
   }
 
   private int largestFrame(TableBlock block, int from, int rows) {
@@ -189,13 +185,13 @@ final class FramePublisher {
       to = from + (to - from) / 2;
     }
     long bytes = size(block, from, to);
-    long aim = Math.min(context.config().frameBytes(), hard);
-    if (bytes > aim && to > from + 1) {
+    long target = Math.min(context.config().frameBytes(), hard);
+    if (bytes > target && to > from + 1) {
       // Raise the target size so that symbols do not dominate the frame.
-      aim = Math.min(hard, Math.max(aim, 4 * overhead(block, from, to)));
+      target = Math.min(hard, Math.max(target, 4 * overhead(block, from, to)));
     }
-    while (bytes > aim && to > from + 1) {
-      long fitting = (to - from) * aim / bytes;
+    while (bytes > target && to > from + 1) {
+      long fitting = (to - from) * target / bytes;
       to = from + (int) Math.max(1, Math.min(fitting, to - from - 1));
       bytes = size(block, from, to);
     }
@@ -217,7 +213,7 @@ final class FramePublisher {
   }
 
   private int deltaStart() {
-    return symbols.inEachFrame() ? 0 : shippedSymbols;
+    return symbols.inEachFrame() ? 0 : publishedSymbols;
   }
 
   private int deltaEnd(TableBlock block, int from, int to) {
@@ -235,29 +231,25 @@ final class FramePublisher {
     } finally {
       appendingSince = 0;
     }
-    shippedSymbols = Math.max(shippedSymbols, deltaEnd);
+    publishedSymbols = Math.max(publishedSymbols, deltaEnd);
     context.counters().rowsWritten.add(to - from);
     context.counters().framesWritten.increment();
     context.counters().bytesWritten.add(encoder.length());
   }
 
-  private SfException tooLarge(TableBlock block, int row, String called, long bytes) {
+  private SfException tooLarge(TableBlock block, int row, String label, long bytes) {
+    int cap = sizeLimit.smallest();
+    String basis =
+        cap == 0
+            ? "until a server advertises its cap"
+            : "(90 % of the server's cap of " + cap + ", within a segment)";
+    String largest = RowSize.largestValue(block, row);
     return new SfException(
         ErrorCode.FRAME_TOO_LARGE,
-        ("%s for table '%s' takes %s bytes with its symbols, most of them in %s; a frame may have"
-                + " %s%s. Make the value smaller, or raise http.recv.buffer.size of the server and"
+        ("%s for table '%s' takes %s bytes with its symbols, most of them in %s; the frame limit is"
+                + " %s %s. Make the value smaller, or raise the server's http.recv.buffer.size and"
                 + " sf_max_segment_bytes")
-            .formatted(
-                called,
-                block.table(),
-                bytes,
-                RowSize.largestValue(block, row),
-                sizeLimit.limit(),
-                sizeLimit.smallest() == 0
-                    ? " until a server has said what it takes"
-                    : " (90 % of the server's cap of "
-                        + sizeLimit.smallest()
-                        + ", within a segment)"));
+            .formatted(label, block.table(), bytes, largest, sizeLimit.limit(), basis));
   }
 
   /** Returns when the current append began, in nanoseconds, or 0 if none is in progress. */

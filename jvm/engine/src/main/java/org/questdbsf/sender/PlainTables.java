@@ -20,14 +20,14 @@ import org.questdbsf.target.SlotTargetFile;
  */
 final class PlainTables {
   private final TableCheck check;
-  private final SlotTargetFile note; // null for an in-memory ring
+  private final SlotTargetFile targetFile; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
 
   /** The columns of all blocks of a table. A column may appear with more than one type. */
   private static final class Known {
     final Set<TableSpec.Column> columns = new LinkedHashSet<>();
     QwpType designated;
-    TableSpec asked; // the spec that an earlier process recorded in the slot, or null
+    TableSpec recorded; // the spec that an earlier process recorded in the slot, or null
 
     /** Prefer nanoseconds: a column that accepts them also accepts microseconds. */
     void designated(QwpType type) {
@@ -36,20 +36,20 @@ final class PlainTables {
   }
 
   /**
-   * @param note the slot's target file, or null; the tables that an earlier process recorded there
-   *     are also checked
+   * @param targetFile the slot's target file, or null; the tables that an earlier process recorded
+   *     there are also checked
    */
-  PlainTables(TableCheck check, SlotTargetFile note) {
+  PlainTables(TableCheck check, SlotTargetFile targetFile) {
     this.check = check;
-    this.note = note;
-    if (note != null) {
-      note.tables().forEach(this::resume);
+    this.targetFile = targetFile;
+    if (targetFile != null) {
+      targetFile.tables().forEach(this::resume);
     }
   }
 
   private void resume(TableSpec spec) {
     Known known = known(spec.table());
-    known.asked = spec;
+    known.recorded = spec;
     known.columns.addAll(spec.columns());
     if (spec.designatedType() != null) {
       known.designated(spec.designatedType());
@@ -66,7 +66,7 @@ final class PlainTables {
    *
    * @throws org.questdbsf.error.SfException DISK_FAILED if the slot cannot record the columns
    */
-  void announce(TableBlock block) {
+  void register(TableBlock block) {
     Known known = known(block.table());
     boolean grown = false;
     for (ColumnBuffer column : block.columns()) {
@@ -85,11 +85,11 @@ final class PlainTables {
   private void require(String table, Known known) {
     List<TableSpec.Column> columns = List.copyOf(known.columns);
     check.require(
-        known.asked == null
+        known.recorded == null
             ? TableSpec.leftToServer(table, columns, known.designated)
-            : known.asked.with(columns, known.designated));
-    if (note != null) {
-      note.require(check.required());
+            : known.recorded.with(columns, known.designated));
+    if (targetFile != null) {
+      targetFile.require(check.required());
     }
   }
 }

@@ -218,11 +218,13 @@ public final class Row {
         default ->
             throw new SfException(
                 ErrorCode.VALUE_INVALID,
-                "a timestamp in " + unit + "; give nanos, micros, millis or seconds");
+                "unsupported timestamp unit " + unit + "; use nanos, micros, millis or seconds");
       };
     } catch (ArithmeticException e) {
       throw new SfException(
-          ErrorCode.VALUE_INVALID, value + " " + unit + " is no 64-bit time in microseconds", e);
+          ErrorCode.VALUE_INVALID,
+          value + " " + unit + " overflows a 64-bit microsecond timestamp",
+          e);
     }
   }
 
@@ -232,7 +234,7 @@ public final class Row {
           Math.multiplyExact(time.getEpochSecond(), 1_000_000L), time.getNano() / 1_000);
     } catch (ArithmeticException e) {
       throw new SfException(
-          ErrorCode.VALUE_INVALID, time + " is no 64-bit time in microseconds", e);
+          ErrorCode.VALUE_INVALID, time + " overflows a 64-bit microsecond timestamp", e);
     }
   }
 }

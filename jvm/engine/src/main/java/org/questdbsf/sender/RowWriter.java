@@ -2,16 +2,25 @@ package org.questdbsf.sender;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import java.io.IOException;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.deliver.FrameSizeLimit;
 import org.questdbsf.deliver.SendLoopContext;
+import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.reject.Category;
+import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 
@@ -20,14 +29,14 @@ import org.questdbsf.runtime.Clock;
  * auto_flush} keys). Producer's thread only.
  */
 final class RowWriter {
-  private static final int ROWS_BETWEEN_WEIGHINGS = 16;
+  private static final int ROWS_PER_SIZE_CHECK = 16;
 
   private final SenderConfig config;
   private final Clock clock;
-  private final FrameSizeLimit sizeLimit;
+  private final SendLoopContext context;
   private final FramePublisher publisher;
   private final SymbolEpochs symbols;
-  private final LargeRows largeRows;
+  private final Policy oversizedPolicy;
   private final Map<String, TableBlock> blocks = new LinkedHashMap<>();
   private TableBlock row;
   private int symbolsBeforeRow;
@@ -37,19 +46,15 @@ final class RowWriter {
   RowWriter(SendLoopContext context, FramePublisher publisher) {
     this.config = context.config();
     this.clock = context.clock();
-    this.sizeLimit = context.sizeLimit();
+    this.context = context;
     this.symbols = context.symbols();
     this.publisher = publisher;
-    this.largeRows = new LargeRows(context);
+    this.oversizedPolicy = context.errorPolicy().of(Category.LOCAL_FAILURE, Retryability.PERMANENT);
   }
 
   void begin(String table) {
     if (row != null) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("a row of table '%s' is not ended yet; call at(), atNow() or cancelRow() before"
-                  + " table('%s')")
-              .formatted(row.table(), table));
+      throw rowStillOpen("table('" + table + "')");
     }
     TableBlock block = blocks.get(table);
     if (block == null) {
@@ -63,6 +68,13 @@ final class RowWriter {
     row = block;
   }
 
+  private SfException rowStillOpen(String call) {
+    return new SfException(
+        ErrorCode.VALUE_INVALID,
+        "a row of table '%s' is still open; call at(), atNow() or cancelRow() before %s"
+            .formatted(row.table(), call));
+  }
+
   ColumnBuffer column(String name, QwpType type) {
     return current().column(name, type);
   }
@@ -73,7 +85,7 @@ final class RowWriter {
 
   private TableBlock current() {
     if (row == null) {
-      throw new SfException(ErrorCode.VALUE_INVALID, "no row is begun; call table() first");
+      throw new SfException(ErrorCode.VALUE_INVALID, "no row is open; call table() first");
     }
     return row;
   }
@@ -93,9 +105,7 @@ final class RowWriter {
    * @throws SfException FRAME_TOO_LARGE if the row is too large for a frame; it then stays open
    */
   void end() throws InterruptedException {
-    if (current().rowBytes() > sizeLimit.limit()) {
-      publisher.checkLargeRow(row);
-    }
+    publisher.checkRow(current());
     row.endRow();
     row = null;
     if (rows++ == 0) {
@@ -106,10 +116,10 @@ final class RowWriter {
   /** Whether the buffered rows should be flushed now. */
   boolean isFlushDue() {
     // Computing the size scans the rows, so do it only periodically.
-    boolean weigh = rows % ROWS_BETWEEN_WEIGHINGS == 0;
+    boolean checkSize = rows % ROWS_PER_SIZE_CHECK == 0;
     if (!config.autoFlush()) {
-      if (weigh) {
-        checkRoom();
+      if (checkSize) {
+        checkBufferLimit();
       }
       return false;
     }
@@ -124,20 +134,20 @@ final class RowWriter {
     if (config.autoFlushBytes() > 0) {
       limit = Math.min(limit, config.autoFlushBytes());
     }
-    return weigh && gatheredBytes() >= limit;
+    return checkSize && bufferedBytes() >= limit;
   }
 
-  private void checkRoom() {
-    long gathered = gatheredBytes();
-    if (gathered > config.maxBufSize()) {
+  private void checkBufferLimit() {
+    long buffered = bufferedBytes();
+    if (buffered > config.maxBufSize()) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "%s rows with %s bytes wait for flush(), max_buf_size is %s; flush more often"
-              .formatted(rows, gathered, config.maxBufSize()));
+          "%s rows (%s bytes) are buffered, but max_buf_size is %s; flush more often"
+              .formatted(rows, buffered, config.maxBufSize()));
     }
   }
 
-  private long gatheredBytes() {
+  private long bufferedBytes() {
     long bytes = 0;
     for (TableBlock block : blocks.values()) {
       bytes += block.rows() == 0 ? 0 : block.encodedBytes();
@@ -148,11 +158,7 @@ final class RowWriter {
   /** Publishes all completed rows and keeps any that fail. No row may be open. */
   void flush() throws InterruptedException {
     if (row != null) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("a row of table '%s' is not ended yet; call at(), atNow() or cancelRow() before"
-                  + " flush()")
-              .formatted(row.table()));
+      throw rowStillOpen("flush()");
     }
     try {
       publishAll();
@@ -169,7 +175,7 @@ final class RowWriter {
     for (TableBlock block : blocks.values()) {
       try {
         if (block.rows() > 0) {
-          publisher.publish(block, 0, largeRows::setAside);
+          publisher.publish(block, 0, this::dropOversized);
         }
       } catch (SfException e) {
         if (e.code() != ErrorCode.FRAME_TOO_LARGE) {
@@ -189,5 +195,47 @@ final class RowWriter {
     if (rows > 0) {
       flush();
     }
+  }
+
+  /**
+   * Handles a block's first unpublished row, which no longer fits a frame because the servers
+   * lowered their caps. It follows the policy for frames that do not fit their table. If that is to
+   * drop, and no host accepts the row, it is stored as a dead letter, counted and reported.
+   * Otherwise it and all later rows wait.
+   *
+   * @throws SfException FRAME_TOO_LARGE if the row is not dropped
+   */
+  private void dropOversized(TableBlock block, long bytes, SfException tooLarge) {
+    if (oversizedPolicy != Policy.DROP || !context.sizeLimit().fitsNoHost(bytes)) {
+      throw tooLarge;
+    }
+    long next = context.ring().publishedFsn() + 1;
+    Frames none = new Frames(next, next - 1, block.table(), 1);
+    SenderError error =
+        context.error(Category.LOCAL_FAILURE, Policy.DROP, none, tooLarge.getMessage(), null);
+    String keptIn = context.deadLetters() == null ? null : storeDeadLetter(block, error);
+    block.published(block.published() + 1);
+    context.counters().rowsDropped.increment();
+    context.inbox().offer(error.withDeadLetter(keptIn));
+  }
+
+  private String storeDeadLetter(TableBlock block, SenderError error) {
+    try {
+      byte[] message = message(block);
+      return context.deadLetters().store(context.name(), DeadLetterSink.NO_FRAME, message, error);
+    } catch (IOException | RuntimeException e) { // third-party file systems throw both
+      String text = error.message() + "; not dropped, because the dead letter write failed: " + e;
+      throw new SfException(ErrorCode.FRAME_TOO_LARGE, text, e);
+    }
+  }
+
+  /** Encodes a message with only the first unpublished row and its symbols. */
+  private static byte[] message(TableBlock block) {
+    int row = block.published();
+    SymbolDictionary own = SymbolEpochs.dictionary();
+    block.moveTo(own);
+    MessageEncoder encoder = new MessageEncoder();
+    encoder.encode(block, row, row + 1, own, 0, block.symbolLimit(row, row + 1));
+    return Arrays.copyOf(encoder.array(), encoder.length());
   }
 }

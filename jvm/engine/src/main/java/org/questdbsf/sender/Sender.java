@@ -1,7 +1,9 @@
 package org.questdbsf.sender;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import java.time.Instant;
 import java.util.Collection;
 import java.util.Optional;
 import org.questdbsf.config.SenderConfig;
@@ -186,7 +188,7 @@ public final class Sender implements AutoCloseable {
    * @throws SfException the terminal error, or SENDER_CLOSED
    */
   public void awaitAcked(long fsn) throws InterruptedException {
-    delivery.awaitAcked(fsn);
+    context.status().await(() -> ring.ackedFsn() >= fsn, -1);
   }
 
   /**
@@ -195,7 +197,8 @@ public final class Sender implements AutoCloseable {
    * @return whether it was acknowledged
    */
   public boolean awaitAcked(long fsn, long millis) throws InterruptedException {
-    return delivery.awaitAcked(fsn, millis);
+    long nanos = MILLISECONDS.toNanos(Math.max(0, millis));
+    return context.status().await(() -> ring.ackedFsn() >= fsn, nanos);
   }
 
   /** The maximum number of rows that {@link #publish} puts into one frame. */
@@ -210,9 +213,7 @@ public final class Sender implements AutoCloseable {
    * @throws SfException FRAME_TOO_LARGE, which names the largest column; BACKPRESSURE_TIMEOUT
    */
   public void checkRow(TableBlock block) throws InterruptedException {
-    if (block.rowBytes() > context.sizeLimit().limit()) {
-      publisher.checkLargeRow(block);
-    }
+    publisher.checkRow(block);
   }
 
   /**
@@ -248,22 +249,27 @@ public final class Sender implements AutoCloseable {
 
   /** Throws the terminal error, if there is one. Any thread. */
   public void checkError() {
-    delivery.checkError();
+    context.status().checkError();
   }
 
   /** FSN of the newest published frame, −1 when there is none. Any thread. */
   public long publishedFsn() {
-    return delivery.publishedFsn();
+    return ring.publishedFsn();
   }
 
   /** Highest acknowledged or dropped FSN, −1 when there is none. Any thread. */
   public long ackedFsn() {
-    return delivery.ackedFsn();
+    return ring.ackedFsn();
   }
 
   /** Age of the oldest unacknowledged frame, or 0 if there is none. Any thread. */
   public long oldestUnackedMillis() {
-    return delivery.oldestUnackedMillis();
+    long oldest = ring.ackedFsn() + 1;
+    if (oldest > ring.publishedFsn()) {
+      return 0;
+    }
+    long nanos = context.clock().nanoTime() - context.times().of(oldest);
+    return Math.max(0, NANOSECONDS.toMillis(nanos));
   }
 
   /** Bytes in the ring's segments, the spare included. Any thread. */
@@ -278,7 +284,7 @@ public final class Sender implements AutoCloseable {
 
   /** The cumulative counters. Any thread. */
   public SenderCounters counters() {
-    return delivery.counters();
+    return context.counters();
   }
 
   /** The adopter of orphaned slots, if {@code drain_orphans} enables one. Any thread. */
@@ -288,23 +294,19 @@ public final class Sender implements AutoCloseable {
 
   /** The current state. Any thread. */
   public SenderState state() {
-    SenderState state = delivery.state();
+    SenderState state = context.status().state();
     long since = publisher.appendingSince();
     long stalled = since == 0 ? 0 : NANOSECONDS.toMillis(context.clock().nanoTime() - since);
     if (state.kind() != SenderState.Kind.OK || stalled < STALL_MILLIS) {
       return state;
     }
-    return new SenderState(
-        SenderState.Kind.BACKPRESSURE,
-        context.clock().now().minusMillis(stalled),
-        state.cause(),
-        state.host(),
-        0);
+    Instant began = context.clock().now().minusMillis(stalled);
+    return new SenderState(SenderState.Kind.BACKPRESSURE, began, state.cause(), state.host(), 0);
   }
 
   /** The terminal error, if any. Any thread. */
   public Optional<SenderError> terminalError() {
-    return delivery.terminalError();
+    return context.status().terminalError();
   }
 
   /** Name of the slot or lane. */

@@ -2,12 +2,13 @@ package org.questdbsf.sender;
 
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.DrainOrphans;
+import org.questdbsf.config.InitialConnect;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.DeliveryParts;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.orphan.DrainerPool;
-import org.questdbsf.orphan.DrainerPoolBuilder;
+import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.TableCheck;
 
 /**
@@ -38,20 +39,20 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
         admission == null
             ? new TableCheck(new SqlOverHttp(config.connectSettings(), context))
             : null;
-    Delivery delivery = Delivery.open(this, check == null ? admission : check);
-    boolean built = false;
+    Delivery delivery = open(check == null ? admission : check);
     try {
       PlainTables tables = check == null ? null : new PlainTables(check, delivery.targetFile());
       Sender sender = new Sender(delivery, tables, appendDeadlineMillis());
       delivery.start();
       sender.adopt(adopter());
-      delivery.awaitFirstConnection();
-      built = true;
-      return sender;
-    } finally {
-      if (!built) {
-        delivery.discard();
+      if (config.initialConnect() != InitialConnect.ASYNC) {
+        SenderStatus status = delivery.context().status();
+        status.await(status::connectedOnce, -1);
       }
+      return sender;
+    } catch (Throwable e) {
+      delivery.discard();
+      throw e;
     }
   }
 
@@ -70,14 +71,12 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     if (!wanted) {
       return null;
     }
-    DrainerPoolBuilder pool =
-        DrainerPool.builder(config, target()).context(context).keeper(keeper());
-    if (deadLetters != null) {
-      pool.deadLetters(deadLetters);
-    }
-    if (errorHandler != null) {
-      pool.errorHandler(errorHandler);
-    }
-    return pool.start();
+    var handler = errorHandler; // this builder may change later
+    return DrainerPool.builder(config, target())
+        .context(context)
+        .keeper(keeper())
+        .deadLetters(deadLetters)
+        .errorHandlers(slotName -> handler)
+        .start();
   }
 }

@@ -2,9 +2,9 @@
  * The API for rows. Read {@link org.questdbsf.sender.Sender} and {@link
  * org.questdbsf.sender.SenderBuilder} first (a {@code Delivery} with rows on top, and the adopter
  * that {@code drain_orphans} enables), then the classes that write rows to the ring: {@link
- * org.questdbsf.sender.Row}, {@code RowWriter}, {@code FramePublisher}, {@code LargeRows} (rows
- * that fit no frame), {@code PlainTables} (registers tables for checking). {@link
- * org.questdbsf.sender.BuildInfo} reports the running version.
+ * org.questdbsf.sender.Row}, {@code RowWriter}, {@code FramePublisher}, {@code PlainTables}
+ * (registers tables for checking). {@link org.questdbsf.sender.BuildInfo} reports the running
+ * version.
  *
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: {@code
  * arrow}, Spark.

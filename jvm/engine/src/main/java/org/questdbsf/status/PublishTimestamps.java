@@ -51,10 +51,7 @@ public final class PublishTimestamps {
    * acknowledged frame as a lower bound.
    */
   public long of(long fsn) {
-    return of(fsn, lastKnown);
-  }
-
-  private long of(long fsn, long otherwise) {
+    long otherwise = lastKnown;
     int slot = slotOf(fsn);
     if (slots.getAcquire(slot) != fsn + 1) {
       return otherwise;

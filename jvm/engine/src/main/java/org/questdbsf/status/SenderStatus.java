@@ -24,7 +24,7 @@ public final class SenderStatus {
   private volatile boolean ended;
   private volatile TerminalFailure failure;
   private volatile boolean failureSeen;
-  private SenderState trouble; // applies until frames are acknowledged; loop's thread only
+  private SenderState degraded; // applies until frames are acknowledged; loop's thread only
   private volatile SenderState state;
 
   public SenderStatus(String name, Clock clock) {
@@ -38,44 +38,44 @@ public final class SenderStatus {
     // The very first attempt is not an outage, however slow it is. Nor is the first attempt after a
     // refusal, which is part of the retry.
     boolean tried = attempts > 0;
-    if (tried || connectedOnce && trouble == null) {
+    if (tried || connectedOnce && degraded == null) {
       state = new SenderState(Kind.RECONNECTING, since, cause, host, attempts);
     }
   }
 
   /** Records that a server is refusing the head frame. */
   public void rejecting(String cause, String host) {
-    trouble(Kind.REJECTING, clock.now(), cause, host);
+    degraded(Kind.REJECTING, clock.now(), cause, host);
   }
 
   /** Records that a connected server has left frames unacknowledged for {@code nanos}. */
   public void unanswered(long nanos, String host) {
-    if (trouble == null) {
+    if (degraded == null) {
       Instant since = clock.now().minusNanos(nanos);
-      trouble(Kind.UNANSWERED, since, "no acknowledgement since " + since, host);
+      degraded(Kind.UNANSWERED, since, "no acknowledgement since " + since, host);
     }
   }
 
-  private void trouble(Kind kind, Instant since, String cause, String host) {
-    Instant first = trouble == null ? since : trouble.since();
-    trouble = new SenderState(kind, first, cause, host, 0);
-    state = trouble;
+  private void degraded(Kind kind, Instant since, String cause, String host) {
+    Instant first = degraded == null ? since : degraded.since();
+    degraded = new SenderState(kind, first, cause, host, 0);
+    state = degraded;
   }
 
   /** Records a connection. REJECTING and UNANSWERED persist until frames are acknowledged. */
   public void connected(String host) {
-    state = trouble == null ? ok(host) : trouble;
+    state = degraded == null ? ok(host) : degraded;
     connectedOnce = true;
-    announce();
+    wakeWaiters();
   }
 
   /** Records that frames were acknowledged or dropped. */
   public void progressed() {
-    if (trouble != null) {
-      trouble = null;
+    if (degraded != null) {
+      degraded = null;
       state = ok(state.host());
     }
-    announce();
+    wakeWaiters();
   }
 
   private SenderState ok(String host) {
@@ -89,16 +89,16 @@ public final class SenderStatus {
         new SenderState(
             Kind.FAILED, why.error().at(), why.error().describe(), now.host(), now.attempts());
     failure = why;
-    announce();
+    wakeWaiters();
   }
 
   /** Records that the loop's thread has finished. */
   public void ended() {
     ended = true;
-    announce();
+    wakeWaiters();
   }
 
-  private void announce() {
+  private void wakeWaiters() {
     // Orders earlier writes before the read of the waiters; pairs with await.
     VarHandle.fullFence();
     if (waiters > 0) {
@@ -115,13 +115,13 @@ public final class SenderStatus {
    * @return whether the condition is true
    * @throws SfException the terminal error, or SENDER_CLOSED if the loop ends first
    */
-  public boolean await(BooleanSupplier holds, long nanos) throws InterruptedException {
+  public boolean await(BooleanSupplier condition, long nanos) throws InterruptedException {
     long end = clock.nanoTime() + nanos;
     synchronized (progress) {
       waiters++;
       try {
         VarHandle.fullFence();
-        while (!holds.getAsBoolean()) {
+        while (!condition.getAsBoolean()) {
           checkError();
           if (ended) {
             throw closed();
@@ -141,12 +141,12 @@ public final class SenderStatus {
   }
 
   /** Waits until a condition is true, the loop ends, or {@code millis} elapse. */
-  public boolean awaitQuietly(BooleanSupplier holds, long millis) throws InterruptedException {
+  public boolean awaitQuietly(BooleanSupplier condition, long millis) throws InterruptedException {
     boolean held =
         await(
-            () -> holds.getAsBoolean() || failure != null || ended,
+            () -> condition.getAsBoolean() || failure != null || ended,
             TimeUnit.MILLISECONDS.toNanos(millis));
-    return held && holds.getAsBoolean();
+    return held && condition.getAsBoolean();
   }
 
   public SfException closed() {

@@ -84,9 +84,9 @@ class OkAuditTest {
     send("t");
     send("t");
     assertEquals(Verdict.UNPROVEN, ok(2, "t", 5001));
-    assertTrue(audit.why().contains("5001"), audit.why());
-    assertTrue(audit.why().contains("2 commits"), audit.why());
-    assertEquals("t", audit.whichTable());
+    assertTrue(audit.reason().contains("5001"), audit.reason());
+    assertTrue(audit.reason().contains("2 commits"), audit.reason());
+    assertEquals("t", audit.unprovenTable());
   }
 
   @Test
@@ -101,8 +101,8 @@ class OkAuditTest {
   void everyTableOfAFrameMustBeNamed() {
     send("a", "b");
     assertEquals(Verdict.UNPROVEN, ok(0, "a", 5000));
-    assertEquals("b", audit.whichTable());
-    assertTrue(audit.why().contains("no transaction"), audit.why());
+    assertEquals("b", audit.unprovenTable());
+    assertTrue(audit.reason().contains("no transaction"), audit.reason());
   }
 
   @Test
@@ -146,7 +146,7 @@ class OkAuditTest {
     send(true, block("b", 1));
     send("a");
     assertEquals(Verdict.UNPROVEN, ok(6, "a", 5001));
-    assertEquals("b", audit.whichTable());
+    assertEquals("b", audit.unprovenTable());
   }
 
   /** Servers commit a million rows at once, and name nothing. */
@@ -176,7 +176,7 @@ class OkAuditTest {
     send("t");
     now += 100 * MILLI;
     assertEquals(Verdict.UNDECIDED, ok(0, "t", 900));
-    audit.same(now);
+    audit.tablesUnchanged(now);
     send("t");
     now += 20 * MILLI;
     assertEquals(Verdict.PROVEN, ok(1, "t", 901));
@@ -306,14 +306,14 @@ class OkAuditTest {
         if (lost) {
           assertFalse(verdict == Verdict.PROVEN, "seed " + seed + ": lost and proven");
         } else if (!replaced) {
-          assertFalse(verdict == Verdict.UNPROVEN, "seed " + seed + ": " + audit.why());
+          assertFalse(verdict == Verdict.UNPROVEN, "seed " + seed + ": " + audit.reason());
         }
         switch (verdict) {
           case PROVEN -> proven++;
           case UNDECIDED -> {
             open++;
             alive = !lost && !replaced; // a look tells
-            audit.same(now);
+            audit.tablesUnchanged(now);
           }
           case UNPROVEN -> {
             unproven++;

@@ -231,7 +231,7 @@ class ConnectingTest {
     Recorder script = new Recorder((session, sequence, n, message) -> session.closeWith(1000, ""));
     try (ScriptServer server = new ScriptServer(script)) {
       SenderBuilder builder = Senders.builder(server.address(), "");
-      builder.pacer(new ReconnectPacer(ReconnectPacer.MOST_A_SECOND));
+      builder.pacer(new ReconnectPacer(ReconnectPacer.MAX_PER_SECOND));
       try (Sender sender = builder.build()) {
         Senders.publish(sender, "t", 0, 1);
         assertTrueEventually(() -> server.connections() > 30, "enough to measure");

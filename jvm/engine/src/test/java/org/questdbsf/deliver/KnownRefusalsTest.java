@@ -68,11 +68,11 @@ class KnownRefusalsTest {
       delimiter = '|',
       textBlock =
           """
-          6 | failed to create table update details for: t | Either it is a view
+          6 | failed to create table update details for: t | The target is a view
           3 | cannot insert into non-WAL table: t          | SET TYPE WAL
           3 | new columns not allowed [table=t, column=w]  | line.auto.create.new.columns
           3 | invalid column name [table=t, column=a.b]    | Rename the column
-          8 | replica access is read-only                  | name another in addr
+          8 | replica access is read-only                  | set addr to a writable one
           9 | designated timestamp column cannot be NULL   | cannot be NULL
           """)
   void whatCannotPassEndsTheQueryAtOnce(int status, String text, String advice) throws Exception {
@@ -103,7 +103,7 @@ class KnownRefusalsTest {
       Senders.publish(sender, "t", 0, 1);
       SfException end = thrown(sender);
       assertEquals(ErrorCode.POISON_FRAME, end.code());
-      assertTrue(end.getMessage().contains("Either it is a view"), end.getMessage());
+      assertTrue(end.getMessage().contains("The target is a view"), end.getMessage());
       assertEquals(3, script.connections.size());
       sender.close();
     }

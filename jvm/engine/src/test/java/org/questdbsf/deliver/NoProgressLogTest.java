@@ -19,12 +19,12 @@ class NoProgressLogTest {
   void warnsAfterAWhileThenEachMinuteAndSaysWhenItIsOver() {
     assertNull(at(0, -1, 0));
     assertNull(at(9, -1, 3));
-    assertEquals("no frame was acknowledged for 10 s, 4 wait", at(10, -1, 3));
+    assertEquals("no frame was acknowledged for 10 s, 4 pending", at(10, -1, 3));
     assertNull(at(69, -1, 3));
-    assertEquals("no frame was acknowledged for 70 s, 4 wait", at(70, -1, 3));
+    assertEquals("no frame was acknowledged for 70 s, 4 pending", at(70, -1, 3));
     assertEquals("frames are acknowledged again after 75 s", at(75, 0, 3));
     assertNull(at(84, 0, 3));
-    assertEquals("no frame was acknowledged for 10 s, 3 wait", at(85, 0, 3));
+    assertEquals("no frame was acknowledged for 10 s, 3 pending", at(85, 0, 3));
     assertEquals("frames are acknowledged again after 20 s", at(95, 3, 3));
   }
 
@@ -34,7 +34,7 @@ class NoProgressLogTest {
     assertNull(at(3600, 4, 4));
     assertNull(at(7200, 4, 5));
     assertNull(at(7209, 4, 5));
-    assertEquals("no frame was acknowledged for 10 s, 1 wait", at(7210, 4, 5));
+    assertEquals("no frame was acknowledged for 10 s, 1 pending", at(7210, 4, 5));
   }
 
   @Test

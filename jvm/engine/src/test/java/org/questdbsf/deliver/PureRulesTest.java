@@ -28,8 +28,8 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.PoisonDetector;
 import org.questdbsf.reject.PolicyDefaults;
-import org.questdbsf.reject.Refusal.Hope;
-import org.questdbsf.reject.UnansweredEnds;
+import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.UnansweredDisconnects;
 import org.questdbsf.replay.FramePeek;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
@@ -38,32 +38,38 @@ import org.questdbsf.status.SenderCounters;
 class PureRulesTest {
   private final SplittableRandom random = new SplittableRandom(7);
 
-  private static Policy byDefault(PolicyDefaults defaults, boolean canKeep, Category c, Hope hope) {
-    return new ErrorPolicy(SenderConfig.parse("ws::addr=h;"), defaults, canKeep).of(c, hope);
+  private static Policy byDefault(
+      PolicyDefaults defaults, boolean canKeep, Category c, Retryability retryability) {
+    return new ErrorPolicy(SenderConfig.parse("ws::addr=h;"), defaults, canKeep)
+        .of(c, retryability);
   }
 
   @ParameterizedTest
   @CsvSource({
-    "SCHEMA_MISMATCH, NONE,           DROP,        HALT,        HALT",
-    "WRITE_ERROR,     NONE,           DROP,        HALT,        HALT",
-    "LOCAL_FAILURE,   NONE,           DROP,        HALT,        HALT",
-    "PARSE_ERROR,     NONE,           HALT,        HALT,        HALT",
-    "SECURITY_ERROR,  NONE,           HALT,        HALT,        HALT",
-    "INTERNAL_ERROR,  NONE,           HALT,        HALT,        HALT",
+    "SCHEMA_MISMATCH, PERMANENT,      DROP,        HALT,        HALT",
+    "WRITE_ERROR,     PERMANENT,      DROP,        HALT,        HALT",
+    "LOCAL_FAILURE,   PERMANENT,      DROP,        HALT,        HALT",
+    "PARSE_ERROR,     PERMANENT,      HALT,        HALT,        HALT",
+    "SECURITY_ERROR,  PERMANENT,      HALT,        HALT,        HALT",
+    "INTERNAL_ERROR,  PERMANENT,      HALT,        HALT,        HALT",
     "WRITE_ERROR,     UNCLEAR,        RETRY,       RETRY,       RETRY",
     "INTERNAL_ERROR,  UNCLEAR,        RETRY,       RETRY,       RETRY",
-    "WRITE_ERROR,     PASSING,        RETRY,       RETRY,       RETRY",
-    "INTERNAL_ERROR,  PASSING,        RETRY,       RETRY,       RETRY",
+    "WRITE_ERROR,     TRANSIENT,      RETRY,       RETRY,       RETRY",
+    "INTERNAL_ERROR,  TRANSIENT,      RETRY,       RETRY,       RETRY",
     "INTERNAL_ERROR,  NEW_CONNECTION, RETRY,       RETRY,       RETRY",
     "DICTIONARY_GAP,  NEW_CONNECTION, RETRY,       RETRY,       RETRY",
-    "NOT_WRITABLE,    PASSING,        RETRY_OTHER, RETRY_OTHER, RETRY_OTHER",
+    "NOT_WRITABLE,    TRANSIENT,      RETRY_OTHER, RETRY_OTHER, RETRY_OTHER",
     "UNKNOWN,         UNCLEAR,        HALT,        HALT,        RETRY",
   })
   void policiesByDefault(
-      Category category, Hope hope, Policy withPlace, Policy withoutPlace, Policy sink) {
-    assertEquals(withPlace, byDefault(PolicyDefaults.ENGINE, true, category, hope));
-    assertEquals(withoutPlace, byDefault(PolicyDefaults.ENGINE, false, category, hope));
-    assertEquals(sink, byDefault(PolicyDefaults.SINK, true, category, hope));
+      Category category,
+      Retryability retryability,
+      Policy withPlace,
+      Policy withoutPlace,
+      Policy sink) {
+    assertEquals(withPlace, byDefault(PolicyDefaults.ENGINE, true, category, retryability));
+    assertEquals(withoutPlace, byDefault(PolicyDefaults.ENGINE, false, category, retryability));
+    assertEquals(sink, byDefault(PolicyDefaults.SINK, true, category, retryability));
   }
 
   @Test
@@ -117,7 +123,7 @@ class PureRulesTest {
 
   @Test
   void unansweredEndsAreToldSeldomAndSeldomer() {
-    UnansweredEnds unanswered = new UnansweredEnds();
+    UnansweredDisconnects unanswered = new UnansweredDisconnects();
     List<Integer> told = new ArrayList<>();
     for (int n = 1; n <= 100; n++) {
       assertEquals(n, unanswered.ended(7, 0));
@@ -359,7 +365,7 @@ class PureRulesTest {
     assertEquals(9_000, cap.limit());
     cap.seen(new Endpoint("b", 1), 50_000);
     assertEquals(45_000, cap.limit());
-    assertEquals(FrameSizeLimit.UNTIL_SEEN, new FrameSizeLimit(1 << 20, 1, 1, c -> {}).limit());
+    assertEquals(FrameSizeLimit.DEFAULT_LIMIT, new FrameSizeLimit(1 << 20, 1, 1, c -> {}).limit());
   }
 
   @Test
@@ -367,15 +373,15 @@ class PureRulesTest {
     BatchLimitTracker caps = new BatchLimitTracker(2, 100);
     long window = MILLISECONDS.toNanos(100);
     caps.tooSmall(0, 0);
-    assertFalse(caps.hopeless(10 * window));
+    assertFalse(caps.allTooSmall(10 * window));
     caps.tooSmall(1, 10 * window);
-    assertFalse(caps.hopeless(10 * window + 1));
-    assertTrue(caps.hopeless(11 * window));
+    assertFalse(caps.allTooSmall(10 * window + 1));
+    assertTrue(caps.allTooSmall(11 * window));
     caps.forget(0);
-    assertFalse(caps.hopeless(20 * window));
+    assertFalse(caps.allTooSmall(20 * window));
     caps.tooSmall(0, 20 * window);
     caps.forgetAll();
-    assertFalse(caps.hopeless(90 * window));
+    assertFalse(caps.allTooSmall(90 * window));
   }
 
   @Test

@@ -20,7 +20,7 @@ import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.ws.TableTxn;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.reject.UnansweredEnds;
+import org.questdbsf.reject.UnansweredDisconnects;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.status.SenderState;
 
@@ -121,7 +121,8 @@ class UnacknowledgedTest {
       SfException end = assertThrows(SfException.class, () -> sender.awaitAcked(0));
       assertEquals(ErrorCode.OUTAGE_BUDGET_EXHAUSTED, end.code());
       assertTrue(end.getMessage().contains("no acknowledgement for 50 ms"), end.getMessage());
-      assertTrue(silent.all().size() >= UnansweredEnds.FIRST_REPORT, silent.all().toString());
+      assertTrue(
+          silent.all().size() >= UnansweredDisconnects.FIRST_REPORT, silent.all().toString());
       assertEquals(Category.OUTAGE, sender.terminalError().orElseThrow().category());
       sender.close();
     }

@@ -144,13 +144,13 @@ class DrainCommandTest extends WithTestServer {
   void whatCannotBeDoneNowLeavesTheSlotForLater() throws Exception {
     Path slot = orphan("app-0", "127.0.0.1:1");
     String down = "ws::addr=127.0.0.1:1;reconnect_max_duration_millis=200;sf_min_free_bytes=0;";
-    assertEquals(DrainCommand.COULD_NOT, run(down, "drain", slot));
+    assertEquals(DrainCommand.FAILED, run(down, "drain", slot));
     assertTrue(result.contains("127.0.0.1:1"), result);
-    assertEquals(DrainCommand.COULD_NOT, run(null, "drain", slot));
+    assertEquals(DrainCommand.FAILED, run(null, "drain", slot));
     assertTrue(result.contains("QDB_CLIENT_CONF"), result);
-    assertEquals(DrainCommand.COULD_NOT, run(here(), "drain", dir.resolve("nothing")));
-    assertEquals(DrainCommand.COULD_NOT, run(here(), "drain", slot, "--all"));
-    assertEquals(DrainCommand.COULD_NOT, run(here()));
+    assertEquals(DrainCommand.FAILED, run(here(), "drain", dir.resolve("nothing")));
+    assertEquals(DrainCommand.FAILED, run(here(), "drain", slot, "--all"));
+    assertEquals(DrainCommand.FAILED, run(here()));
     assertTrue(holdsFrames("app-0"));
   }
 }

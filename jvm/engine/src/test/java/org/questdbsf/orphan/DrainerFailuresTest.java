@@ -22,6 +22,7 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.OrphanSlots;
+import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;

@@ -171,7 +171,7 @@ class DrainerPoolTest extends OrphanSlots {
     event("started");
     await(() -> server.counters().rowsUnacked() > 0);
     assertEquals(1, pool.active());
-    assertEquals(ROWS - 1, pool.progress().get(0).publishedFsn());
+    assertEquals(ROWS - 1, adoptedUpTo);
     long began = System.nanoTime();
     pool.close();
     assertTrue(System.nanoTime() - began < TimeUnit.SECONDS.toNanos(5));

@@ -124,8 +124,9 @@ class PolicyKeysTest {
         SenderConfig.parse(
             "ws::addr=h;on_unknown_error=drop;on_server_error=retry;on_parse_error=auto;");
     ErrorPolicy policies = new ErrorPolicy(config, PolicyDefaults.ENGINE, false);
-    assertEquals(Policy.DROP, policies.of(Category.UNKNOWN, Refusal.Hope.UNCLEAR));
-    assertEquals(Policy.RETRY, policies.of(Category.SCHEMA_MISMATCH, Refusal.Hope.NONE));
-    assertEquals(Policy.RETRY, policies.of(Category.PARSE_ERROR, Refusal.Hope.NONE));
+    assertEquals(Policy.DROP, policies.of(Category.UNKNOWN, Refusal.Retryability.UNCLEAR));
+    assertEquals(
+        Policy.RETRY, policies.of(Category.SCHEMA_MISMATCH, Refusal.Retryability.PERMANENT));
+    assertEquals(Policy.RETRY, policies.of(Category.PARSE_ERROR, Refusal.Retryability.PERMANENT));
   }
 }

@@ -7,12 +7,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.questdbsf.reject.Refusal.Hope;
+import org.questdbsf.reject.Refusal.Retryability;
 
 /** The texts are those that a server built from QuestDB's source (9.4.4-SNAPSHOT) answered. */
 class RefusalTest {
-  private static Hope hope(int status, String text) {
-    return Refusal.of(Category.ofStatus(status), text).hope();
+  private static Retryability classify(int status, String text) {
+    return Refusal.of(Category.ofStatus(status), text).retryability();
   }
 
   @ParameterizedTest
@@ -38,7 +38,7 @@ class RefusalTest {
           9 | cannot convert invalid UTF-8 sequence to UTF-16 [seq=\\xFF\\xFE]
           """)
   void thereIsNoHope(int status, String text) {
-    assertEquals(Hope.NONE, hope(status, text));
+    assertEquals(Retryability.PERMANENT, classify(status, text));
   }
 
   @ParameterizedTest
@@ -56,7 +56,7 @@ class RefusalTest {
           12 | this server takes no writes
           """)
   void itPasses(int status, String text) {
-    assertEquals(Hope.PASSING, hope(status, text));
+    assertEquals(Retryability.TRANSIENT, classify(status, text));
   }
 
   @ParameterizedTest
@@ -69,7 +69,7 @@ class RefusalTest {
           13 | symbols below 7 are not known
           """)
   void aNewConnectionHelps(int status, String text) {
-    assertEquals(Hope.NEW_CONNECTION, hope(status, text));
+    assertEquals(Retryability.NEW_CONNECTION, classify(status, text));
   }
 
   @ParameterizedTest
@@ -84,7 +84,7 @@ class RefusalTest {
           4 | No space left [size=4096, fd=17]
           """)
   void nobodyKnows(int status, String text) {
-    assertEquals(Hope.UNCLEAR, hope(status, text));
+    assertEquals(Retryability.UNCLEAR, classify(status, text));
   }
 
   /** Names, values and paths in a text say nothing about the refusal. */
@@ -100,13 +100,16 @@ class RefusalTest {
         "designated timestamp",
       })
   void namesOfUsersDecideNothing(String name) {
-    assertEquals(Hope.NONE, hope(6, "failed to create table update details for: " + name));
-    assertEquals(Hope.NONE, hope(3, "cannot insert into non-WAL table: " + name));
     assertEquals(
-        Hope.NONE, hope(3, "cannot parse LONG from string [value=" + name + ", column=x]"));
-    assertEquals(Hope.PASSING, hope(6, "could not open read-write [file=/db/" + name + "]"));
-    assertEquals(Hope.UNCLEAR, hope(9, "column does not exist [name=" + name + "]"));
-    assertEquals(Hope.UNCLEAR, hope(6, "unexpected error: " + name));
+        Retryability.PERMANENT, classify(6, "failed to create table update details for: " + name));
+    assertEquals(Retryability.PERMANENT, classify(3, "cannot insert into non-WAL table: " + name));
+    assertEquals(
+        Retryability.PERMANENT,
+        classify(3, "cannot parse LONG from string [value=" + name + ", column=x]"));
+    assertEquals(
+        Retryability.TRANSIENT, classify(6, "could not open read-write [file=/db/" + name + "]"));
+    assertEquals(Retryability.UNCLEAR, classify(9, "column does not exist [name=" + name + "]"));
+    assertEquals(Retryability.UNCLEAR, classify(6, "unexpected error: " + name));
   }
 
   @Test
@@ -115,7 +118,7 @@ class RefusalTest {
         Refusal.of(Category.INTERNAL_ERROR, "failed to create table update details for: v");
     String told = view.explain("failed to create table update details for: v");
     assertTrue(
-        told.startsWith("failed to create table update details for: v. Either it is a view"));
+        told.startsWith("failed to create table update details for: v. The target is a view"));
     assertEquals("no", Refusal.of(Category.WRITE_ERROR, "no").explain("no"));
   }
 }

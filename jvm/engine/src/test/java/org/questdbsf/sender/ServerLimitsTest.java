@@ -25,7 +25,7 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.replay.RecoveredSymbols;
+import org.questdbsf.replay.ReplayPlan.RecoveredSymbols;
 
 /** Frames stay within what every server takes and acknowledges by name. */
 @Timeout(300)

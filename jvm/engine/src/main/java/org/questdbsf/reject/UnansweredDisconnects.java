@@ -6,14 +6,14 @@ package org.questdbsf.reject;
  * disconnects without a close frame. The frame is never dropped for this, since a broken network
  * looks the same. Loop's thread only.
  */
-public final class UnansweredEnds {
+public final class UnansweredDisconnects {
   /** Reports after this many consecutive disconnects, then after twice as many, and so on. */
   public static final int FIRST_REPORT = 5;
 
   private long suspect = -1;
-  private int ends;
+  private int count;
   private int nextReport;
-  private long firstEnd;
+  private long firstDisconnect;
 
   /**
    * Records a disconnect at {@code now} (nanoseconds) after the head frame was sent.
@@ -23,21 +23,21 @@ public final class UnansweredEnds {
   public int ended(long headFsn, long now) {
     if (suspect != headFsn) {
       suspect = headFsn;
-      firstEnd = now;
-      ends = 0;
+      firstDisconnect = now;
+      count = 0;
       nextReport = FIRST_REPORT;
     }
-    return ++ends;
+    return ++count;
   }
 
   /** When the first of the consecutive disconnects occurred, in nanoseconds. */
-  public long firstEnd() {
-    return firstEnd;
+  public long firstDisconnect() {
+    return firstDisconnect;
   }
 
   /** Whether to report this disconnect. */
   public boolean isReportDue() {
-    if (ends < nextReport) {
+    if (count < nextReport) {
       return false;
     }
     nextReport *= 2;

@@ -11,12 +11,12 @@ import org.questdbsf.runtime.Clock;
  * Releases the slots of a {@link DrainerPool}, each on its own thread, because the server or the
  * disk may be slow. Thread-safe.
  */
-final class DrainerEnds {
+final class SlotReleaser {
   private final Executor workers;
   private final Clock clock;
   private final Set<String> slots = new HashSet<>();
 
-  DrainerEnds(Executor workers, Clock clock) {
+  SlotReleaser(Executor workers, Clock clock) {
     this.workers = workers;
     this.clock = clock;
   }

@@ -1,0 +1,264 @@
+package org.questdbsf.deliver;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.questdbsf.ack.InFlight;
+import org.questdbsf.config.Policy;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.net.ws.CloseInfo;
+import org.questdbsf.net.ws.ServerReply;
+import org.questdbsf.reject.Category;
+import org.questdbsf.reject.ErrorPolicy;
+import org.questdbsf.reject.PoisonDetector;
+import org.questdbsf.reject.PolicyDefaults;
+import org.questdbsf.reject.Refusal;
+import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.SenderError;
+import org.questdbsf.reject.TableActivity;
+import org.questdbsf.reject.UnansweredDisconnects;
+import org.questdbsf.replay.FramePeek;
+import org.questdbsf.replay.ReplayPlan;
+import org.questdbsf.status.TerminalFailure;
+
+/**
+ * Decides whether to retry, drop or halt after a frame is refused, either by an error frame or by a
+ * WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and role changes do not
+ * implicate a frame; they are reported if they persist. Transient refusals are retried for up to
+ * {@code reconnect_max_duration_millis}. Loop's thread only.
+ */
+final class RefusalHandler {
+  /**
+   * Close codes that fail a plain sender but count as ordinary strikes for the sink
+   * (docs/protocol.md, "Replies").
+   */
+  private static final Set<Integer> TERMINAL = Set.of(1002, 1003, 1007, 1008, 1009, 1010);
+
+  private static final int ABNORMAL = 1006;
+  private static final int ROLE_CHANGE = 4001;
+
+  private final SendLoopContext context;
+  private final InFlight inFlight;
+  private final StopAndWait stopAndWait;
+  private final ErrorPolicy errorPolicy;
+  private final PoisonDetector poison;
+  private final TableActivity activity;
+  private final UnansweredDisconnects unanswered = new UnansweredDisconnects();
+
+  RefusalHandler(
+      SendLoopContext context, InFlight inFlight, StopAndWait stopAndWait, TableActivity activity) {
+
+    this.context = context;
+    this.inFlight = inFlight;
+    this.stopAndWait = stopAndWait;
+    this.activity = activity;
+    this.errorPolicy = context.errorPolicy();
+    SenderConfig config = context.config();
+    this.poison =
+        new PoisonDetector(
+            config.maxFrameRejections(),
+            config.poisonMinEscalationWindowMillis(),
+            config.reconnectInitialBackoffMillis(),
+            config.reconnectMaxBackoffMillis(),
+            new SplittableRandom());
+  }
+
+  /**
+   * Handles an error frame. It says nothing about earlier frames, so its policy applies only to the
+   * head frame. Otherwise frames are resent one at a time until the refused one succeeds or becomes
+   * the head.
+   *
+   * @param dropThrough advances the watermark past dropped frames
+   * @return the reason to disconnect; no further replies are read
+   * @throws TerminalFailure if the policy is HALT, the frame is poison, or the outage budget is
+   *     exhausted
+   */
+  Disconnect onNack(ServerReply.Nack nack, String host, LongConsumer dropThrough)
+      throws TerminalFailure {
+    context.counters().serverErrors.increment();
+    long head = context.head();
+    boolean ofDictionary = inFlight.isDictionary(nack.sequence());
+    // A refused dictionary message stops the oldest frame, which needs its symbols.
+    long fsn = ofDictionary ? head : inFlight.fsnOf(nack.sequence());
+    if (fsn < head) {
+      return Disconnect.transport(
+          "the server refused frame " + fsn + ", which it had acknowledged");
+    }
+    ReplayPlan.Unit unit = context.plan().unitOf(fsn);
+    Category category = Category.ofStatus(nack.status());
+    Refusal refusal = Refusal.of(category, nack.words());
+    Policy policy = errorPolicy.of(category, refusal.retryability());
+    if (ofDictionary && policy == Policy.DROP) {
+      // Dropping the frame would not help: the next one needs the same symbols.
+      policy = Policy.RETRY;
+    }
+    FramePeek peek = FramePeek.of(context.ring(), fsn);
+    Frames frames = new Frames(unit.first(), unit.last(), peek.table(), peek.rows());
+    String text = refusal.explain(nack.message());
+    SenderError error =
+        context.error(category, policy, nack.status(), nack.sequence(), frames, text, host);
+    if (policy == Policy.HALT) {
+      throw new TerminalFailure(ErrorCode.SERVER_REJECTED, error, null);
+    }
+    if (policy == Policy.RETRY_OTHER && refusal.retryability() != Retryability.PERMANENT) {
+      return refused(error, refusal.retryability());
+    }
+    stopAndWait.upTo(unit.last());
+    if (unit.first() > head) {
+      return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
+    }
+    return policy == Policy.DROP
+        ? drop(error, dropThrough)
+        : refused(error, refusal.retryability());
+  }
+
+  private Disconnect drop(SenderError error, LongConsumer dropThrough) throws TerminalFailure {
+    long rows = 0;
+    String keptIn = null;
+    for (long fsn = context.head(); fsn <= error.toFsn(); fsn++) {
+      FramePeek peek = FramePeek.of(context.ring(), fsn);
+      rows += peek.rows();
+      if (context.deadLetters() != null) {
+        try {
+          byte[] copy = peek.selfContained(context.symbols().shipping());
+          keptIn = context.deadLetters().store(context.name(), fsn, copy, error);
+        } catch (IOException | RuntimeException e) { // third-party file systems throw both
+          String why =
+              error.message() + "; not dropped, because the dead letter write failed: " + e;
+          return refused(error.withMessage(why), Retryability.TRANSIENT);
+        }
+      }
+    }
+    context.counters().rowsDropped.add(rows);
+    dropThrough.accept(error.toFsn());
+    context.inbox().offer(error.withDeadLetter(keptIn));
+    return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
+  }
+
+  /** Handles a retryable refusal of the head frame. */
+  Disconnect refused(SenderError error, Retryability retryability) throws TerminalFailure {
+    long now = context.clock().nanoTime();
+    boolean byHost = error.policy() == Policy.RETRY_OTHER;
+    boolean strike =
+        retryability == Retryability.PERMANENT
+            || (retryability != Retryability.TRANSIENT && !byHost);
+    poison.refused(context.head(), strike, now);
+    if (strike && isPoison(error.table(), retryability, now)) {
+      String text = refusedSince(poison.firstStrike(), now) + "; last: " + error.describe();
+      throw new TerminalFailure(
+          ErrorCode.POISON_FRAME, error.asEnd(Category.PROTOCOL_VIOLATION, text), null);
+    }
+    if (isOverBudget(poison.firstRefusal(), now)) {
+      String text = refusedSince(poison.firstRefusal(), now);
+      text += " (reconnect_max_duration_millis); last: " + error.message();
+      throw new TerminalFailure(
+          ErrorCode.OUTAGE_BUDGET_EXHAUSTED, error.asEnd(error.category(), text), null);
+    }
+    context.inbox().offer(error);
+    context.status().rejecting(error.describe(), error.endpoint());
+    if (byHost) {
+      return Disconnect.of(Disconnect.Kind.HOST_REFUSES, error.describe());
+    }
+    // After the second refusal, try another host.
+    Disconnect.Kind kind =
+        poison.refusals() > 1 ? Disconnect.Kind.TRANSPORT : Disconnect.Kind.FRAME;
+    return new Disconnect(kind, error.describe(), poison.pauseMillis());
+  }
+
+  /** Handles the end of a connection, with or without a close frame. */
+  Disconnect closed(CloseInfo info, String host) throws TerminalFailure {
+    String how =
+        info.code() == CloseInfo.NONE ? "connection lost" : "ws-close[" + info.code() + "]";
+    String text = how + ": " + info.reason();
+    long head = context.head();
+    boolean frameless = info.code() == CloseInfo.NONE || info.code() == ABNORMAL;
+    if (frameless || info.orderly()) {
+      if (inFlight.sent(head) && inFlight.okFsn() < head) {
+        countUnanswered(head, text, host);
+      }
+      return Disconnect.transport(text);
+    }
+    if (info.code() == ROLE_CHANGE) {
+      return Disconnect.of(Disconnect.Kind.HOST_REFUSES, text);
+    }
+    if (context.defaults() == PolicyDefaults.ENGINE && TERMINAL.contains(info.code())) {
+      throw context.failure(
+          ErrorCode.PROTOCOL_VIOLATION, Category.PROTOCOL_VIOLATION, text, host, info.cause());
+    }
+    if (!inFlight.sent(head)) {
+      return Disconnect.transport(text);
+    }
+    // Only sending the in-flight frames one by one can identify the culprit.
+    stopAndWait.upTo(inFlight.nextFsn() - 1);
+    Disconnect disconnect = refused(headError(head, text, host), Retryability.UNCLEAR);
+    return new Disconnect(Disconnect.Kind.TRANSPORT, disconnect.cause(), disconnect.pauseMillis());
+  }
+
+  /** Handles an acknowledgement timeout. Other server traffic does not prevent one. */
+  Disconnect unacknowledged(String host, boolean durable) throws TerminalFailure {
+    long millis = context.config().ackTimeoutMillis();
+    String text =
+        durable
+            ? "nothing became durable for %s ms (ten times ack_timeout_millis) at %s"
+                .formatted(KeepaliveMonitor.DURABLE_FACTOR * millis, host)
+            : "no acknowledgement for " + millis + " ms (ack_timeout_millis) from " + host;
+    countUnanswered(context.head(), text, host);
+    return Disconnect.transport(text);
+  }
+
+  private void countUnanswered(long head, String text, String host) throws TerminalFailure {
+    long now = context.clock().nanoTime();
+    int disconnects = unanswered.ended(head, now);
+    String description =
+        ("%s connections in a row ended without acknowledging this frame; it is kept and sent"
+                + " again. Check the server's log and any proxies; last: %s")
+            .formatted(disconnects, text);
+    if (isOverBudget(unanswered.firstDisconnect(), now)) {
+      description += " (reconnect_max_duration_millis)";
+      throw context.failure(
+          ErrorCode.OUTAGE_BUDGET_EXHAUSTED, Category.OUTAGE, description, host, null);
+    }
+    if (disconnects >= UnansweredDisconnects.FIRST_REPORT) {
+      SenderError error = headError(head, description, host);
+      context.status().rejecting(error.describe(), host);
+      if (unanswered.isReportDue()) {
+        context.inbox().offer(error);
+      }
+    }
+  }
+
+  private SenderError headError(long head, String text, String host) {
+    FramePeek peek = FramePeek.of(context.ring(), head);
+    Frames frames = new Frames(head, head, peek.table(), peek.rows());
+    return context.error(Category.PROTOCOL_VIOLATION, Policy.RETRY, frames, text, host);
+  }
+
+  /** Records that all frames through {@code fsn} were accepted or dropped. */
+  void settled(long fsn) {
+    poison.settled(fsn);
+  }
+
+  private boolean isPoison(String table, Retryability retryability, long now) {
+    if (!poison.isPoison(now)) {
+      return false;
+    }
+    // If no sender's rows reach the table, the table or server is at fault and may recover.
+    return retryability != Retryability.UNCLEAR
+        || context.defaults() == PolicyDefaults.ENGINE
+        || activity.acceptedSince(table, poison.firstStrike());
+  }
+
+  private boolean isOverBudget(long since, long now) {
+    long budget = context.config().reconnectMaxDurationMillis();
+    return budget > 0 && now - since >= TimeUnit.MILLISECONDS.toNanos(budget);
+  }
+
+  private String refusedSince(long since, long now) {
+    long millis = TimeUnit.NANOSECONDS.toMillis(now - since);
+    return "refused " + poison.refusals() + " times in " + millis + " ms";
+  }
+}
