@@ -25,7 +25,7 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.replay.RecoveredSymbols;
+import org.questdbsf.replay.ReplayPlan.RecoveredSymbols;
 
 /** Frames stay small enough for every server to accept them and name their tables in the ack. */
 @Timeout(300)
