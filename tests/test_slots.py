@@ -168,7 +168,7 @@ def test_a_directory_that_is_no_slot_is_not_called_clean(
     (tmp_path / "empty").mkdir()
     for command in ("show", "dump"):
         assert run("slots", command, tmp_path / "empty") == 2
-        assert "empty is no slot: no lock and no segment is in it\n" in capsys.readouterr().err
+        assert "empty is not a slot: it has no lock or segment files\n" in capsys.readouterr().err
         assert run("slots", command, tmp_path) == 2
         assert "it holds slots, such as app-0" in capsys.readouterr().err
 
@@ -317,7 +317,7 @@ def test_a_front_that_only_the_witness_releases_is_named(
     first = 0 if watermark is None else watermark + 1
     assert [(m.from_fsn, m.to_fsn) for m in report.missing] == [(first, 5)]
     told = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert told[0].startswith(f"frames {first} to 5 are taken for acknowledged, as .witness says")
+    assert told[0].startswith(f"frames {first} to 5 are assumed acknowledged, based on .witness")
 
 
 def test_a_watermark_that_a_power_cut_left_behind_softens_no_promise(tmp_path: Path) -> None:
@@ -330,7 +330,7 @@ def test_a_watermark_that_a_power_cut_left_behind_softens_no_promise(tmp_path: P
     unforced = make_slot(tmp_path / "unforced", (0, 3), acked=0, witness=(1, 0, 8, 2))
     another_boot(unforced)
     told = [str(m) for m in slots.inspect(unforced).missing]
-    assert told == ["frames 3 to 8 were written, not forced to disk, and are lost"]
+    assert told == ["frames 3 to 8 were written but not forced to disk, and are lost"]
     (forced / f"sf-{0:016x}.sfa").unlink()  # another client sends all there is
     (forced / ".ack-watermark").unlink()
     assert "another client emptied the slot" in str(slots.inspect(forced).missing[0])
@@ -346,7 +346,7 @@ def test_what_a_torn_end_lacks_is_damage_unless_the_host_went_down(tmp_path: Pat
     report = slots.inspect(slot)
     assert (report.verdict, report.published_fsn) == (slots.TORN, 1)
     told = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert told[0] == "frames 2 to 2 were written, not forced to disk, and are lost"
+    assert told[0] == "frames 2 to 2 were written but not forced to disk, and are lost"
     damage(slot, 0, 0)
     file = slot / f"sf-{0:016x}.sfa"
     file.write_bytes(file.read_bytes()[: 24 + FRAME_BYTES].ljust(4096, b"\0"))
@@ -372,7 +372,7 @@ def test_a_damaged_first_frame_is_not_an_empty_slot(tmp_path: Path) -> None:
 def test_the_front_may_lack_only_in_slots_of_others_and_doctor_says_so(tmp_path: Path) -> None:
     make_slot(tmp_path, (4, 2))
     found = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert "frames 0 to 3 are taken for acknowledged" in found[0]
+    assert "frames 0 to 3 are assumed acknowledged" in found[0]
     (tmp_path / "app-0/.target").write_text("format=1\n")
     assert slots.inspect(tmp_path / "app-0").verdict == slots.REFUSED
 
@@ -461,7 +461,7 @@ def test_a_wrong_directory_or_an_unreadable_slot_is_no_all_clear(
 def test_a_hole_of_terabytes_is_not_read(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3))
     os.truncate(slot / f"sf-{0:016x}.sfa", 4 << 40)
-    assert "larger than a segment can be" in str(slots.inspect(slot).reason)
+    assert "too large for a segment" in str(slots.inspect(slot).reason)
 
 
 def test_slots_that_this_version_does_not_send_are_not_called_sound(

@@ -30,7 +30,7 @@ class Scanned(Protocol):
 
     @property
     def last_fsn(self) -> int:
-        """FSN of the last frame; base - 1 where there is none."""
+        """FSN of the last frame; base - 1 if there is none."""
 
 
 @dataclass(frozen=True)
@@ -76,7 +76,7 @@ class Clues:
     @property
     def watermark_fault(self) -> str:
         """What is wrong with a watermark that is below the witness."""
-        return "missing" if self.watermark is None else f"below what {WITNESS} says"
+        return "missing" if self.watermark is None else f"lower than in {WITNESS}"
 
     @property
     def _by_watermark(self) -> int:
@@ -106,7 +106,7 @@ class Judgement:
 
     @property
     def published(self) -> int:
-        """FSN of the newest frame, -1 where there is none."""
+        """FSN of the newest frame, -1 if there is none."""
         return self.kept[-1].last_fsn if self.kept else -1
 
 
@@ -161,14 +161,14 @@ def _order(framed: Sequence[Scanned]) -> str | None:
     for before, after in pairwise(framed):
         if generation(before) > generation(after):
             return (
-                f"{before.file} begins with FSN {before.base_fsn}, but {after.file}, which is older, with FSN "
+                f"{before.file} begins with FSN {before.base_fsn}, but the older {after.file} begins with FSN "
                 f"{after.base_fsn}: one of the two headers is wrong"
             )
     return None
 
 
 def generation(segment: Scanned) -> int:
-    """The number in a segment's name, -1 where it has none."""
+    """The number in a segment's name, -1 if it has none."""
     named = _GENERATION.fullmatch(segment.file)
     return int(named[1], 16) if named else -1
 
@@ -185,21 +185,21 @@ def _front(
     if first.base_fsn <= released + 1:
         return None
     gap = f"frames {released + 1} to {first.base_fsn - 1} are missing before {first.file}"
-    if _witness_is_met(framed, first, clues):
-        why = f"are taken for acknowledged, as {WITNESS} says; the watermark is {clues.watermark_fault}"
+    if _matches_witness(framed, first, clues):
+        why = f"are assumed acknowledged, based on {WITNESS}; the watermark is {clues.watermark_fault}"
     elif clues.watermark is not None:
         return f"{gap}: they are above the watermark"
     elif clues.ours:
-        return f"{gap}, and no watermark says that they were acknowledged"
+        return f"{gap}, and no watermark shows that they were acknowledged"
     elif clues.set_aside:
-        return f"{gap}; they may be in {clues.set_aside[0]}, which was set aside"
+        return f"{gap}; they may be in {clues.set_aside[0]}, which was quarantined"
     else:
-        why = "are taken for acknowledged, as another client made the slot and wrote no watermark"
+        why = "are assumed acknowledged: another client created the slot without a watermark"
     missing.append(Missing(released + 1, first.base_fsn - 1, why))
     return None
 
 
-def _witness_is_met(framed: Sequence[Scanned], first: Scanned, clues: Clues) -> bool:
+def _matches_witness(framed: Sequence[Scanned], first: Scanned, clues: Clues) -> bool:
     """Whether the segments match the witness. If so, the watermark is wrong."""
     witness = clues.witness
     if witness is None or _head_displaced(framed, clues):
@@ -216,7 +216,7 @@ def contiguity(kept: Sequence[Scanned]) -> str | None:
             what = (
                 f"frames {expected} to {right.base_fsn - 1} are missing"
                 if right.base_fsn > expected
-                else f"frames {right.base_fsn} to {expected - 1} are there twice"
+                else f"frames {right.base_fsn} to {expected - 1} appear twice"
             )
             return (
                 f"{left.file} ends with FSN {expected - 1}{where}, but {right.file} begins with FSN "
@@ -238,17 +238,17 @@ def _end(published: int, clues: Clues, missing: list[Missing]) -> str | None:
         return None
     if clues.witness_is_stale:
         why = (
-            "are taken for acknowledged, as another client emptied the slot: its watermark is "
+            "are assumed acknowledged, because another client emptied the slot: its watermark is "
             f"{clues.watermark_fault}"
         )
     elif witness.promised >= first:
-        how = "written, and the host is up since" if witness.same_boot else "forced to disk"
+        how = "written since the host last booted" if witness.same_boot else "forced to disk"
         return (
             f"frames {first} to {witness.promised} are missing at the end: {WITNESS} says they were {how}. If another "
-            "client emptied the slot and began again, 'questdb-sf slots repair' takes it as it is"
+            "client emptied the slot and reused it, run 'questdb-sf slots repair' to accept it as it is"
         )
     else:
-        why = "were written, not forced to disk, and are lost"
+        why = "were written but not forced to disk, and are lost"
     missing.append(Missing(first, witness.all_written, why))
     return None
 

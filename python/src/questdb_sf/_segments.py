@@ -81,7 +81,7 @@ class Segment:
 
     @property
     def last_fsn(self) -> int:
-        """FSN of the last frame; base - 1 where there is none."""
+        """FSN of the last frame; base - 1 if there is none."""
         return self.base_fsn + self.frames - 1
 
 
@@ -95,7 +95,7 @@ def scan(path: Path) -> Segment:
         size = path.lstat().st_size
         if size > _MAX_SEGMENT_BYTES:  # first: such a file may be a hole of terabytes
             _side_files.check_own(path)
-            segment.fault = f"is larger than a segment can be ({size} bytes)"
+            segment.fault = f"is too large for a segment ({size} bytes)"
             return segment
         data = _side_files.read(path)
     except OSError as error:
@@ -108,7 +108,7 @@ def scan(path: Path) -> Segment:
     _read_header(segment, data)
     if segment.fault:
         if not segment.newer:
-            segment.behind, _ = _frames_behind(segment.file, data, HEADER_BYTES - 1)
+            segment.behind, _ = _frames_after(segment.file, data, HEADER_BYTES - 1)
         return segment
     offset = HEADER_BYTES
     while (frame := _frame_at(data, offset)) is not None:
@@ -121,11 +121,11 @@ def scan(path: Path) -> Segment:
     segment.valid_end = offset
     if not _blank(data, offset):
         segment.torn_bytes = len(data) - offset
-        segment.behind, doubt = _frames_behind(segment.file, data, offset)
-        if doubt is not None:
+        segment.behind, next_valid = _frames_after(segment.file, data, offset)
+        if next_valid is not None:
             segment.hole = (
-                f"offset {offset}: FSN {segment.last_fsn + 1} is damaged, but a valid frame lies behind it "
-                f"at offset {doubt}"
+                f"offset {offset}: FSN {segment.last_fsn + 1} is damaged, but a valid frame follows it "
+                f"at offset {next_valid}"
             )
     return segment
 
@@ -153,7 +153,7 @@ def _read_header(segment: Segment, data: bytes) -> None:
     elif reserved:
         segment.fault = f"offset 6: 0x{reserved:04x} in a reserved field"
     elif not 0 <= base <= _MAX_BASE_FSN:
-        segment.fault = f"offset 8: impossible base FSN {base}"
+        segment.fault = f"offset 8: invalid base FSN {base}"
     else:
         segment.base_fsn, segment.flagged = base, bool(flags & _FLAG_MANIFEST_REQUIRED)
 
@@ -170,10 +170,10 @@ def _frame_at(data: bytes, offset: int) -> tuple[int, bytes] | None:
     return crc, data[offset + FRAME_HEADER_BYTES : end]
 
 
-def _frames_behind(file: str, data: bytes, damage: int) -> tuple[list[Frame], int | None]:
+def _frames_after(file: str, data: bytes, damage: int) -> tuple[list[Frame], int | None]:
     """CRC-valid frames behind a bad one, found by the magic that every payload begins with; and where the first is.
 
-    Bytes that look like very many frames are a doubt as well: then there is an offset, and maybe no frame.
+    Bytes that look like very many frames also count as damage: then there is an offset, and maybe no frame.
     """
     found: list[Frame] = []
     first: int | None = None

@@ -32,11 +32,11 @@ def check_own(path: Path) -> None:
     """
     found = path.lstat()
     if not stat.S_ISREG(found.st_mode):
-        raise NotOurs(f"{path} is not a regular file, so it is not opened; remove it")
+        raise NotOurs(f"{path} is not a regular file; remove it")
     user = os.geteuid()
     if found.st_uid != user and (user != 0 or found.st_uid != path.parent.lstat().st_uid):
         raise NotOurs(
-            f"{path} belongs to user id {found.st_uid}, and this process runs as {user}, so it is not opened; run as "
+            f"{path} belongs to user id {found.st_uid}, but this process runs as {user}; run as "
             "its owner; chown it only if no running application uses the slot"
         )
 
@@ -50,7 +50,7 @@ def read(path: Path, limit: int | None = None) -> bytes:
 
 
 def read_text(path: Path) -> str | None:
-    """A small text file, or None where there is none that can be read."""
+    """A small text file, or None if there is none that can be read."""
     try:
         return read(path, 1 << 20).decode("utf-8", "replace").strip()
     except OSError:
@@ -85,7 +85,7 @@ class Witness:
 
 
 def boot() -> int:
-    """Which boot of the host this is, 0 where that is not known."""
+    """Which boot of the host this is, 0 if that is not known."""
     try:
         return int(google_crc32c.value(_BOOT_ID.read_bytes().strip()))
     except OSError:
@@ -93,7 +93,7 @@ def boot() -> int:
 
 
 def witness(directory: Path) -> Witness | None:
-    """What the slot's own witness says, or None where it says nothing. Raises ``OSError`` if it cannot be read."""
+    """What the slot's own witness says, or None if it says nothing. Raises ``OSError`` if it cannot be read."""
     try:
         data = read(directory / WITNESS, _WITNESS_CRC_OFFSET + 5)
     except FileNotFoundError:
@@ -172,7 +172,7 @@ def dictionary(path: Path) -> list[str]:
 
 
 def _dictionary_chunk(data: bytes, offset: int) -> tuple[list[str], int] | None:
-    """The entries of the chunk at ``offset`` and where it ends, or None where no valid chunk begins."""
+    """The entries of the chunk at ``offset`` and where it ends, or None if no valid chunk begins."""
     try:
         count, at = _varint(data, offset)
         size, at = _varint(data, at)

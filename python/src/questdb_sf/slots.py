@@ -161,8 +161,8 @@ def inspect(slot: str | os.PathLike[str]) -> SlotReport:
         inside = sorted(
             p.name for p in directory.iterdir() if p.is_dir() and (p / ".lock").exists()
         )
-        hint = f"; it holds slots, such as {inside[0]}: give one of them" if inside else ""
-        raise SlotUnreadable(f"{directory} is no slot: no lock and no segment is in it{hint}")
+        hint = f"; it holds slots, such as {inside[0]}: specify one of them" if inside else ""
+        raise SlotUnreadable(f"{directory} is not a slot: it has no lock or segment files{hint}")
     try:
         return _inspect(directory, names)
     except OSError as error:
@@ -258,7 +258,7 @@ def _newer(names: list[str], segments: list[Segment], acked: int) -> str | None:
         if segment.newer:
             return f"{segment.file} {segment.fault}"
         if segment.leaning > acked:
-            return f"frame {segment.leaning} needs symbols that are not in it"
+            return f"frame {segment.leaning} needs symbols from other frames"
     return None
 
 

@@ -33,7 +33,7 @@ class RoomsTest {
       table          error net net.sql qwp qwp.encode runtime
       check          config error net net.sql net.ws runtime table
       target         config error net qwp slot.dir slot.io table
-      reject         config net net.ws runtime
+      reject         config net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode slot.log
       ack            net.ws qwp replay

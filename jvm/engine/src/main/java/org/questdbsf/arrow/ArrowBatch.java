@@ -3,6 +3,7 @@ package org.questdbsf.arrow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.questdbsf.arrow.ArrowWriter.FrameBlock;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.BulkColumn;
@@ -11,6 +12,7 @@ import org.questdbsf.qwp.encode.SourceRows;
 import org.questdbsf.qwp.encode.SourceSpans;
 import org.questdbsf.qwp.encode.SourceSymbols;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.sender.Sender;
 
 /**
  * One record batch. Add each column's buffers, then call {@link #write}. For each column, {@code
@@ -21,14 +23,19 @@ import org.questdbsf.qwp.encode.TableBlock;
  * <p>A null name selects the designated timestamp.
  */
 public final class ArrowBatch {
-  private final ArrowWriter writer;
+  private static final int FIRST_FRAME_ROWS = 2_048;
+  private static final double FILL_FACTOR = 0.97;
+
+  private final Sender sender;
+  private final Runnable discardBlock; // after a failure, which may leave rows in the block
   private final FrameBlock frames;
   private final SourceRows rows;
   private final List<Column> columns = new ArrayList<>();
   private long published;
 
-  ArrowBatch(ArrowWriter writer, FrameBlock frames, SourceRows rows) {
-    this.writer = writer;
+  ArrowBatch(Sender sender, FrameBlock frames, Runnable discardBlock, SourceRows rows) {
+    this.sender = sender;
+    this.discardBlock = discardBlock;
     this.frames = frames;
     this.rows = rows;
   }
@@ -69,12 +76,8 @@ public final class ArrowBatch {
       int width,
       boolean signed,
       long factor) {
-    add(
-        name,
-        type,
-        validity,
-        from,
-        (column, part) -> column.putIntegers(part, values, width, signed, factor));
+    Filler filler = (column, part) -> column.putIntegers(part, values, width, signed, factor);
+    add(name, type, validity, from, filler);
   }
 
   /** Booleans; see {@link BulkColumn#putBits}. */
@@ -96,12 +99,8 @@ public final class ArrowBatch {
       ByteBuffer numbers,
       int width,
       int scale) {
-    add(
-        name,
-        type,
-        validity,
-        from,
-        (column, part) -> column.putDecimals(part, numbers, width, scale));
+    Filler filler = (column, part) -> column.putDecimals(part, numbers, width, scale);
+    add(name, type, validity, from, filler);
   }
 
   /**
@@ -142,12 +141,9 @@ public final class ArrowBatch {
       ByteBuffer data,
       int entriesFrom,
       int entries) {
-    SourceSymbols symbols =
-        new SourceSymbols(
-            indexes,
-            width,
-            new SourceSpans(offsets, wide, base, data, 1),
-            new SourceRows(null, entriesFrom, entries, 0));
+    var texts = new SourceSpans(offsets, wide, base, data, 1);
+    var symbols =
+        new SourceSymbols(indexes, width, texts, new SourceRows(null, entriesFrom, entries, 0));
     add(name, QwpType.SYMBOL, validity, from, (column, part) -> column.putSymbols(part, symbols));
   }
 
@@ -172,12 +168,8 @@ public final class ArrowBatch {
     SourceSpans spans = new SourceSpans(offsets, wide, base, elements, Double.BYTES);
     SourceRows all =
         new SourceRows(elementValidity, elementsFrom, elements.limit() / Double.BYTES, 0);
-    add(
-        name,
-        QwpType.DOUBLE_ARRAY,
-        validity,
-        from,
-        (column, part) -> column.putDoubleArrays(part, spans, all));
+    Filler filler = (column, part) -> column.putDoubleArrays(part, spans, all);
+    add(name, QwpType.DOUBLE_ARRAY, validity, from, filler);
   }
 
   /**
@@ -186,30 +178,39 @@ public final class ArrowBatch {
    * <p>If this throws, exactly the first {@link #published} rows are in the ring. To resume, write
    * a batch that starts after them.
    *
-   * @throws SfException as for {@link BulkColumn} and {@link org.questdbsf.sender.Sender#publish}
+   * @throws SfException as for {@link BulkColumn} and {@link Sender#publish}
    */
   public void write() throws InterruptedException {
-    long before = frames.rowsPublished();
+    long before = sender.counters().rowsWritten();
     boolean done = false;
     try {
       for (int at = 0; at < rows.rows(); ) {
-        int count = frames.rows(rows.rows() - at);
+        int count = nextFrameRows(rows.rows() - at);
         fill(at, count);
-        frames.publish(rows.part(at, count).firstNumber());
+        frames.bytesPerRow = (double) sender.frameBytes(frames.block) / frames.block.rows();
+        sender.publish(frames.block, rows.firstNumber() + at);
         at += count;
       }
       done = true;
     } finally {
-      published = frames.rowsPublished() - before;
+      published = sender.counters().rowsWritten() - before;
       columns.clear();
       if (!done) {
-        writer.forget(frames);
+        discardBlock.run();
       }
     }
   }
 
+  private int nextFrameRows(int left) {
+    double perRow = frames.bytesPerRow;
+    long fitting =
+        perRow == 0 ? FIRST_FRAME_ROWS : (long) (sender.frameBytes() * FILL_FACTOR / perRow);
+    return (int) Math.max(1, Math.min(left, Math.min(fitting, sender.frameRows())));
+  }
+
   private void fill(int at, int count) {
-    TableBlock block = frames.empty();
+    TableBlock block = frames.block;
+    block.moveTo(sender.dictionary());
     int symbols = block.dictionary().size();
     boolean filled = false;
     try {

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.questdbsf.qwp.encode.SourceRows;
+import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
 
 /** Writes tables in Arrow's layout through a {@link Sender}. Producer thread only. */
@@ -27,12 +28,21 @@ public final class ArrowWriter {
     if (rows < 0) {
       throw new IllegalArgumentException(rows + " rows");
     }
-    FrameBlock block = blocks.computeIfAbsent(table, name -> new FrameBlock(sender, name));
-    return new ArrowBatch(this, block, new SourceRows(null, 0, rows, number));
+    FrameBlock block = blocks.computeIfAbsent(table, name -> new FrameBlock(sender.newBlock(name)));
+    return new ArrowBatch(
+        sender, block, () -> blocks.remove(table), new SourceRows(null, 0, rows, number));
   }
 
-  /** Discards the block of a failed batch, with any rows left in it. */
-  void forget(FrameBlock block) {
-    blocks.remove(block.table());
+  /**
+   * The block of one table, filled with one frame's worth of rows at a time. The publisher then
+   * need not split it, and can measure and encode it without visiting each row.
+   */
+  static final class FrameBlock {
+    final TableBlock block;
+    double bytesPerRow; // in the last frame; 0 before the first
+
+    FrameBlock(TableBlock block) {
+      this.block = block;
+    }
   }
 }

@@ -13,8 +13,8 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
-import org.questdbsf.slot.log.Durability;
 import org.questdbsf.slot.log.RingSettings;
+import org.questdbsf.slot.log.RingSettings.Durability;
 
 /**
  * The validated, typed settings of a sender. A {@link ConfigPreset} supplies the default for each

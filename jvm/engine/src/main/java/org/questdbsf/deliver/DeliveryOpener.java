@@ -52,7 +52,7 @@ final class DeliveryOpener {
       // Do this first, so that a slot that this version cannot send stays unchanged.
       ReplayPlan plan = plan(slot, ring, dictionary);
       if (slot != null) {
-        slot.takeIntoUse();
+        slot.activate();
       }
       SlotTargetFile targetFile = slot == null ? null : new SlotTargetFile(slot, parts.target());
       SendLoopContext context = setUp(slot, ring, dictionary, plan, targetFile);
@@ -172,7 +172,7 @@ final class DeliveryOpener {
     boolean opened = false;
     try {
       Slot slot =
-          Slot.openToLook(
+          Slot.openReadOnly(
               sfDir,
               config.senderId(),
               config.ringSettings(),

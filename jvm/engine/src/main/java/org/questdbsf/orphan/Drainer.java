@@ -55,7 +55,7 @@ final class Drainer {
     // An orphan's frames are already on disk, so it does not use the lanes' budget.
     SegmentBudget budget = new SegmentBudget(2 * config.segmentBytes());
     Slot slot =
-        Slot.openToLook(
+        Slot.openReadOnly(
             sfDir,
             orphan.name(),
             config.ringSettings(),

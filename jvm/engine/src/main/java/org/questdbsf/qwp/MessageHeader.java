@@ -28,13 +28,7 @@ public final class MessageHeader {
 
   /** Whether the bytes begin with the magic and a version that this code knows. */
   public static boolean isQwp(byte[] b, int off, int len) {
-    return len >= SIZE
-        && (b[off] & 0xFF
-                | (b[off + 1] & 0xFF) << 8
-                | (b[off + 2] & 0xFF) << 16
-                | (b[off + 3] & 0xFF) << 24)
-            == MAGIC
-        && b[off + 4] == VERSION;
+    return len >= SIZE && LittleEndian.getInt(b, off) == MAGIC && b[off + 4] == VERSION;
   }
 
   /** The flags byte. */

@@ -1,19 +1,12 @@
 package org.questdbsf.reject;
 
-import java.io.FileOutputStream;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
-import java.util.Set;
+import org.questdbsf.slot.io.DiskIo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,11 +19,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class LocalDeadLetters implements DeadLetterSink {
   private static final Logger LOG = LoggerFactory.getLogger(LocalDeadLetters.class);
-  private static final Set<PosixFilePermission> OWNER =
-      Set.copyOf(PosixFilePermissions.fromString("rw-------"));
-  private static final FileAttribute<?> OWNER_DIRECTORY =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
+  private final DiskIo io = DiskIo.PRODUCTION;
   private final Path directory;
 
   /**
@@ -43,21 +33,21 @@ public final class LocalDeadLetters implements DeadLetterSink {
   @Override
   public synchronized String store(String slot, long fsn, byte[] frame, SenderError error)
       throws IOException {
-    makeDirectory();
-    Path file = fsn == NO_FRAME ? placeForRow(slot, error) : placeForFrame(slot, fsn, frame);
+    createDirectory();
+    Path file = fsn == NO_FRAME ? pathForRow(slot, error) : pathForFrame(slot, fsn, frame);
     byte[] reason = (error.describe() + "\n").getBytes(StandardCharsets.UTF_8);
-    write(reasonBeside(file), reason);
+    write(reasonFile(file), reason);
     write(file, frame);
-    force(directory);
-    String what = fsn == NO_FRAME ? "A row that fits no frame" : "Frame " + fsn;
-    LOG.warn("{} of {} is dropped and kept in {}: {}", what, slot, file, error.describe());
+    io.forceDirectory(directory);
+    String what = fsn == NO_FRAME ? "An oversized row" : "Frame " + fsn;
+    LOG.warn("{} of {} was dropped and saved to {}: {}", what, slot, file, error.describe());
     return file.toString();
   }
 
-  private void makeDirectory() throws IOException {
+  private void createDirectory() throws IOException {
     try {
-      Files.createDirectory(directory, OWNER_DIRECTORY);
-      force(directory.getParent());
+      io.createDirectory(directory);
+      io.forceDirectory(directory.getParent());
     } catch (FileAlreadyExistsException e) {
       if (!Files.isDirectory(directory)) {
         throw e;
@@ -66,7 +56,7 @@ public final class LocalDeadLetters implements DeadLetterSink {
   }
 
   /** FSNs restart in an emptied slot, so another frame may already have the name. */
-  private Path placeForFrame(String slot, long fsn, byte[] frame) throws IOException {
+  private Path pathForFrame(String slot, long fsn, byte[] frame) throws IOException {
     String name = String.format("%s-%016x", slot, fsn);
     for (int n = 0; ; n++) {
       Path file = numbered(name, n);
@@ -76,7 +66,7 @@ public final class LocalDeadLetters implements DeadLetterSink {
     }
   }
 
-  private Path placeForRow(String slot, SenderError error) {
+  private Path pathForRow(String slot, SenderError error) {
     String name = slot + "-row-" + error.at().toEpochMilli();
     int n = 0;
     while (Files.exists(numbered(name, n))) {
@@ -89,27 +79,13 @@ public final class LocalDeadLetters implements DeadLetterSink {
     return directory.resolve(name + (n == 0 ? "" : "-" + n) + ".qwp");
   }
 
-  private static Path reasonBeside(Path file) {
+  private static Path reasonFile(Path file) {
     String name = file.getFileName().toString();
     return file.resolveSibling(name.substring(0, name.length() - ".qwp".length()) + ".txt");
   }
 
-  private static void write(Path file, byte[] bytes) throws IOException {
-    Path unfinished = file.resolveSibling(file.getFileName() + ".tmp");
-    Files.deleteIfExists(unfinished);
-    Files.createFile(unfinished, PosixFilePermissions.asFileAttribute(OWNER));
-    // Use a stream, because an interrupt would close a channel mid-write.
-    try (FileOutputStream out = new FileOutputStream(unfinished.toFile())) {
-      out.write(bytes);
-      out.getFD().sync();
-    }
-    Files.move(
-        unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-  }
-
-  private static void force(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+  private void write(Path file, byte[] bytes) throws IOException {
+    io.delete(Path.of(file + DiskIo.TEMPORARY_SUFFIX)); // a leftover may have other permissions
+    io.replace(file, bytes, true);
   }
 }

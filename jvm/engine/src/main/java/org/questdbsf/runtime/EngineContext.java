@@ -21,7 +21,7 @@ public final class EngineContext implements AutoCloseable {
   private final Clock clock;
   private final DiskIo disk;
   private final WarnOnce warnOnce = new WarnOnce();
-  private final Map<PerContext<?>, Object> held = new ConcurrentHashMap<>();
+  private final Map<PerContext<?>, Object> values = new ConcurrentHashMap<>();
   private final Deque<AutoCloseable> toClose = new ArrayDeque<>(); // newest first
 
   /** Creates an independent context. */
@@ -50,22 +50,22 @@ public final class EngineContext implements AutoCloseable {
   }
 
   /** Returns this context's value for a key, creating it on first use. */
-  <T> Object held(PerContext<T> key, Function<EngineContext, T> maker) {
-    Object there = held.get(key);
-    return there != null ? there : make(key, maker);
+  <T> Object get(PerContext<T> key, Function<EngineContext, T> factory) {
+    Object value = values.get(key);
+    return value != null ? value : create(key, factory);
   }
 
   // Not computeIfAbsent: a factory may request another key's value.
-  private synchronized <T> Object make(PerContext<T> key, Function<EngineContext, T> maker) {
-    Object there = held.get(key);
-    if (there == null) {
-      there = maker.apply(this);
-      held.put(key, there);
-      if (there instanceof AutoCloseable part) {
+  private synchronized <T> Object create(PerContext<T> key, Function<EngineContext, T> factory) {
+    Object value = values.get(key);
+    if (value == null) {
+      value = factory.apply(this);
+      values.put(key, value);
+      if (value instanceof AutoCloseable part) {
         toClose.push(part);
       }
     }
-    return there;
+    return value;
   }
 
   /**
@@ -76,7 +76,7 @@ public final class EngineContext implements AutoCloseable {
   @Override
   public synchronized void close() throws Exception {
     if (this == SHARED) {
-      throw new IllegalStateException("the context of the process is not closed");
+      throw new IllegalStateException("the shared context cannot be closed");
     }
     while (!toClose.isEmpty()) {
       toClose.pop().close();

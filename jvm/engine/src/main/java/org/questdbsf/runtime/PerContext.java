@@ -18,29 +18,29 @@ import java.util.function.Supplier;
  * @param <T> the value's type, which must be thread-safe
  */
 public final class PerContext<T> {
-  private final Function<EngineContext, T> maker;
+  private final Function<EngineContext, T> factory;
 
-  private PerContext(Function<EngineContext, T> maker) {
-    this.maker = maker;
+  private PerContext(Function<EngineContext, T> factory) {
+    this.factory = factory;
   }
 
   /** Declares a value that does not depend on the context. */
-  public static <T> PerContext<T> of(Supplier<T> maker) {
-    return new PerContext<>(context -> maker.get());
+  public static <T> PerContext<T> of(Supplier<T> factory) {
+    return new PerContext<>(context -> factory.get());
   }
 
   /**
    * Declares a value that is created from the context.
    *
-   * @param maker may request other values from the context, but must not form a cycle
+   * @param factory may request other values from the context, but must not form a cycle
    */
-  public static <T> PerContext<T> with(Function<EngineContext, T> maker) {
-    return new PerContext<>(maker);
+  public static <T> PerContext<T> with(Function<EngineContext, T> factory) {
+    return new PerContext<>(factory);
   }
 
   /** Returns the context's value. Any thread. */
   @SuppressWarnings("unchecked")
   public T in(EngineContext context) {
-    return (T) context.held(this, maker);
+    return (T) context.get(this, factory);
   }
 }

@@ -21,7 +21,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.slot.log.Durability;
+import org.questdbsf.slot.log.RingSettings.Durability;
 
 class SenderConfigTest {
   private static final String SECRET = "hunter2";

@@ -11,15 +11,15 @@ import org.questdbsf.qwp.QwpLimits;
 final class ArrayStore extends SpanStore {
   private final int[] oneDimension = new int[1];
   private int dimensions;
-  private boolean kept;
+  private boolean hadValues;
   private int values;
 
   /** Fills a slot and returns its size in bytes. */
-  int put(int slot, double[] flat, int[] shape, CellLocation place) {
-    int at = begin(shape, flat.length, place);
+  int put(int slot, double[] flat, int[] shape, CellLocation cell) {
+    int at = begin(shape, flat.length, cell);
     for (double element : flat) {
       if (Double.isInfinite(element)) {
-        throw place.infinite(element);
+        throw cell.infinite(element);
       }
       LittleEndian.putLong(data, at, Double.doubleToRawLongBits(element));
       at += 8;
@@ -29,22 +29,22 @@ final class ArrayStore extends SpanStore {
   }
 
   /** Fills a slot with a one-dimensional array whose elements are already in wire format. */
-  void put(int slot, ByteBuffer elements, int from, int length, CellLocation place) {
+  void put(int slot, ByteBuffer elements, int from, int length, CellLocation cell) {
     oneDimension[0] = length;
-    int at = begin(oneDimension, length, place);
+    int at = begin(oneDimension, length, cell);
     elements.get(from << 3, data, at, length << 3);
     int infinite = ReservedValues.firstInfinite(data, at, length);
     if (infinite >= 0) {
-      throw place.infinite(
+      throw cell.infinite(
           Double.longBitsToDouble(LittleEndian.getLong(data, at + (infinite << 3))));
     }
     finish(slot, oneDimension, at + (length << 3));
   }
 
   /** Writes the array header and returns the offset of the elements. */
-  private int begin(int[] shape, int elements, CellLocation place) {
-    check(shape, elements, place);
-    int at = room(1 + 4L * shape.length + 8L * elements);
+  private int begin(int[] shape, int elements, CellLocation cell) {
+    check(shape, elements, cell);
+    int at = reserve(1 + 4L * shape.length + 8L * elements);
     data[at++] = (byte) shape.length;
     for (int length : shape) {
       LittleEndian.putInt(data, at, length);
@@ -59,29 +59,29 @@ final class ArrayStore extends SpanStore {
     values++;
   }
 
-  private void check(int[] shape, int elements, CellLocation place) {
+  private void check(int[] shape, int elements, CellLocation cell) {
     if (shape.length < 1 || shape.length > QwpLimits.MAX_ARRAY_DIMENSIONS) {
-      throw place.invalid("an array has 1 to 32 dimensions, not " + shape.length);
+      throw cell.invalid("an array must have 1 to 32 dimensions, not " + shape.length);
     }
     if (dimensions != 0 && dimensions != shape.length) {
-      throw place.invalid(
+      throw cell.invalid(
           "an array of " + shape.length + " dimensions, but the column has " + dimensions);
     }
     if (elements > QwpLimits.MAX_ARRAY_ELEMENTS) {
-      throw place.invalid(
-          "an array of " + elements + " elements; at most " + QwpLimits.MAX_ARRAY_ELEMENTS);
+      throw cell.invalid(
+          "an array of " + elements + " elements; the limit is " + QwpLimits.MAX_ARRAY_ELEMENTS);
     }
     long product = 1;
     for (int length : shape) {
       if (length < 0) {
-        throw place.invalid("an array dimension of length " + length);
+        throw cell.invalid("an array dimension of length " + length);
       }
       // Saturate to avoid overflow. A saturated product cannot match, unless a later length is
       // zero.
       product = Math.min(product * length, Integer.MAX_VALUE);
     }
     if (product != elements) {
-      throw place.invalid("an array of " + elements + " elements whose dimensions give " + product);
+      throw cell.invalid("an array of " + elements + " elements whose shape requires " + product);
     }
   }
 
@@ -89,7 +89,7 @@ final class ArrayStore extends SpanStore {
   void drop(int slot) {
     super.drop(slot);
     values--;
-    if (values == 0 && !kept) {
+    if (values == 0 && !hadValues) {
       dimensions = 0;
     }
   }
@@ -97,7 +97,7 @@ final class ArrayStore extends SpanStore {
   @Override
   void clear() {
     super.clear();
-    kept |= values > 0;
+    hadValues |= values > 0;
     values = 0;
   }
 

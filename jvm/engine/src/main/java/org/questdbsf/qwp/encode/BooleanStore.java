@@ -14,7 +14,7 @@ final class BooleanStore extends FixedStore {
 
   /** Fills slots from bits, first slot in the lowest bit. */
   void putBits(int slot, ByteBuffer bits, int from, int slots) {
-    roomFor(slot + (long) slots);
+    ensureSlots(slot + (long) slots);
     for (int i = 0; i < slots; i++) {
       data[slot + i] = (byte) (bits.get((from + i) >> 3) >>> (from + i & 7) & 1);
     }

@@ -2,7 +2,6 @@ package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
 import java.util.function.IntUnaryOperator;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Utf8;
@@ -21,44 +20,42 @@ public final class BulkColumn {
   private final QwpType type;
   private final IntegerRange range;
   private final ColumnRows rows;
-  private final CellLocation place;
+  private final CellLocation cell;
   private final SymbolDictionary dictionary;
 
   public BulkColumn(ColumnBuffer column) {
     this.type = column.type();
-    this.range = column.range();
-    this.rows = column.rows();
-    this.place = column.place();
-    this.dictionary = column.block().dictionary();
+    this.range = column.range;
+    this.rows = column.rows;
+    this.cell = column.cell;
+    this.dictionary = column.block.dictionary();
   }
 
-  /** Fills consecutive slots, starting at {@code slot}. */
-  private interface Filler {
-    void fill(int slot);
-  }
-
-  private void put(SourceRows source, Filler filler) {
-    place.atSourceRow(source.number(0));
-    int slot = rows.openMany();
+  /** Starts a fill and returns its first slot. */
+  private int begin(SourceRows source) {
+    cell.atSourceRow(source.number(0));
+    int slot = rows.beginBulk();
     if (!rows.store().hasNull() && type != QwpType.CHAR) { // in CHAR zero reads as null
-      refuseNull(source, type + " has no null in QuestDB; give a value, or use a type that has");
+      refuseNull(source, type + " has no null in QuestDB; provide a value, or use a nullable type");
     }
-    filler.fill(slot);
-    rows.took(source);
-    place.atSourceRow(-1);
+    return slot;
+  }
+
+  private void end(SourceRows source) {
+    rows.endBulk(source);
+    cell.atSourceRow(-1);
   }
 
   private void refuseNull(SourceRows source, String why) {
     int row = source.firstNull();
     if (row >= 0) {
-      place.atSourceRow(source.number(row));
-      throw place.invalid("null; " + why);
+      throw cell.atSourceRow(source.number(row)).invalid("null; " + why);
     }
   }
 
   /** Throws if any row is null. Used for the designated timestamp. */
   public void requireValues(SourceRows source) {
-    refuseNull(source, "each row needs its time");
+    refuseNull(source, "every row needs a timestamp");
   }
 
   /**
@@ -67,15 +64,13 @@ public final class BulkColumn {
    */
   public void putFixed(SourceRows source, ByteBuffer values) {
     if (type.width() == 0 || type == QwpType.UUID || rows.store() instanceof DecimalStore) {
-      throw place.mistyped("numbers of fixed width");
+      throw cell.typeConflict("a fixed-width number");
     }
     FixedStore store = (FixedStore) rows.store();
-    put(
-        source,
-        slot -> {
-          store.put(slot, values, source.from(), source.rows());
-          ReservedValues.check(type, range, store.data, slot, source, place);
-        });
+    int slot = begin(source);
+    store.put(slot, values, source.from(), source.rows());
+    new ReservedValues(store, slot, source, cell).check(type, range);
+    end(source);
   }
 
   /**
@@ -87,31 +82,29 @@ public final class BulkColumn {
   public void putIntegers(
       SourceRows source, ByteBuffer values, int width, boolean signed, long factor) {
     if (range.min() > range.max()) {
-      throw place.mistyped("an integer");
+      throw cell.typeConflict("an integer");
     }
-    long least = -Math.floorDiv(-range.min(), factor);
-    long most = Math.floorDiv(range.max(), factor);
+    long min = -Math.floorDiv(-range.min(), factor);
+    long max = Math.floorDiv(range.max(), factor);
     FixedStore store = (FixedStore) rows.store();
     ByteBuffer in = SourceRows.littleEndian(values);
-    put(
-        source,
-        slot -> {
-          store.roomFor(slot + (long) source.rows());
-          for (int i = 0; i < source.rows(); i++) {
-            long value = integer(in, source.from() + i, width, signed);
-            boolean good = value >= least && value <= most && (signed || width < 8 || value >= 0);
-            if (good) {
-              store.putInteger(slot + i, value * factor);
-            } else if (!source.isNull(i)) {
-              place.atSourceRow(source.number(i));
-              String text = signed ? Long.toString(value) : Long.toUnsignedString(value);
-              throw place.outOfRange(text, least, most);
-            }
-          }
-          if (type == QwpType.CHAR) {
-            ReservedValues.check(type, range, store.data, slot, source, place);
-          }
-        });
+    int slot = begin(source);
+    store.ensureSlots(slot + (long) source.rows());
+    for (int i = 0; i < source.rows(); i++) {
+      long value = integer(in, source.from() + i, width, signed);
+      boolean good = value >= min && value <= max && (signed || width < 8 || value >= 0);
+      if (good) {
+        store.putInteger(slot + i, value * factor);
+      } else if (!source.isNull(i)) {
+        cell.atSourceRow(source.number(i));
+        String text = signed ? Long.toString(value) : Long.toUnsignedString(value);
+        throw cell.outOfRange(text, min, max);
+      }
+    }
+    if (type == QwpType.CHAR) {
+      new ReservedValues(store, slot, source, cell).check(type, range);
+    }
+    end(source);
   }
 
   private static long integer(ByteBuffer in, int index, int width, boolean signed) {
@@ -126,29 +119,27 @@ public final class BulkColumn {
   /** Appends bit-packed booleans. The first row is in the lowest bit. */
   public void putBits(SourceRows source, ByteBuffer bits) {
     if (!(rows.store() instanceof BooleanStore store)) {
-      throw place.mistyped("a boolean");
+      throw cell.typeConflict("a boolean");
     }
-    put(source, slot -> store.putBits(slot, bits, source.from(), source.rows()));
+    store.putBits(begin(source), bits, source.from(), source.rows());
+    end(source);
   }
 
   /** Appends UUIDs of 16 bytes each, most significant byte first. */
   public void putUuids(SourceRows source, ByteBuffer values) {
     if (type != QwpType.UUID) {
-      throw place.mistyped("a UUID");
+      throw cell.typeConflict("a UUID");
     }
     FixedStore store = (FixedStore) rows.store();
     ByteBuffer in = SourceRows.littleEndian(values);
-    put(
-        source,
-        slot -> {
-          store.roomFor(slot + (long) source.rows());
-          for (int i = 0; i < source.rows(); i++) {
-            int at = (source.from() + i) << 4;
-            store.put(
-                slot + i, Long.reverseBytes(in.getLong(at + 8)), Long.reverseBytes(in.getLong(at)));
-          }
-          ReservedValues.check(type, range, store.data, slot, source, place);
-        });
+    int slot = begin(source);
+    store.ensureSlots(slot + (long) source.rows());
+    for (int i = 0; i < source.rows(); i++) {
+      int at = (source.from() + i) << 4;
+      store.put(slot + i, Long.reverseBytes(in.getLong(at + 8)), Long.reverseBytes(in.getLong(at)));
+    }
+    new ReservedValues(store, slot, source, cell).check(type, range);
+    end(source);
   }
 
   /**
@@ -158,39 +149,36 @@ public final class BulkColumn {
    */
   public void putDecimals(SourceRows source, ByteBuffer numbers, int width, int scale) {
     if (!(rows.store() instanceof DecimalStore store)) {
-      throw place.mistyped("a decimal");
+      throw cell.typeConflict("a decimal");
     }
     ByteBuffer in = SourceRows.littleEndian(numbers);
-    put(source, slot -> store.put(slot, source, in, width, scale, place));
+    store.put(begin(source), source, in, width, scale, cell);
+    end(source);
   }
 
   /** Appends UTF-8 text for VARCHAR or SYMBOL, or bytes for BINARY. */
   public void putSpans(SourceRows source, SourceSpans spans) {
     switch (type) {
-      case SYMBOL -> put(source, slot -> putSymbols(slot, source, spans));
-      case VARCHAR, BINARY -> put(source, slot -> putBytes(slot, source, spans));
-      default -> throw place.mistyped("a text or binary data");
+      case SYMBOL -> putSymbols(begin(source), source, spans);
+      case VARCHAR, BINARY -> putBytes(begin(source), source, spans);
+      default -> throw cell.typeConflict("text or binary data");
     }
+    end(source);
   }
 
   private void putSymbols(int slot, SourceRows source, SourceSpans spans) {
-    int[] starts = spans.starts(source, place);
+    int[] starts = spans.starts(source, cell);
     int first = starts[0];
     byte[] bytes = spans.bytes(first, starts[source.rows()]);
-    putIds(
-        slot,
-        source,
-        i -> dictionary.idOf(bytes, starts[i] - first, starts[i + 1] - starts[i], place));
-  }
-
-  private void putIds(int slot, SourceRows source, IntUnaryOperator ids) {
-    ((SymbolStore) rows.store()).put(slot, source, ids, place);
+    IntUnaryOperator ids =
+        i -> dictionary.idOf(bytes, starts[i] - first, starts[i + 1] - starts[i], cell);
+    ((SymbolStore) rows.store()).put(slot, source, ids, cell);
   }
 
   private void putBytes(int slot, SourceRows source, SourceSpans spans) {
     SpanStore store = (SpanStore) rows.store();
-    int[] starts = spans.starts(source, place);
-    if (hidesBytes(source, starts)) {
+    int[] starts = spans.starts(source, cell);
+    if (hasBytesInNulls(source, starts)) {
       putOneByOne(store, slot, source, spans, starts);
       return;
     }
@@ -201,7 +189,7 @@ public final class BulkColumn {
   }
 
   /** Whether a null row has bytes. Arrow allows that, but a bulk copy would send them. */
-  private static boolean hidesBytes(SourceRows source, int[] starts) {
+  private static boolean hasBytesInNulls(SourceRows source, int[] starts) {
     for (int row = 0; row < source.rows(); row += 64) {
       for (long nulls = source.nulls(row); nulls != 0; nulls &= nulls - 1) {
         int i = row + Long.numberOfTrailingZeros(nulls);
@@ -251,18 +239,17 @@ public final class BulkColumn {
   }
 
   private SfException notUtf8(SourceRows source, int row, int at) {
-    place.atSourceRow(source.number(row));
-    return place.invalid("the text is not UTF-8 at byte " + at);
+    return cell.atSourceRow(source.number(row)).invalid("the text is not UTF-8 at byte " + at);
   }
 
   /** Appends dictionary-encoded symbols. */
   public void putSymbols(SourceRows source, SourceSymbols symbols) {
     if (type != QwpType.SYMBOL) {
-      throw place.mistyped("a symbol");
+      throw cell.typeConflict("a symbol");
     }
-    put(
-        source,
-        slot -> putIds(slot, source, i -> symbols.id(source.from() + i, dictionary, place)));
+    IntUnaryOperator ids = i -> symbols.id(source.from() + i, dictionary, cell);
+    ((SymbolStore) rows.store()).put(begin(source), source, ids, cell);
+    end(source);
   }
 
   /**
@@ -272,27 +259,24 @@ public final class BulkColumn {
    */
   public void putDoubleArrays(SourceRows source, SourceSpans spans, SourceRows elements) {
     if (type != QwpType.DOUBLE_ARRAY) {
-      throw place.mistyped("an array of doubles");
+      throw cell.typeConflict("an array of doubles");
     }
     ArrayStore store = (ArrayStore) rows.store();
-    put(
-        source,
-        slot -> {
-          int[] starts = spans.starts(source, place);
-          boolean nullElements = elements.hasNulls();
-          for (int i = 0; i < source.rows(); i++) {
-            int length = starts[i + 1] - starts[i];
-            if (source.isNull(i)) {
-              store.skip(slot + i, slot + i + 1);
-              continue;
-            }
-            place.atSourceRow(source.number(i));
-            if (nullElements && elements.part(starts[i], length).firstNull() >= 0) {
-              throw place.error(
-                  ErrorCode.VALUE_INVALID, "an array with a null element; QuestDB has none");
-            }
-            store.put(slot + i, spans.data(), starts[i], length, place);
-          }
-        });
+    int slot = begin(source);
+    int[] starts = spans.starts(source, cell);
+    boolean nullElements = elements.hasNulls();
+    for (int i = 0; i < source.rows(); i++) {
+      int length = starts[i + 1] - starts[i];
+      if (source.isNull(i)) {
+        store.skip(slot + i, slot + i + 1);
+        continue;
+      }
+      cell.atSourceRow(source.number(i));
+      if (nullElements && elements.part(starts[i], length).firstNull() >= 0) {
+        throw cell.invalid("the array has a null element, which QuestDB does not support");
+      }
+      store.put(slot + i, spans.data(), starts[i], length, cell);
+    }
+    end(source);
   }
 }

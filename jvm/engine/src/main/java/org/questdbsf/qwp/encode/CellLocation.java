@@ -18,8 +18,9 @@ final class CellLocation {
   }
 
   /** Sets the source row number for later errors. A negative number selects the current row. */
-  void atSourceRow(long number) {
+  CellLocation atSourceRow(long number) {
     sourceRow = number;
+    return this;
   }
 
   SfException invalid(String fault) {
@@ -29,28 +30,24 @@ final class CellLocation {
   /** The error for an integer outside the column's range. */
   SfException outOfRange(String value, long min, long max) {
     if (min > max) {
-      return mistyped("an integer");
+      return typeConflict("an integer");
     }
-    return invalid(
-        "%s is not between %s and %s%s"
-            .formatted(
-                value,
-                min,
-                max,
-                name.isEmpty() ? ", the times that QuestDB takes (from 1970 on)" : ""));
+    String hint = name.isEmpty() ? ", the timestamps that QuestDB accepts (from 1970 on)" : "";
+    return invalid("%s is not between %s and %s%s".formatted(value, min, max, hint));
   }
 
   /** The error for an infinity, which QuestDB stores but reads as null. */
   SfException infinite(double value) {
-    return invalid(value + " is read by QuestDB as null; give NaN or null where that is meant");
+    return invalid(value + " is read by QuestDB as null; use NaN or null for a missing value");
   }
 
   /** The error for a CHAR that is a surrogate. */
-  SfException halfOfAPair(char value) {
-    return invalid(String.format("U+%04X is half of a surrogate pair, no character", (int) value));
+  SfException loneSurrogate(char value) {
+    return invalid(
+        String.format("U+%04X is half of a surrogate pair, not a character", (int) value));
   }
 
-  SfException mistyped(String given) {
+  SfException typeConflict(String given) {
     return error(ErrorCode.TYPE_CONFLICT, given + " was given; convert it, or use another column");
   }
 
@@ -62,11 +59,7 @@ final class CellLocation {
   @Override
   public String toString() {
     String what = name.isEmpty() ? "designated timestamp" : "column '" + name + "'";
-    return "%s (%s) of table '%s', row %s"
-        .formatted(
-            what,
-            type,
-            block.table(),
-            sourceRow < 0 ? block.rows() + " of the batch" : Long.toString(sourceRow));
+    String row = sourceRow < 0 ? block.rows() + " of the batch" : Long.toString(sourceRow);
+    return "%s (%s) of table '%s', row %s".formatted(what, type, block.table(), row);
   }
 }

@@ -1,7 +1,6 @@
 package org.questdbsf.qwp.encode;
 
 import java.math.BigDecimal;
-import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.qwp.QwpType;
@@ -23,15 +22,15 @@ public final class ColumnBuffer {
   private static final int NONE = Integer.MAX_VALUE;
   private static final int EARLIER = -1; // before the block was last cleared
 
+  final byte[] nameUtf8;
+  final int ordinal; // index among the block's columns; -1 for the designated timestamp
+  final ColumnRows rows;
+  final TableBlock block;
+  final CellLocation cell;
+  final IntegerRange range;
   private final String name;
-  private final byte[] nameUtf8;
-  private final int ordinal;
   private final QwpType type;
-  private final ColumnRows rows;
-  private final TableBlock block;
   private final FixedStore fixed;
-  private final CellLocation place;
-  private final IntegerRange range;
   private final long min;
   private final long max;
   private int firstPlain = NONE; // row of the first plain whole number
@@ -43,8 +42,8 @@ public final class ColumnBuffer {
     this.nameUtf8 = nameUtf8;
     this.ordinal = ordinal;
     this.type = type;
-    this.place = new CellLocation(block, name, type);
-    this.rows = new ColumnRows(block, ColumnStore.of(type), place);
+    this.cell = new CellLocation(block, name, type);
+    this.rows = new ColumnRows(block, ColumnStore.of(type), cell);
     this.fixed = rows.store() instanceof FixedStore store ? store : null;
     this.range = ordinal < 0 ? IntegerRange.designated(type) : IntegerRange.of(type);
     this.min = range.min();
@@ -77,10 +76,10 @@ public final class ColumnBuffer {
    */
   public void putLong(long value) {
     if (value < min || value > max) {
-      throw place.outOfRange(Long.toString(value), min, max);
+      throw cell.outOfRange(Long.toString(value), min, max);
     }
     if (type == QwpType.CHAR && Character.isSurrogate((char) value)) {
-      throw place.halfOfAPair((char) value);
+      throw cell.loneSurrogate((char) value);
     }
     putFixed(value);
   }
@@ -116,7 +115,7 @@ public final class ColumnBuffer {
   public void putFloat(float value) {
     require(QwpType.FLOAT, "a float");
     if (Float.isInfinite(value)) {
-      throw place.infinite(value);
+      throw cell.infinite(value);
     }
     putFixed(Float.floatToRawIntBits(value));
   }
@@ -125,7 +124,7 @@ public final class ColumnBuffer {
   public void putDouble(double value) {
     require(QwpType.DOUBLE, "a double");
     if (Double.isInfinite(value)) {
-      throw place.infinite(value);
+      throw cell.infinite(value);
     }
     putFixed(Double.doubleToRawLongBits(value));
   }
@@ -134,13 +133,13 @@ public final class ColumnBuffer {
   public void putText(CharSequence text) {
     if (type == QwpType.SYMBOL) {
       if (rows.open()) {
-        putSymbol(block.dictionary().idOf(text, place));
+        putSymbol(block.dictionary().idOf(text, cell));
       }
       return;
     }
-    require(QwpType.VARCHAR, "a text");
+    require(QwpType.VARCHAR, "a string");
     if (rows.open()) {
-      block.grewBy(spans().put(rows.slot(), text, place));
+      block.addRowBytes(spans().put(rows.slot(), text, cell));
       rows.next();
     }
   }
@@ -150,31 +149,19 @@ public final class ColumnBuffer {
     Objects.checkFromIndexSize(off, len, utf8.length);
     if (type == QwpType.SYMBOL) {
       if (rows.open()) {
-        putSymbol(block.dictionary().idOf(utf8, off, len, place));
+        putSymbol(block.dictionary().idOf(utf8, off, len, cell));
       }
       return;
     }
-    require(QwpType.VARCHAR, "a text");
+    require(QwpType.VARCHAR, "a string");
     if (rows.open()) {
       int bad = Utf8.invalidAt(utf8, off, len);
       if (bad != Utf8.VALID) {
-        throw place.invalid("the text is not UTF-8 at byte " + (bad - off));
+        throw cell.invalid("the text is not UTF-8 at byte " + (bad - off));
       }
       spans().put(rows.slot(), utf8, off, len);
-      block.grewBy(len);
+      block.addRowBytes(len);
       rows.next();
-    }
-  }
-
-  /** Like {@link #putUtf8(byte[], int, int)} for the remaining bytes. The buffer is unchanged. */
-  public void putUtf8(ByteBuffer utf8) {
-    int len = utf8.remaining();
-    if (utf8.hasArray()) {
-      putUtf8(utf8.array(), utf8.arrayOffset() + utf8.position(), len);
-    } else {
-      byte[] copy = new byte[len];
-      utf8.get(utf8.position(), copy);
-      putUtf8(copy, 0, len);
     }
   }
 
@@ -184,7 +171,7 @@ public final class ColumnBuffer {
     Objects.checkFromIndexSize(off, len, bytes.length);
     if (rows.open()) {
       spans().put(rows.slot(), bytes, off, len);
-      block.grewBy(len);
+      block.addRowBytes(len);
       rows.next();
     }
   }
@@ -193,7 +180,7 @@ public final class ColumnBuffer {
   public void putUuid(long hi, long lo) {
     require(QwpType.UUID, "a UUID");
     if (hi == Long.MIN_VALUE && lo == Long.MIN_VALUE) {
-      throw place.invalid("the UUID 80000000-0000-0000-8000-000000000000 is QuestDB's null");
+      throw cell.invalid("the UUID 80000000-0000-0000-8000-000000000000 is QuestDB's null");
     }
     if (rows.open()) {
       fixed.put(rows.slot(), lo, hi);
@@ -208,7 +195,7 @@ public final class ColumnBuffer {
   public void putLong256(long l0, long l1, long l2, long l3) {
     require(QwpType.LONG256, "a LONG256");
     if (l0 == Long.MIN_VALUE && l1 == l0 && l2 == l0 && l3 == l0) {
-      throw place.invalid("a LONG256 whose four limbs are the lowest long is QuestDB's null");
+      throw cell.invalid("a LONG256 whose four limbs are Long.MIN_VALUE is QuestDB's null");
     }
     if (rows.open()) {
       fixed.put(rows.slot(), l0, l1, l2, l3);
@@ -220,7 +207,7 @@ public final class ColumnBuffer {
   public void putGeohash(long bits, int precisionBits) {
     require(QwpType.GEOHASH, "a geohash");
     if (rows.open()) {
-      ((GeohashStore) fixed).put(rows.slot(), bits, precisionBits, place);
+      ((GeohashStore) fixed).put(rows.slot(), bits, precisionBits, cell);
       rows.next();
     }
   }
@@ -232,7 +219,7 @@ public final class ColumnBuffer {
   public void putDecimal(BigDecimal value) {
     DecimalStore decimals = decimals();
     if (rows.open()) {
-      decimals.put(rows.slot(), value, place);
+      decimals.put(rows.slot(), value, cell);
       rows.next();
     }
   }
@@ -241,7 +228,7 @@ public final class ColumnBuffer {
   public void putDecimal(long unscaled, int scale) {
     DecimalStore decimals = decimals();
     if (rows.open()) {
-      decimals.put(rows.slot(), unscaled, scale, place);
+      decimals.put(rows.slot(), unscaled, scale, cell);
       rows.next();
     }
   }
@@ -253,7 +240,7 @@ public final class ColumnBuffer {
   public void putDoubleArray(double[] flat, int[] shape) {
     require(QwpType.DOUBLE_ARRAY, "an array of doubles");
     if (rows.open()) {
-      block.grewBy(((ArrayStore) rows.store()).put(rows.slot(), flat, shape, place));
+      block.addRowBytes(((ArrayStore) rows.store()).put(rows.slot(), flat, shape, cell));
       rows.next();
     }
   }
@@ -285,31 +272,6 @@ public final class ColumnBuffer {
     firstOther = firstOther == NONE ? NONE : EARLIER;
   }
 
-  byte[] nameUtf8() {
-    return nameUtf8;
-  }
-
-  /** Index among the block's columns; -1 for the designated timestamp. */
-  int ordinal() {
-    return ordinal;
-  }
-
-  TableBlock block() {
-    return block;
-  }
-
-  ColumnRows rows() {
-    return rows;
-  }
-
-  IntegerRange range() {
-    return range;
-  }
-
-  CellLocation place() {
-    return place;
-  }
-
   private void putFixed(long bits) {
     if (rows.open()) {
       fixed.putInteger(rows.slot(), bits);
@@ -318,7 +280,7 @@ public final class ColumnBuffer {
   }
 
   private void putSymbol(int id) {
-    block.grewBy(block.dictionary().encodedBytes(id, id + 1));
+    block.addRowBytes(block.dictionary().encodedBytes(id, id + 1));
     ((SymbolStore) fixed).put(rows.slot(), id);
     rows.next();
   }
@@ -331,12 +293,12 @@ public final class ColumnBuffer {
     if (fixed instanceof DecimalStore decimals) {
       return decimals;
     }
-    throw place.mistyped("a decimal");
+    throw cell.typeConflict("a decimal");
   }
 
   private void require(QwpType expected, String given) {
     if (type != expected) {
-      throw place.mistyped(given);
+      throw cell.typeConflict(given);
     }
   }
 }

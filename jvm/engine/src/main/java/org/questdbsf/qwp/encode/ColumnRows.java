@@ -8,20 +8,20 @@ import org.questdbsf.qwp.Varint;
  * nothing: the nulls are filled in lazily, when the column is next written or encoded.
  */
 final class ColumnRows {
-  private static final int FORGOTTEN = Integer.MAX_VALUE;
+  private static final int DETACHED = Integer.MAX_VALUE;
 
   private final TableBlock block;
   private final ColumnStore store;
-  private final CellLocation place;
+  private final CellLocation cell;
   private final NullMap nulls = new NullMap();
   private int filled;
-  private int born; // the row at which the column was added
+  private int addedAtRow;
 
-  ColumnRows(TableBlock block, ColumnStore store, CellLocation place) {
+  ColumnRows(TableBlock block, ColumnStore store, CellLocation cell) {
     this.block = block;
     this.store = store;
-    this.place = place;
-    this.born = block.rows();
+    this.cell = cell;
+    this.addedAtRow = block.rows();
   }
 
   ColumnStore store() {
@@ -35,7 +35,9 @@ final class ColumnRows {
       return true;
     }
     if (filled > row) {
-      checkAttached();
+      if (filled == DETACHED) {
+        throw detached();
+      }
       return false;
     }
     fillNulls(row);
@@ -64,23 +66,17 @@ final class ColumnRows {
     filled = to;
   }
 
-  private void checkAttached() {
-    if (filled == FORGOTTEN) {
-      throw new IllegalStateException(
-          place + ": the block has forgotten this column; ask it for the column again");
-    }
-  }
-
-  /** Returns the first slot for a bulk fill. The rows count only after {@link #took}. */
-  int openMany() {
+  /** Returns the first slot for a bulk fill. The rows count only after {@link #endBulk}. */
+  int beginBulk() {
     if (!open()) {
-      throw place.error(ErrorCode.NAME_INVALID, "was given twice; names differ by more than case");
+      throw cell.error(
+          ErrorCode.NAME_INVALID, "was given twice; names must differ by more than case");
     }
     return filled;
   }
 
   /** Completes a bulk fill and marks its null rows, if the type has a null bitmap. */
-  void took(SourceRows source) {
+  void endBulk(SourceRows source) {
     if (store.hasNull() && source.hasNulls()) {
       nulls.set(source, filled);
     }
@@ -101,14 +97,14 @@ final class ColumnRows {
 
   void clear() {
     filled = 0;
-    born = 0;
-    place.atSourceRow(-1);
+    addedAtRow = 0;
+    cell.atSourceRow(-1);
     nulls.clear();
     store.clear();
   }
 
-  void forget() {
-    filled = FORGOTTEN;
+  void detach() {
+    filled = DETACHED;
   }
 
   /**
@@ -116,8 +112,8 @@ final class ColumnRows {
    * them. Adding a column must not increase the size of earlier rows.
    */
   boolean omitted(int from, int to) {
-    settle();
-    return to <= born || !store.writable(to - from - nullsIn(from, to));
+    padWithNulls();
+    return to <= addedAtRow || !store.writable(to - from - nullsIn(from, to));
   }
 
   /**
@@ -125,16 +121,16 @@ final class ColumnRows {
    * set the scale or precision that makes an all-null column writable.
    */
   boolean omittedAlone(int row) {
-    settle();
-    return row < born || isNull(row) && !store.writable(0) && store.writable(1);
+    padWithNulls();
+    return row < addedAtRow || isNull(row) && !store.writable(0) && store.writable(1);
   }
 
   /** Exact bytes of the column's data for the rows [from, to). */
   long bytes(int from, int to) {
-    settle();
+    padWithNulls();
     int rows = to - from;
     int nullRows = nullsIn(from, to);
-    long bitmap = flagged(nullRows) ? (rows + 7L) >> 3 : 0;
+    long bitmap = hasBitmap(nullRows) ? (rows + 7L) >> 3 : 0;
     long body =
         all(from, to) && store instanceof SymbolStore symbols
             ? symbols.bytes()
@@ -148,7 +144,7 @@ final class ColumnRows {
    * @param own the dictionary of that message
    */
   long bytesAlone(int row, SymbolDictionary own) {
-    settle();
+    padWithNulls();
     if (isNull(row)) {
       return 1 + 1 + store.bytes(nulls, row, row, 0);
     }
@@ -162,42 +158,34 @@ final class ColumnRows {
 
   /** Whether a completed or current row is null. Always false for a type without a null bitmap. */
   private boolean isNull(int row) {
-    return store.hasNull() && (row >= filled || nulls.isNull(row));
+    return store.hasNull() && !hasValue(row);
   }
 
   void write(WireBuffer out, int from, int to) {
-    settle();
+    padWithNulls();
     int nullRows = nullsIn(from, to);
-    boolean flagged = flagged(nullRows);
-    out.putByte(flagged ? 1 : 0);
-    if (flagged) {
+    boolean hasBitmap = hasBitmap(nullRows);
+    out.putByte(hasBitmap ? 1 : 0);
+    if (hasBitmap) {
       nulls.write(out, from, to);
     }
     store.write(out, nulls, from, to, to - from - nullRows);
   }
 
-  /** Whether this is a SYMBOL column. */
-  boolean symbols() {
-    return store instanceof SymbolStore;
-  }
-
-  /** Resets the symbol ids. Call {@link #renumber} for each row that is still needed. */
-  void forgetIds() {
-    settle();
+  /** Resets the symbol ids. Store a new id for each row that is still needed. */
+  void resetIds() {
+    padWithNulls();
     store.clear();
   }
 
-  /** Replaces a row's symbol id with its id in the new dictionary. */
-  void renumber(int row, NewIds ids) {
-    if (row < filled && !nulls.isNull(row)) {
-      SymbolStore symbols = (SymbolStore) store;
-      symbols.put(row, ids.of(symbols.id(row)));
-    }
+  /** Whether a row is filled and not marked as null. */
+  boolean hasValue(int row) {
+    return row < filled && !nulls.isNull(row);
   }
 
   /** Size of a row's value in bytes, including a symbol's text. May slightly overestimate. */
   long valueBytes(int row, SymbolDictionary dictionary) {
-    if (row >= filled || nulls.isNull(row)) {
+    if (!hasValue(row)) {
       return 0;
     }
     if (store instanceof SymbolStore ids) {
@@ -211,15 +199,14 @@ final class ColumnRows {
     if (!(store instanceof SymbolStore symbols)) {
       return 0;
     }
-    settle();
+    padWithNulls();
     if (from > 0 || to < block.rows()) {
       return symbols.highest(nulls, from, to) + 1;
     }
-    boolean valueAfter = filled > to && !nulls.isNull(to);
-    return symbols.highest(!valueAfter) + 1;
+    return symbols.highest(!hasValue(to)) + 1;
   }
 
-  private boolean flagged(int nullRows) {
+  private boolean hasBitmap(int nullRows) {
     return nullRows > 0 || store.needsBitmap();
   }
 
@@ -231,9 +218,14 @@ final class ColumnRows {
     return all(from, to) ? nulls.count() : nulls.count(from, to);
   }
 
-  private void settle() {
+  private void padWithNulls() {
     if (filled < block.rows()) {
       fillNulls(block.rows());
     }
+  }
+
+  private IllegalStateException detached() {
+    return new IllegalStateException(
+        cell + ": the column was removed; request it from the block again");
   }
 }

@@ -19,7 +19,7 @@ final class DecimalStore extends FixedStore {
   private final long topOfBound;
   private final long longBound;
   private int scale = UNKNOWN;
-  private boolean kept;
+  private boolean hadValues;
   private int values;
 
   DecimalStore(int width) {
@@ -30,24 +30,24 @@ final class DecimalStore extends FixedStore {
     this.longBound = width == 8 ? 1_000_000_000_000_000_000L : Long.MAX_VALUE;
   }
 
-  void put(int slot, long unscaled, int valueScale, CellLocation place) {
+  void put(int slot, long unscaled, int valueScale, CellLocation cell) {
     boolean fits = unscaled < longBound && unscaled > -longBound;
     if (!fits
         || (values == 0 ? valueScale < 0 || valueScale > maxPrecision : valueScale != scale)) {
-      put(slot, BigDecimal.valueOf(unscaled, valueScale), place);
+      put(slot, BigDecimal.valueOf(unscaled, valueScale), cell);
       return;
     }
-    int at = room(slot);
+    int at = reserve(slot);
     LittleEndian.putLong(data, at, unscaled);
     extend(at + 8, at + width, unscaled);
     scale = valueScale;
     values++;
   }
 
-  void put(int slot, BigDecimal value, CellLocation place) {
+  void put(int slot, BigDecimal value, CellLocation cell) {
     int target = values > 0 ? scale : Math.max(0, Math.min(value.scale(), maxPrecision));
-    BigInteger unscaled = rescale(value, target, place);
-    int at = room(slot);
+    BigInteger unscaled = rescale(value, target, cell);
+    int at = reserve(slot);
     if (unscaled.bitLength() < 64) {
       long low = unscaled.longValue();
       LittleEndian.putLong(data, at, low);
@@ -64,19 +64,21 @@ final class DecimalStore extends FixedStore {
   /**
    * Fills slots from unscaled numbers in two's complement of 4, 8, 16 or 32 bytes.
    *
-   * @param wide bytes per source number
+   * @param srcWidth bytes per source number
    */
-  void put(int slot, SourceRows source, ByteBuffer numbers, int wide, int scale, CellLocation p) {
+  void put(
+      int slot, SourceRows source, ByteBuffer numbers, int srcWidth, int scale, CellLocation cell) {
     if (scale < 0 || scale > maxPrecision || values > 0 && scale != this.scale) {
-      throw p.invalid("a scale of " + scale + "; cast the column to another one");
+      throw cell.invalid(
+          "a scale of " + scale + " does not fit the column; cast it to another scale");
     }
-    roomFor(slot + (long) source.rows());
+    ensureSlots(slot + (long) source.rows());
     for (int i = 0; i < source.rows(); i++) {
       if (!source.isNull(i)) {
-        copy((slot + i) * width, numbers, (source.from() + i) * wide, wide);
-        if (!fits(numbers, (source.from() + i) * wide, wide)) {
-          p.atSourceRow(source.number(i));
-          throw p.invalid("a decimal of more than " + maxPrecision + " digits");
+        copy((slot + i) * width, numbers, (source.from() + i) * srcWidth, srcWidth);
+        if (!fits(numbers, (source.from() + i) * srcWidth, srcWidth)) {
+          throw cell.atSourceRow(source.number(i))
+              .invalid("a decimal of more than " + maxPrecision + " digits");
         }
         values++;
         this.scale = scale;
@@ -84,14 +86,14 @@ final class DecimalStore extends FixedStore {
     }
   }
 
-  private void copy(int at, ByteBuffer numbers, int from, int wide) {
-    if (wide == 4) {
+  private void copy(int at, ByteBuffer numbers, int from, int srcWidth) {
+    if (srcWidth == 4) {
       int low = numbers.getInt(from);
       LittleEndian.putLong(data, at, low);
       extend(at + 8, at + width, low);
       return;
     }
-    int common = Math.min(wide, width);
+    int common = Math.min(srcWidth, width);
     long limb = 0;
     for (int i = 0; i < common; i += 8) {
       limb = numbers.getLong(from + i);
@@ -101,26 +103,26 @@ final class DecimalStore extends FixedStore {
   }
 
   /** Whether a source number fits the type's precision. */
-  private boolean fits(ByteBuffer numbers, int from, int wide) {
-    if (wide == 4) {
+  private boolean fits(ByteBuffer numbers, int from, int srcWidth) {
+    if (srcWidth == 4) {
       return true;
     }
     // Fast path: the highest limb decides, unless it is within one unit of the bound.
     int top = width - 8;
-    if (wide <= top) {
+    if (srcWidth <= top) {
       return true;
     }
     boolean extended = true;
     long highest = numbers.getLong(from + top);
-    for (int i = width; i < wide; i += 8) {
+    for (int i = width; i < srcWidth; i += 8) {
       extended &= numbers.getLong(from + i) == highest >> 63;
     }
     if (extended && highest < topOfBound && highest > -topOfBound) {
       return true;
     }
-    byte[] number = new byte[wide];
-    for (int i = 0; i < wide; i++) {
-      number[i] = numbers.get(from + wide - 1 - i);
+    byte[] number = new byte[srcWidth];
+    for (int i = 0; i < srcWidth; i++) {
+      number[i] = numbers.get(from + srcWidth - 1 - i);
     }
     return new BigInteger(number).abs().compareTo(bound) < 0;
   }
@@ -131,48 +133,48 @@ final class DecimalStore extends FixedStore {
     }
   }
 
-  private BigInteger rescale(BigDecimal value, int target, CellLocation place) {
+  private BigInteger rescale(BigDecimal value, int target, CellLocation cell) {
     if (value.signum() == 0) {
       return BigInteger.ZERO;
     }
     // Check both before setScale, which would expand a huge exponent into digits.
     if ((long) value.precision() - value.scale() > maxPrecision - target) {
-      throw place.invalid(
+      throw cell.invalid(
           ("a decimal of precision %s and scale %s needs more than the %s digits of the type"
                   + " at the column's scale %s")
               .formatted(value.precision(), value.scale(), maxPrecision, target));
     }
     if ((long) value.scale() - target >= value.precision()) {
-      throw lost(value, target, place);
+      throw losesDigits(value, target, cell);
     }
     try {
       return value.setScale(target, RoundingMode.UNNECESSARY).unscaledValue();
     } catch (ArithmeticException e) {
-      throw lost(value, target, place);
+      throw losesDigits(value, target, cell);
     }
   }
 
-  private RuntimeException lost(BigDecimal value, int target, CellLocation place) {
-    return place.invalid(
-        ("a decimal of scale %s would lose digits at the column's scale %s%s; give all values"
-                + " of the column one scale")
+  private RuntimeException losesDigits(BigDecimal value, int target, CellLocation cell) {
+    return cell.invalid(
+        ("a decimal of scale %s would lose digits at the column's scale %s%s; use the same scale"
+                + " for all values of the column")
             .formatted(
                 value.scale(),
                 target,
-                values > 0 ? ", which the first value since the last flush fixed" : ""));
+                values > 0 ? ", set by the first value since the last flush" : ""));
   }
 
   @Override
   void drop(int slot) {
     values--;
-    if (values == 0 && !kept) {
+    if (values == 0 && !hadValues) {
       scale = UNKNOWN;
     }
   }
 
   @Override
   void clear() {
-    kept |= values > 0;
+    hadValues |= values > 0;
     values = 0;
   }
 

@@ -2,14 +2,10 @@ package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.LittleEndian;
 
 /** Values of 1, 2, 4, 8, 16 or 32 bytes, stored in wire format. */
 class FixedStore extends ColumnStore {
-  private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
-
   final int width;
   private final boolean zeroForNull;
   byte[] data;
@@ -21,38 +17,29 @@ class FixedStore extends ColumnStore {
   }
 
   /** Ensures capacity for a slot and returns its offset. */
-  final int room(int slot) {
+  final int reserve(int slot) {
     int at = slot * width;
     if (data.length - at < width) {
-      grow((slot + 1L) * width);
+      data = WireBuffer.grow(data, (slot + 1L) * width, "column");
     }
     return at;
   }
 
   /** Ensures capacity for this many slots in total. */
-  final void roomFor(long slots) {
+  final void ensureSlots(long slots) {
     if (slots * width > data.length) {
-      grow(slots * width);
+      data = WireBuffer.grow(data, slots * width, "column");
     }
   }
 
   /** Fills slots from a buffer with the same layout. */
   final void put(int slot, ByteBuffer values, int from, int slots) {
-    roomFor(slot + (long) slots);
+    ensureSlots(slot + (long) slots);
     values.get(Math.multiplyExact(from, width), data, slot * width, slots * width);
   }
 
-  private void grow(long bytes) {
-    if (bytes > MAX_BYTES) {
-      throw new SfException(
-          ErrorCode.LIMIT_EXCEEDED,
-          "a column of " + bytes + " bytes cannot be held; publish the block earlier");
-    }
-    data = Arrays.copyOf(data, (int) Math.min(MAX_BYTES, Math.max(bytes, data.length * 2L)));
-  }
-
   final void putInteger(int slot, long value) {
-    int at = room(slot);
+    int at = reserve(slot);
     switch (width) {
       case 8 -> LittleEndian.putLong(data, at, value);
       case 4 -> LittleEndian.putInt(data, at, (int) value);
@@ -62,13 +49,13 @@ class FixedStore extends ColumnStore {
   }
 
   final void put(int slot, long low, long high) {
-    int at = room(slot);
+    int at = reserve(slot);
     LittleEndian.putLong(data, at, low);
     LittleEndian.putLong(data, at + 8, high);
   }
 
   final void put(int slot, long l0, long l1, long l2, long l3) {
-    int at = room(slot);
+    int at = reserve(slot);
     LittleEndian.putLong(data, at, l0);
     LittleEndian.putLong(data, at + 8, l1);
     LittleEndian.putLong(data, at + 16, l2);
@@ -82,7 +69,7 @@ class FixedStore extends ColumnStore {
 
   @Override
   void skip(int from, int to) {
-    roomFor(to);
+    ensureSlots(to);
     if (zeroForNull) {
       Arrays.fill(data, from * width, to * width, (byte) 0);
     }

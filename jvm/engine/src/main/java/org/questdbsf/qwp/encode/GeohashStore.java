@@ -12,7 +12,7 @@ final class GeohashStore extends FixedStore {
   private static final int NONE = Integer.MAX_VALUE;
 
   private int precision;
-  private boolean kept;
+  private boolean hadValues;
   private int values;
   private int firstOfOnes = NONE; // slot of the first all-ones geohash
 
@@ -20,16 +20,16 @@ final class GeohashStore extends FixedStore {
     super(8, false);
   }
 
-  void put(int slot, long bits, int precisionBits, CellLocation place) {
+  void put(int slot, long bits, int precisionBits, CellLocation cell) {
     if (precisionBits < 1 || precisionBits > QwpLimits.MAX_GEOHASH_BITS) {
-      throw place.invalid("a geohash has 1 to 60 bits, not " + precisionBits);
+      throw cell.invalid("a geohash must have 1 to 60 bits, not " + precisionBits);
     }
     if (bits >>> precisionBits != 0) {
-      throw place.invalid(
+      throw cell.invalid(
           "geohash 0x" + Long.toHexString(bits) + " has more than " + precisionBits + " bits");
     }
     if (precision != 0 && precision != precisionBits) {
-      throw place.invalid(
+      throw cell.invalid(
           "a geohash of " + precisionBits + " bits, but the column has " + precision);
     }
     putInteger(slot, bits);
@@ -44,14 +44,14 @@ final class GeohashStore extends FixedStore {
   void drop(int slot) {
     values--;
     firstOfOnes = firstOfOnes == slot ? NONE : firstOfOnes;
-    if (values == 0 && !kept) {
+    if (values == 0 && !hadValues) {
       precision = 0;
     }
   }
 
   @Override
   void clear() {
-    kept |= values > 0;
+    hadValues |= values > 0;
     values = 0;
     firstOfOnes = NONE;
   }

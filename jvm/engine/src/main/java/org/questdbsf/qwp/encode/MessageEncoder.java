@@ -23,7 +23,7 @@ public final class MessageEncoder {
 
   /** Creates an encoder with a small initial buffer. */
   public MessageEncoder() {
-    out = new WireBuffer();
+    this(16 * 1024);
   }
 
   /**
@@ -108,7 +108,7 @@ public final class MessageEncoder {
     if (tables > QwpLimits.MAX_TABLES) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          tables + " tables in one message; at most " + QwpLimits.MAX_TABLES);
+          tables + " tables in one message; the limit is " + QwpLimits.MAX_TABLES);
     }
     byte[] header = out.array();
     LittleEndian.putInt(header, 0, MessageHeader.MAGIC);

@@ -21,9 +21,9 @@ public final class RowSize {
     int written = 0;
     for (int i = 0; i < block.columnCount(); i++) {
       ColumnBuffer column = block.columnAt(i);
-      if (!column.rows().omittedAlone(row)) {
-        int name = column.nameUtf8().length;
-        bytes += Varint.size(name) + name + 1 + column.rows().bytesAlone(row, own);
+      if (!column.rows.omittedAlone(row)) {
+        int name = column.nameUtf8.length;
+        bytes += Varint.size(name) + name + 1 + column.rows.bytesAlone(row, own);
         written++;
       }
     }
@@ -37,7 +37,7 @@ public final class RowSize {
     long most = -1;
     for (int i = 0; i < block.columnCount(); i++) {
       ColumnBuffer column = block.columnAt(i);
-      long bytes = column.rows().valueBytes(row, block.dictionary());
+      long bytes = column.rows.valueBytes(row, block.dictionary());
       if (bytes > most) {
         most = bytes;
         largest = column;

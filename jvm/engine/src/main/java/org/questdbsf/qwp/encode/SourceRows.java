@@ -6,25 +6,16 @@ import java.nio.ByteOrder;
 /**
  * A run of rows in the caller's columnar memory: start, length and nulls. Uses Arrow's validity
  * bitmap: one bit per row, lowest bit first, set if the row has a value.
+ *
+ * @param validity the bitmap, or null if every row has a value
+ * @param from index of the first row in the bitmap, and in the buffers of values
+ * @param rows number of rows
+ * @param firstNumber the first row's number in error messages
  */
-public final class SourceRows {
-  private final ByteBuffer validity;
-  private final int from;
-  private final int rows;
-  private final long number;
-
-  /**
-   * @param validity the bitmap, or null if every row has a value
-   * @param from index of the first row in the bitmap, and in the buffers of values
-   * @param rows number of rows
-   * @param number the first row's number in error messages
-   * @throws IndexOutOfBoundsException if the bitmap is too short
-   */
-  public SourceRows(ByteBuffer validity, int from, int rows, long number) {
-    this.validity = validity == null ? null : littleEndian(validity);
-    this.from = from;
-    this.rows = rows;
-    this.number = number;
+public record SourceRows(ByteBuffer validity, int from, int rows, long firstNumber) {
+  /** Throws IndexOutOfBoundsException if the bitmap is too short. */
+  public SourceRows {
+    validity = validity == null ? null : littleEndian(validity);
     if (from < 0 || rows < 0) {
       throw new IndexOutOfBoundsException(rows + " rows from " + from);
     }
@@ -41,32 +32,17 @@ public final class SourceRows {
 
   /** Returns the rows [at, at + count), relative to the first row. */
   public SourceRows part(int at, int count) {
-    return new SourceRows(validity, from + at, count, number + at);
+    return new SourceRows(validity, from + at, count, firstNumber + at);
   }
 
   /** Returns a run with the same length and row numbers, for another column's buffers. */
   public SourceRows of(ByteBuffer otherValidity, int otherFrom) {
-    return new SourceRows(otherValidity, otherFrom, rows, number);
-  }
-
-  /** Index of the first row in the buffers of values. */
-  int from() {
-    return from;
-  }
-
-  /** The number of rows. */
-  public int rows() {
-    return rows;
-  }
-
-  /** The first row's number in error messages. */
-  public long firstNumber() {
-    return number;
+    return new SourceRows(otherValidity, otherFrom, rows, firstNumber);
   }
 
   /** A row's number in error messages. */
   long number(int row) {
-    return number + row;
+    return firstNumber + row;
   }
 
   /** The first null row, or −1. */

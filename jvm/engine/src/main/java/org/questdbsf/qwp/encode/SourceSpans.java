@@ -39,7 +39,7 @@ public final class SourceSpans {
    * Returns each row's start offset followed by the last row's end offset, in elements. The array
    * is valid until the next call.
    */
-  int[] starts(SourceRows rows, CellLocation place) {
+  int[] starts(SourceRows rows, CellLocation cell) {
     int count = rows.rows() + 1;
     if (starts.length < count) {
       starts = new int[count];
@@ -63,11 +63,11 @@ public final class SourceSpans {
         }
       }
     }
-    check(rows, place);
+    check(rows, cell);
     return starts;
   }
 
-  private void check(SourceRows rows, CellLocation place) {
+  private void check(SourceRows rows, CellLocation cell) {
     int last = rows.rows();
     // Combine the sign bits of all offsets and differences: the JIT optimizes a branch-free loop.
     int signs = starts[0];
@@ -79,9 +79,8 @@ public final class SourceSpans {
         if (starts[i] < 0
             || starts[i + 1] < starts[i]
             || starts[i + 1] > data.limit() / elementBytes) {
-          place.atSourceRow(rows.number(i));
-          throw place.invalid(
-              "its offsets lie outside of the column's data; the source is damaged");
+          throw cell.atSourceRow(rows.number(i))
+              .invalid("its offsets are outside the column's data; the source is damaged");
         }
       }
     }

@@ -37,7 +37,7 @@ public final class SourceSymbols {
   }
 
   /** Returns the symbol id for the source row at {@code at}. */
-  int id(int at, SymbolDictionary dictionary, CellLocation place) {
+  int id(int at, SymbolDictionary dictionary, CellLocation cell) {
     long index =
         switch (width) {
           case 1 -> indexes.get(at) & 0xFF;
@@ -46,20 +46,21 @@ public final class SourceSymbols {
           default -> indexes.getLong(at << 3);
         };
     if (index < 0 || index >= ids.length) {
-      throw place.invalid("index " + index + " of a dictionary of " + ids.length + " entries");
+      throw cell.invalid(
+          "index " + index + " is outside a dictionary of " + ids.length + " entries");
     }
     if (dictionary != known) {
       Arrays.fill(ids, UNKNOWN);
       known = dictionary;
     }
     int id = ids[(int) index];
-    return id == UNKNOWN ? look((int) index, dictionary, place) : id;
+    return id == UNKNOWN ? resolve((int) index, dictionary, cell) : id;
   }
 
-  private int look(int index, SymbolDictionary dictionary, CellLocation place) {
-    int[] starts = texts.starts(entries.part(index, 1), place);
+  private int resolve(int index, SymbolDictionary dictionary, CellLocation cell) {
+    int[] starts = texts.starts(entries.part(index, 1), cell);
     int length = starts[1] - starts[0];
-    int id = dictionary.idOf(texts.bytes(starts[0], starts[1]), 0, length, place);
+    int id = dictionary.idOf(texts.bytes(starts[0], starts[1]), 0, length, cell);
     ids[index] = id;
     return id;
   }

@@ -2,32 +2,28 @@ package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.Utf8;
 
 /** Stores text and binary values as concatenated bytes and end offsets. A null has no bytes. */
 class SpanStore extends ColumnStore {
-  private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
-
   byte[] data = new byte[1024];
   private int[] ends = new int[64];
   private int used;
 
   /** Fills a slot and returns the text's length in bytes. */
-  int put(int slot, CharSequence text, CellLocation place) {
-    int at = room(Utf8.maxBytes(text));
+  int put(int slot, CharSequence text, CellLocation cell) {
+    int at = reserve(Utf8.maxBytes(text));
     int end = Utf8.encode(text, data, at);
     if (end < 0) {
-      throw place.invalid("the text has half of a surrogate pair at character " + (-1 - end));
+      throw cell.invalid("the text has half of a surrogate pair at character " + (-1 - end));
     }
     end(slot, end);
     return end - at;
   }
 
   void put(int slot, byte[] bytes, int off, int len) {
-    int at = room(len);
+    int at = reserve(len);
     System.arraycopy(bytes, off, data, at, len);
     end(slot, at + len);
   }
@@ -40,11 +36,9 @@ class SpanStore extends ColumnStore {
    */
   int put(int slot, ByteBuffer from, int[] starts, int slots) {
     int first = starts[0];
-    int at = room(starts[slots] - first);
+    int at = reserve(starts[slots] - first);
     from.get(first, data, at, starts[slots] - first);
-    if (slot + slots > ends.length) {
-      ends = Arrays.copyOf(ends, Math.max(slot + slots, ends.length * 2));
-    }
+    ensureSlots(slot + slots);
     int shift = at - first;
     for (int i = 0; i < slots; i++) {
       ends[slot + i] = starts[i + 1] + shift;
@@ -54,26 +48,25 @@ class SpanStore extends ColumnStore {
   }
 
   /** Ensures capacity for the next value and returns its offset. */
-  final int room(long bytes) {
+  final int reserve(long bytes) {
     long end = used + bytes;
     if (end > data.length) {
-      if (end > MAX_BYTES) {
-        throw new SfException(
-            ErrorCode.LIMIT_EXCEEDED,
-            "a column of " + end + " bytes cannot be held; publish the block earlier");
-      }
-      data = Arrays.copyOf(data, (int) Math.min(MAX_BYTES, Math.max(end, data.length * 2L)));
+      data = WireBuffer.grow(data, end, "column");
     }
     return used;
   }
 
   /** Records the end offset of the value just written. */
   final void end(int slot, int end) {
-    if (slot == ends.length) {
-      ends = Arrays.copyOf(ends, ends.length * 2);
-    }
+    ensureSlots(slot + 1);
     ends[slot] = end;
     used = end;
+  }
+
+  private void ensureSlots(int slots) {
+    if (slots > ends.length) {
+      ends = Arrays.copyOf(ends, Math.max(slots, ends.length * 2));
+    }
   }
 
   private int start(int slot) {
@@ -87,9 +80,7 @@ class SpanStore extends ColumnStore {
 
   @Override
   void skip(int from, int to) {
-    if (to > ends.length) {
-      ends = Arrays.copyOf(ends, Math.max(to, ends.length * 2));
-    }
+    ensureSlots(to);
     Arrays.fill(ends, from, to, used);
   }
 

@@ -65,11 +65,11 @@ public final class SymbolDictionary {
     return idOf(text, null);
   }
 
-  int idOf(CharSequence text, CellLocation place) {
+  int idOf(CharSequence text, CellLocation cell) {
     long most = Utf8.maxBytes(text);
     if (most > scratch.length) {
       if (text.length() > QwpLimits.MAX_SYMBOL_BYTES) {
-        throw tooLong(text.length(), place);
+        throw tooLong(text.length(), cell);
       }
       scratch = new byte[(int) Math.max(most, scratch.length * 2L)];
     }
@@ -78,12 +78,12 @@ public final class SymbolDictionary {
       throw refused(
           ErrorCode.VALUE_INVALID,
           "the symbol has half of a surrogate pair at character " + (-1 - len),
-          place);
+          cell);
     }
-    return idOf(scratch, 0, len, place);
+    return idOf(scratch, 0, len, cell);
   }
 
-  int idOf(byte[] utf8, int off, int len, CellLocation place) {
+  int idOf(byte[] utf8, int off, int len, CellLocation cell) {
     int hash = hash(utf8, off, len);
     int mask = slots.length - 1;
     Texts known = texts;
@@ -97,28 +97,28 @@ public final class SymbolDictionary {
         }
       }
     }
-    add(utf8, off, len, hash, place);
+    add(utf8, off, len, hash, cell);
     return size - 1;
   }
 
-  private void add(byte[] utf8, int off, int len, int hash, CellLocation place) {
+  private void add(byte[] utf8, int off, int len, int hash, CellLocation cell) {
     if (len > QwpLimits.MAX_SYMBOL_BYTES) {
-      throw tooLong(len, place);
+      throw tooLong(len, cell);
     }
     int bad = Utf8.invalidAt(utf8, off, len);
     if (bad != Utf8.VALID) {
       throw refused(
-          ErrorCode.VALUE_INVALID, "the symbol is not UTF-8 at byte " + (bad - off), place);
+          ErrorCode.VALUE_INVALID, "the symbol is not UTF-8 at byte " + (bad - off), cell);
     }
     int start = texts.starts[size];
     int bytes = Varint.size(len) + len;
     if (size >= maxSymbols || start + bytes > QwpLimits.MAX_DICTIONARY_BYTES) {
       throw refused(
           ErrorCode.SYMBOLS_EXHAUSTED,
-          ("the symbol dictionary is full with %s texts of %s bytes; use VARCHAR for columns"
-                  + " of many distinct texts")
+          ("the symbol dictionary is full (%s symbols, %s bytes); use VARCHAR for columns with many"
+                  + " distinct values")
               .formatted(size, start),
-          place);
+          cell);
     }
     grow(start + bytes);
     Texts target = texts;
@@ -256,15 +256,15 @@ public final class SymbolDictionary {
     return m ^ m >>> 32;
   }
 
-  private static SfException tooLong(int bytes, CellLocation place) {
+  private static SfException tooLong(int bytes, CellLocation cell) {
     return refused(
         ErrorCode.VALUE_INVALID,
-        "a symbol of %s bytes; at most %s, use VARCHAR for long texts"
+        "a symbol of %s bytes exceeds the limit of %s; use VARCHAR for long values"
             .formatted(bytes, QwpLimits.MAX_SYMBOL_BYTES),
-        place);
+        cell);
   }
 
-  private static SfException refused(ErrorCode code, String fault, CellLocation place) {
-    return place == null ? new SfException(code, fault) : place.error(code, fault);
+  private static SfException refused(ErrorCode code, String fault, CellLocation cell) {
+    return cell == null ? new SfException(code, fault) : cell.error(code, fault);
   }
 }

@@ -26,8 +26,8 @@ final class SymbolStore extends FixedStore {
    *
    * @param ids gives the id of a row that is not null
    */
-  void put(int slot, SourceRows source, IntUnaryOperator ids, CellLocation place) {
-    roomFor(slot + (long) source.rows());
+  void put(int slot, SourceRows source, IntUnaryOperator ids, CellLocation cell) {
+    ensureSlots(slot + (long) source.rows());
     long sum = bytes;
     int most = highest;
     for (int row = 0; row < source.rows(); row += 64) {
@@ -35,7 +35,7 @@ final class SymbolStore extends FixedStore {
       long nulls = source.nulls(row);
       for (int i = row; i < end; i++, nulls >>>= 1) {
         if ((nulls & 1) == 0) {
-          place.atSourceRow(source.number(i));
+          cell.atSourceRow(source.number(i));
           int id = ids.applyAsInt(i);
           LittleEndian.putInt(data, slot + i << 2, id);
           sum += size(id);
@@ -127,6 +127,6 @@ final class SymbolStore extends FixedStore {
       }
       slot = nulls.next(false, end, to);
     }
-    out.cut(at);
+    out.truncate(at);
   }
 }

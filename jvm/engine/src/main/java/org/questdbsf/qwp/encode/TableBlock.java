@@ -37,7 +37,7 @@ public final class TableBlock {
   private final int maxNameBytes;
   private final List<ColumnBuffer> columns = new ArrayList<>();
   private final Map<String, ColumnBuffer> bySpelling = new HashMap<>();
-  private final Map<String, ColumnBuffer> byFold = new HashMap<>();
+  private final Map<String, ColumnBuffer> byFoldedName = new HashMap<>();
   private SymbolDictionary dictionary;
   private ColumnBuffer designated;
   private int rows;
@@ -46,9 +46,9 @@ public final class TableBlock {
   private boolean designatedEnded;
   private int published;
   private int columnsChanged;
-  private int columnsNoted; // column count plus changes at the last noteColumns()
+  private int columnsAnnounced; // column count plus changes at the last noteColumns()
   private long columnBytes; // size of a row with names, without variable-length values
-  private long grown; // size of the current row's variable-length values
+  private long variableBytes; // size of the current row's variable-length values
 
   /**
    * @param table name of the table
@@ -96,7 +96,7 @@ public final class TableBlock {
       if (column == null) {
         column = add(name, type);
       }
-      expected = column.ordinal() + 1;
+      expected = column.ordinal + 1;
     }
     return ofType(column, type);
   }
@@ -133,12 +133,12 @@ public final class TableBlock {
 
   /** Whether a column was added or its kind of values changed since {@link #noteColumns}. Cheap. */
   public boolean hasNewColumns() {
-    return columnCount() + columnsChanged != columnsNoted;
+    return columnCount() + columnsChanged != columnsAnnounced;
   }
 
   /** Marks the columns as announced. Call it between rows. */
   public void noteColumns() {
-    columnsNoted = columnCount() + columnsChanged;
+    columnsAnnounced = columnCount() + columnsChanged;
   }
 
   /** Records that a column's values require a new check (1), or no longer do (-1). */
@@ -148,15 +148,15 @@ public final class TableBlock {
 
   private ColumnBuffer find(String name) {
     ColumnBuffer column = bySpelling.get(name);
-    return column != null ? column : byFold.get(Names.fold(name));
+    return column != null ? column : byFoldedName.get(Names.fold(name));
   }
 
   private ColumnBuffer add(String name, QwpType type) {
     if (type == QwpType.LONG_ARRAY) {
       throw new SfException(
           ErrorCode.TYPE_UNSUPPORTED,
-          ("table '%s', column '%s': QuestDB keeps arrays of doubles only, and reads the bits"
-                  + " of longs as doubles; write them as DOUBLE_ARRAY, or as texts")
+          ("table '%s', column '%s': QuestDB stores arrays of doubles only, and would misread longs"
+                  + " as doubles; write them as DOUBLE_ARRAY or as text")
               .formatted(table, name));
     }
     byte[] utf8 = Names.column(table, name, maxNameBytes);
@@ -166,33 +166,33 @@ public final class TableBlock {
     columns.add(column);
     columnBytes += rowBytes(column);
     bySpelling.put(name, column);
-    byFold.put(Names.fold(name), column);
+    byFoldedName.put(Names.fold(name), column);
     return column;
   }
 
   private void checkColumnLimit() {
-    if (columns.size() + (designated == null ? 0 : 1) >= QwpLimits.MAX_COLUMNS) {
+    if (columnCount() >= QwpLimits.MAX_COLUMNS) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "table '" + table + "' would get more than " + QwpLimits.MAX_COLUMNS + " columns");
+          "table '" + table + "' would have more than " + QwpLimits.MAX_COLUMNS + " columns");
     }
   }
 
   private static ColumnBuffer ofType(ColumnBuffer column, QwpType type) {
     if (column.type() != type) {
-      throw column.place().error(ErrorCode.TYPE_CONFLICT, "was asked for as " + type);
+      throw column.cell.error(ErrorCode.TYPE_CONFLICT, "was requested as " + type);
     }
     return column;
   }
 
   /** Upper bound on a column's bytes for one row, excluding a variable-length value. */
   private static long rowBytes(ColumnBuffer column) {
-    return COLUMN_OVERHEAD + column.nameUtf8().length + Math.max(8, column.type().width());
+    return COLUMN_OVERHEAD + column.nameUtf8.length + Math.max(8, column.type().width());
   }
 
   /** Adds the size of a variable-length value to the current row's estimate. */
-  void grewBy(long bytes) {
-    grown += bytes;
+  void addRowBytes(long bytes) {
+    variableBytes += bytes;
   }
 
   /**
@@ -201,7 +201,7 @@ public final class TableBlock {
    * refusing a row.
    */
   public long rowBytes() {
-    return MessageHeader.SIZE + MESSAGE_OVERHEAD + tableUtf8.length + columnBytes + grown;
+    return MessageHeader.SIZE + MESSAGE_OVERHEAD + tableUtf8.length + columnBytes + variableBytes;
   }
 
   /**
@@ -209,18 +209,33 @@ public final class TableBlock {
    * use the lowest ids.
    */
   public void moveTo(SymbolDictionary fresh) {
-    if (fresh != dictionary) {
-      new NewIds(dictionary, fresh).give(columns, published, rows);
-      dictionary = fresh;
+    if (fresh == dictionary) {
+      return;
     }
+    List<ColumnRows> symbols =
+        columns.stream().filter(c -> c.type() == QwpType.SYMBOL).map(c -> c.rows).toList();
+    symbols.forEach(ColumnRows::resetIds);
+    int[] newIds = null; // new id + 1, indexed by old id; an empty block allocates no array
+    for (int row = published; row <= rows; row++) { // includes the current row
+      for (int i = 0; i < symbols.size(); i++) {
+        if (symbols.get(i).hasValue(row)) {
+          SymbolStore store = (SymbolStore) symbols.get(i).store();
+          int id = store.id(row);
+          newIds = newIds == null ? new int[dictionary.size()] : newIds;
+          if (newIds[id] == 0) {
+            newIds[id] = fresh.idOf(dictionary, id) + 1;
+          }
+          store.put(row, newIds[id] - 1);
+        }
+      }
+    }
+    dictionary = fresh;
   }
 
   /** Ends the current row; columns that got no value become null. */
   public void endRow() {
-    rows = Math.incrementExact(rows);
-    expected = 0;
-    grown = 0;
-    settleColumns();
+    endRows(1);
+    variableBytes = 0;
   }
 
   /**
@@ -229,10 +244,6 @@ public final class TableBlock {
   public void endRows(int count) {
     rows = Math.addExact(rows, count);
     expected = 0;
-    settleColumns();
-  }
-
-  private void settleColumns() {
     columnsEnded = columns.size();
     designatedEnded = designated != null;
   }
@@ -243,7 +254,7 @@ public final class TableBlock {
       columnAt(i).cancel();
     }
     expected = 0;
-    grown = 0;
+    variableBytes = 0;
   }
 
   /**
@@ -254,13 +265,13 @@ public final class TableBlock {
     cancelRow();
     while (columns.size() > columnsEnded) {
       ColumnBuffer column = columns.remove(columns.size() - 1);
-      column.rows().forget();
+      column.rows.detach();
       columnBytes -= rowBytes(column);
       bySpelling.remove(column.name());
-      byFold.remove(Names.fold(column.name()));
+      byFoldedName.remove(Names.fold(column.name()));
     }
     if (designated != null && !designatedEnded) {
-      designated.rows().forget();
+      designated.rows.detach();
       columnBytes -= rowBytes(designated);
       designated = null;
     }
@@ -282,9 +293,9 @@ public final class TableBlock {
     int written = 0;
     for (int i = 0; i < columnCount(); i++) {
       ColumnBuffer column = columnAt(i);
-      if (!column.rows().omitted(fromRow, toRow)) {
-        int name = column.nameUtf8().length;
-        bytes += Varint.size(name) + name + 1 + column.rows().bytes(fromRow, toRow);
+      if (!column.rows.omitted(fromRow, toRow)) {
+        int name = column.nameUtf8.length;
+        bytes += Varint.size(name) + name + 1 + column.rows.bytes(fromRow, toRow);
         written++;
       }
     }
@@ -303,7 +314,7 @@ public final class TableBlock {
     Objects.checkFromToIndex(fromRow, toRow, rows);
     int limit = 0;
     for (int i = 0; i < columns.size(); i++) {
-      limit = Math.max(limit, columns.get(i).rows().symbolLimit(fromRow, toRow));
+      limit = Math.max(limit, columns.get(i).rows.symbolLimit(fromRow, toRow));
     }
     return limit;
   }
@@ -331,7 +342,7 @@ public final class TableBlock {
     rows = 0;
     published = 0;
     expected = 0;
-    grown = 0;
+    variableBytes = 0;
   }
 
   /** Writes the table block of the rows [from, to). */
@@ -340,25 +351,25 @@ public final class TableBlock {
     if (to - from > QwpLimits.MAX_FRAME_ROWS) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "%s rows of table '%s' in one message; at most %s"
+          "%s rows of table '%s' in one message; the limit is %s"
               .formatted(to - from, table, QwpLimits.MAX_FRAME_ROWS));
     }
     out.putString(tableUtf8);
     out.putVarint(to - from);
     int written = 0;
     for (int i = 0; i < columnCount(); i++) {
-      written += columnAt(i).rows().omitted(from, to) ? 0 : 1;
+      written += columnAt(i).rows.omitted(from, to) ? 0 : 1;
     }
     out.putVarint(written);
     for (int i = 0; i < columnCount(); i++) {
       ColumnBuffer column = columnAt(i);
-      if (!column.rows().omitted(from, to)) {
-        out.putString(column.nameUtf8());
+      if (!column.rows.omitted(from, to)) {
+        out.putString(column.nameUtf8);
         out.putByte(column.type().code());
       }
     }
     for (int i = 0; i < columnCount(); i++) {
-      ColumnRows data = columnAt(i).rows();
+      ColumnRows data = columnAt(i).rows;
       if (!data.omitted(from, to)) {
         data.write(out, from, to);
       }

@@ -9,14 +9,8 @@ import org.questdbsf.qwp.Varint;
 final class WireBuffer {
   private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
-  private static final int DEFAULT_BYTES = 16 * 1024;
-
   private byte[] bytes;
   private int length;
-
-  WireBuffer() {
-    this(DEFAULT_BYTES);
-  }
 
   /**
    * @param capacity the initial capacity in bytes
@@ -41,7 +35,7 @@ final class WireBuffer {
   int claim(long count) {
     long end = length + count;
     if (end > bytes.length) {
-      grow(end);
+      bytes = grow(bytes, end, "message");
     }
     int at = length;
     length = (int) end;
@@ -49,17 +43,18 @@ final class WireBuffer {
   }
 
   /** Truncates the buffer at {@code end}, releasing unused claimed bytes. */
-  void cut(int end) {
+  void truncate(int end) {
     length = end;
   }
 
-  private void grow(long end) {
-    if (end > MAX_BYTES) {
+  /** Returns a copy of the array with space for at least {@code needed} bytes. */
+  static byte[] grow(byte[] array, long needed, String what) {
+    if (needed > MAX_BYTES) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "a message of " + end + " bytes cannot be made; publish fewer rows at a time");
+          "a %s of %s bytes is too large; publish fewer rows at a time".formatted(what, needed));
     }
-    bytes = Arrays.copyOf(bytes, (int) Math.min(MAX_BYTES, Math.max(end, bytes.length * 2L)));
+    return Arrays.copyOf(array, (int) Math.min(MAX_BYTES, Math.max(needed, array.length * 2L)));
   }
 
   void putByte(int value) {

@@ -5,9 +5,9 @@
  * one {@link org.questdbsf.qwp.encode.ColumnBuffer} per column. {@code ColumnRows} tracks which
  * rows have a value. A {@code ColumnStore}, with one subclass per family of types, holds one cell
  * per row in wire format, so one copy writes a range without nulls. {@link
- * org.questdbsf.qwp.encode.SymbolDictionary} assigns symbol ids, and {@code NewIds} remaps them
- * when the dictionary changes. {@link org.questdbsf.qwp.encode.MessageEncoder} builds the message;
- * {@link org.questdbsf.qwp.encode.RowSize} measures a one-row message. {@link
+ * org.questdbsf.qwp.encode.SymbolDictionary} assigns symbol ids, and {@code TableBlock.moveTo}
+ * remaps them when the dictionary changes. {@link org.questdbsf.qwp.encode.MessageEncoder} builds
+ * the message; {@link org.questdbsf.qwp.encode.RowSize} measures a one-row message. {@link
  * org.questdbsf.qwp.encode.BulkColumn} fills a column from columnar memory ({@code Source…})
  * instead of value by value, and {@code ReservedValues} checks those values by the rules of a
  * single put.

@@ -55,15 +55,15 @@ final class FlockOwners {
    */
   static Holder find(String locks, long dev, long inode, OptionalLong recordedPid) {
     for (String line : locks.split("\n")) {
-      String[] words = line.trim().split("\\s+");
-      if (words.length < 6 || !words[1].equals("FLOCK") || !words[3].equals("WRITE")) {
+      String[] fields = line.trim().split("\\s+");
+      if (fields.length < 6 || !fields[1].equals("FLOCK") || !fields[3].equals("WRITE")) {
         continue; // also skips waiters, whose second field is an arrow
       }
-      String[] id = words[5].split(":");
+      String[] id = fields[5].split(":");
       if (id.length != 3 || Long.parseLong(id[2]) != inode) {
         continue;
       }
-      long pid = Long.parseLong(words[4]);
+      long pid = Long.parseLong(fields[4]);
       boolean sameDevice =
           Long.parseLong(id[0], 16) == major(dev) && Long.parseLong(id[1], 16) == minor(dev);
       if (sameDevice || (recordedPid.isPresent() && recordedPid.getAsLong() == pid)) {

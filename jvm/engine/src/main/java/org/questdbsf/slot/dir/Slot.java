@@ -1,7 +1,9 @@
 package org.questdbsf.slot.dir;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -9,11 +11,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.slot.files.DiskStorage;
+import org.questdbsf.slot.files.DiskStorage.SegmentFile;
 import org.questdbsf.slot.files.MetadataFile;
-import org.questdbsf.slot.files.SegmentFile;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.RingEnd;
 import org.questdbsf.slot.log.RingSettings;
@@ -42,26 +46,47 @@ public final class Slot implements AutoCloseable {
   private final SlotRecovery recovery;
   private final RecoveryReport report;
   private final AtomicBoolean closed = new AtomicBoolean();
-  private final Object notes = new Object();
-  private volatile boolean inUse;
+  private final Object outageLock = new Object();
+  private volatile boolean active;
   private volatile Map<String, String> outage = Map.of();
 
-  Slot(
+  /** The arguments of {@link #open}. */
+  private record Request(
+      Path sfDir,
       String name,
-      Path directory,
-      DiskIo io,
+      RingSettings settings,
+      SegmentBudget.Share share,
       SegmentKeeper keeper,
-      SlotLock lock,
-      SegmentRing ring,
-      SlotRecovery recovery) {
-    this.name = name;
-    this.directory = directory;
-    this.io = io;
-    this.keeper = keeper;
-    this.lock = lock;
-    this.ring = ring;
-    this.recovery = recovery;
-    this.report = recovery.report();
+      DiskIo io) {}
+
+  private interface DiskWork {
+    void run() throws IOException;
+  }
+
+  /** Locks and reads the slot, on a thread of the keeper. Cleans up if it fails. */
+  private Slot(Request request, BooleanSupplier abandoned) throws IOException {
+    name = request.name();
+    io = request.io();
+    keeper = request.keeper();
+    directory = SlotDirectory.prepare(request.sfDir(), name, io, keeper.context().warnOnce());
+    lock = SlotLock.acquire(directory.getParent(), name, io);
+    List<SegmentFile> segments = List.of();
+    try {
+      recovery = SlotRecovery.inspect(directory, name, io, abandoned);
+      segments = recovery.map();
+      segments.forEach(s -> request.share().adopt(s.capacity()));
+      report = recovery.report();
+      RingSettings settings = request.settings();
+      var storage =
+          new DiskStorage(directory, io, keeper.context().clock(), settings, recovery.files());
+      ring =
+          new SegmentRing(
+              name, storage, request.share(), settings, recovery.contents(segments), keeper);
+    } catch (IOException | RuntimeException | Error e) {
+      segments.forEach(SegmentFile::unmap);
+      lock.close();
+      throw e;
+    }
   }
 
   /**
@@ -86,14 +111,14 @@ public final class Slot implements AutoCloseable {
       SegmentKeeper keeper,
       DiskIo io)
       throws InterruptedException {
-    return new SlotOpener(sfDir, name, settings, share, keeper, io).open(true);
+    return openInBackground(new Request(sfDir, name, settings, share, keeper, io), true);
   }
 
   /**
-   * Like {@link #open}, but lets the caller inspect the frames first. Until {@link #takeIntoUse},
-   * the ring is read-only and {@link #close} leaves every byte unchanged.
+   * Like {@link #open}, but lets the caller inspect the frames first. Until {@link #activate}, the
+   * ring is read-only and {@link #close} leaves every byte unchanged.
    */
-  public static Slot openToLook(
+  public static Slot openReadOnly(
       Path sfDir,
       String name,
       RingSettings settings,
@@ -101,16 +126,46 @@ public final class Slot implements AutoCloseable {
       SegmentKeeper keeper,
       DiskIo io)
       throws InterruptedException {
-    return new SlotOpener(sfDir, name, settings, share, keeper, io).open(false);
+    return openInBackground(new Request(sfDir, name, settings, share, keeper, io), false);
   }
 
-  Slot inUseOrClosed() throws IOException {
+  private static Slot openInBackground(Request request, boolean activate)
+      throws InterruptedException {
+    if (!SlotDirectory.isName(request.name())) {
+      request.share().close();
+      throw SlotDirectory.badName(request.name());
+    }
+    AtomicBoolean abandoned = new AtomicBoolean();
+    Callable<Slot> work =
+        () -> {
+          Slot slot;
+          try {
+            slot = new Slot(request, abandoned::get);
+          } catch (Throwable e) {
+            request.share().close();
+            throw e;
+          }
+          return activate ? slot.activateOrClose() : slot;
+        };
+    CompletableFuture<Slot> opening = request.keeper().submit(work);
     try {
-      takeIntoUseHere();
+      return opening.get();
+    } catch (InterruptedException e) {
+      abandoned.set(true);
+      opening.thenAccept(slot -> slot.submit(slot::doClose));
+      throw e;
+    } catch (ExecutionException e) {
+      throw translate(e.getCause(), "open slot " + request.sfDir().resolve(request.name()));
+    }
+  }
+
+  private Slot activateOrClose() throws IOException {
+    try {
+      doActivate();
       return this;
     } catch (IOException | RuntimeException | Error e) {
       try {
-        closeHere();
+        doClose();
       } catch (IOException suppressed) {
         e.addSuppressed(suppressed);
       }
@@ -123,22 +178,17 @@ public final class Slot implements AutoCloseable {
    *
    * @throws SfException {@link ErrorCode#DISK_FAILED}, {@link ErrorCode#DISK_FULL}
    */
-  public void takeIntoUse() {
-    if (!inUse) {
-      change(
-          "take slot " + directory + " into use",
-          () -> {
-            takeIntoUseHere();
-            return null;
-          });
+  public void activate() {
+    if (!active) {
+      change("activate slot " + directory, this::doActivate);
     }
   }
 
-  private void takeIntoUseHere() throws IOException {
-    lock.sign();
+  private void doActivate() throws IOException {
+    lock.writePid();
     SlotDirectory.mark(directory.getParent(), io);
-    int position = recovery.takeIntoUse();
-    inUse = true;
+    int position = recovery.activate();
+    active = true;
     if (!report.notes().isEmpty()) {
       LOG.warn("slot {}: recovered; {}", directory, String.join("; ", report.notes()));
     }
@@ -199,29 +249,25 @@ public final class Slot implements AutoCloseable {
    */
   public void noteOutage(Map<String, String> entries) {
     outage = entries;
-    keeper
-        .submit(
-            () -> {
-              writeOutage();
-              return null;
-            })
+    submit(this::writeOutage)
         .exceptionally(
             e -> {
-              LOG.warn("slot {}: cannot note an outage: {}", directory, e.toString());
+              LOG.warn("slot {}: cannot record an outage: {}", directory, e.toString());
               return null;
             });
   }
 
   /** Writes the latest entries, so the order of the background calls does not matter. */
   private void writeOutage() throws IOException {
-    synchronized (notes) {
+    synchronized (outageLock) {
       if (closed.get()) {
         return;
       }
       if (outage.isEmpty()) {
         io.delete(directory.resolve(MetadataFile.OUTAGE));
       } else {
-        MetadataFile.note(directory, MetadataFile.OUTAGE, MetadataFile.encode(outage), io);
+        byte[] text = MetadataFile.encode(outage).getBytes(StandardCharsets.UTF_8);
+        io.replace(directory.resolve(MetadataFile.OUTAGE), text, false);
       }
     }
   }
@@ -233,27 +279,21 @@ public final class Slot implements AutoCloseable {
         () -> {
           io.delete(directory.resolve(MetadataFile.FAILED));
           io.forceDirectory(directory);
-          return null;
         });
   }
 
   private void write(String file, String text) {
-    change(
-        "write " + directory.resolve(file),
-        () -> {
-          MetadataFile.write(directory, file, text, io);
-          return null;
-        });
+    change("write " + directory.resolve(file), () -> MetadataFile.write(directory, file, text, io));
   }
 
-  private void change(String what, Callable<Void> work) {
+  private void change(String what, DiskWork work) {
     if (closed.get()) {
       throw new SfException(ErrorCode.SENDER_CLOSED, "slot " + name + " is closed");
     }
     if (!await(work, what)) {
       throw new SfException(
           ErrorCode.DISK_FAILED,
-          "cannot %s: the disk did not answer for %s s"
+          "cannot %s: the disk did not respond for %s s"
               .formatted(what, TimeUnit.NANOSECONDS.toSeconds(CLOSE_WAIT_NANOS)));
     }
   }
@@ -274,26 +314,19 @@ public final class Slot implements AutoCloseable {
     if (closed.getAndSet(true)) {
       return;
     }
-    boolean done =
-        await(
-            () -> {
-              closeHere();
-              return null;
-            },
-            "close slot " + directory);
-    if (!done) {
-      LOG.warn("slot {}: closing takes longer than 30 s and goes on in the background", name);
+    if (!await(this::doClose, "close slot " + directory)) {
+      LOG.warn("slot {}: closing has taken over 30 s and continues in the background", name);
     }
   }
 
-  void closeHere() throws IOException {
+  private void doClose() throws IOException {
     closed.set(true);
     RingEnd end = ring.end();
     try (lock) {
       try {
-        synchronized (notes) {
-          if (inUse) {
-            leave(end);
+        synchronized (outageLock) {
+          if (active) {
+            finishFiles(end);
           }
         }
       } finally {
@@ -303,22 +336,22 @@ public final class Slot implements AutoCloseable {
     }
   }
 
-  private void leave(RingEnd end) throws IOException {
+  private void finishFiles(RingEnd end) throws IOException {
     if (!end.isDrained()) {
       end.keepAll();
       return;
     }
     end.removeAll();
     io.forceDirectory(directory);
-    for (String leftover : SlotRecovery.leftovers()) {
+    for (String leftover : SlotRecovery.LEFTOVERS) {
       io.delete(directory.resolve(leftover));
     }
     io.forceDirectory(directory);
   }
 
   /** Runs disk work on another thread and waits uninterruptibly. Returns false on timeout. */
-  private boolean await(Callable<Void> work, String what) {
-    final CompletableFuture<Void> result = keeper.submit(work);
+  private boolean await(DiskWork work, String what) {
+    final CompletableFuture<Void> result = submit(work);
     final Clock clock = keeper.context().clock();
     final long deadline = clock.nanoTime() + CLOSE_WAIT_NANOS;
     boolean interrupted = false;
@@ -332,7 +365,7 @@ public final class Slot implements AutoCloseable {
         } catch (TimeoutException e) {
           return false;
         } catch (ExecutionException e) {
-          throw SlotOpener.asOurs(e.getCause(), what);
+          throw translate(e.getCause(), what);
         }
       }
     } finally {
@@ -340,5 +373,32 @@ public final class Slot implements AutoCloseable {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  private CompletableFuture<Void> submit(DiskWork work) {
+    return keeper.submit(
+        () -> {
+          work.run();
+          return null;
+        });
+  }
+
+  /** Converts an error from opening, closing or changing a slot to an {@link SfException}. */
+  private static SfException translate(Throwable cause, String what) {
+    if (cause instanceof SfException e) {
+      return e;
+    }
+    if (cause instanceof IOException e) {
+      return SlotDirectory.failed(what, e);
+    }
+    if (cause instanceof LinkageError e) {
+      return new SfException(
+          ErrorCode.SLOT_FILESYSTEM,
+          ("cannot %s: the native library that locks slots could not be loaded (%s); JNA needs a"
+                  + " directory that allows execution (-Djna.tmpdir)")
+              .formatted(what, e),
+          e);
+    }
+    return new SfException(ErrorCode.DISK_FAILED, "cannot " + what + ": " + cause, cause);
   }
 }

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
@@ -44,11 +43,11 @@ public final class SlotDirectory {
   private static final String UNREPLAYABLE = ".unreplayable-";
   static final String MARKER = ".questdb-sf";
   private static final String MARKER_TEXT =
-      "Store-and-forward slots of questdb-sf. Do not share this directory with another client"
-          + " that\n"
-          + "adopts orphaned slots (drain_orphans): it would ignore .target and send the rows to"
-          + " its\n"
-          + "own server.\n";
+      """
+      Store-and-forward slots of questdb-sf. Do not share this directory with another client that
+      adopts orphaned slots (drain_orphans): it would ignore .target and send the rows to its
+      own server.
+      """;
 
   private static final Set<String> NETWORK =
       Set.of(
@@ -111,12 +110,11 @@ public final class SlotDirectory {
       if (!io.exists(sfDir)) {
         return List.of();
       }
-      List<String> names = new ArrayList<>(io.list(sfDir));
-      Collections.sort(names);
+
       List<SlotInfo> slots = new ArrayList<>();
-      for (String name : names) {
+      for (String name : io.list(sfDir).stream().sorted().toList()) {
         if (isName(name) && io.isDirectory(sfDir.resolve(name))) {
-          slots.add(lookOrSay(sfDir, name, io));
+          slots.add(readOrUnreadable(sfDir, name, io));
         }
       }
       return slots;
@@ -131,21 +129,21 @@ public final class SlotDirectory {
       throw badName(name);
     }
     try {
-      return look(sfDir, name, io);
+      return read(sfDir, name, io);
     } catch (IOException e) {
-      throw failed("look at slot " + sfDir.resolve(name), e);
+      throw failed("inspect slot " + sfDir.resolve(name), e);
     }
   }
 
-  private static SlotInfo lookOrSay(Path sfDir, String name, DiskIo io) {
+  private static SlotInfo readOrUnreadable(Path sfDir, String name, DiskIo io) {
     try {
-      return look(sfDir, name, io);
+      return read(sfDir, name, io);
     } catch (IOException e) {
       return SlotInfo.unreadable(name, sfDir.resolve(name), e);
     }
   }
 
-  private static SlotInfo look(Path sfDir, String name, DiskIo io) throws IOException {
+  private static SlotInfo read(Path sfDir, String name, DiskIo io) throws IOException {
     Path directory = sfDir.resolve(name);
     List<String> files = io.exists(directory) ? io.list(directory) : List.of();
     FlockOwners.Holder holder = SlotLock.holder(sfDir, name, io);
@@ -169,7 +167,7 @@ public final class SlotDirectory {
   public static String firstFreeName(Path sfDir, String prefix, int from, DiskIo io) {
     for (int n = from; ; n++) {
       String name = prefix + "-" + n;
-      SlotInfo slot = lookOrSay(sfDir, name, io);
+      SlotInfo slot = readOrUnreadable(sfDir, name, io);
       if (slot.problem().isEmpty() && !slot.locked() && !slot.hasSegments() && !slot.failed()) {
         return name;
       }
@@ -205,8 +203,8 @@ public final class SlotDirectory {
   static SfException badName(String name) {
     return new SfException(
         ErrorCode.CONFIG_INVALID_VALUE,
-        ("'%s' cannot name a slot; use 1 to 200 of A-Z a-z 0-9 _ - and, not in first place, ."
-                + " (sender_id)")
+        ("'%s' is not a valid slot name (sender_id); use 1 to 200 characters from A-Z a-z 0-9 _ - ."
+                + " and do not start with a dot")
             .formatted(name));
   }
 
@@ -220,29 +218,26 @@ public final class SlotDirectory {
     if (System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows")) {
       throw new SfException(
           ErrorCode.SLOT_FILESYSTEM,
-          "sf_dir=" + sfDir + ": slots on disk are not supported on Windows; leave sf_dir out");
+          "sf_dir=" + sfDir + ": slots on disk are not supported on Windows; remove sf_dir");
     }
     Path root = sfDir.toAbsolutePath().normalize();
     Deque<Path> missing = new ArrayDeque<>();
     try {
-      Path there = root;
-      while (!io.exists(there)) {
-        missing.push(there);
-        there = there.getParent();
+      Path ancestor = root;
+      while (!io.exists(ancestor)) {
+        missing.push(ancestor);
+        ancestor = ancestor.getParent();
       }
-      checkFileSystem(root, io.fileSystemType(there), warnOnce);
+      checkFileSystem(root, io.fileSystemType(ancestor), warnOnce);
       while (!missing.isEmpty()) {
-        make(missing.pop(), io);
+        create(missing.pop(), io);
       }
       io.exists(root.resolve(MARKER)); // throws if root is a file
     } catch (IOException e) {
       throw new SfException(
           code(e),
-          "sf_dir="
-              + sfDir
-              + " cannot be used: "
-              + e
-              + "; give a directory that this user may make and write to.",
+          "sf_dir=%s cannot be used: %s; choose a directory that this user can create and write to."
+              .formatted(sfDir, e),
           e);
     }
   }
@@ -256,7 +251,7 @@ public final class SlotDirectory {
     prepare(sfDir, io, warnOnce);
     Path directory = sfDir.toAbsolutePath().normalize().resolve(name);
     if (!io.exists(directory)) {
-      make(directory, io);
+      create(directory, io);
     } else if (!io.isDirectory(directory)) {
       throw new IOException(directory + " is not a directory");
     }
@@ -273,7 +268,7 @@ public final class SlotDirectory {
     }
   }
 
-  static void make(Path directory, DiskIo io) throws IOException {
+  static void create(Path directory, DiskIo io) throws IOException {
     try {
       io.createDirectory(directory);
     } catch (IOException e) {
@@ -291,21 +286,19 @@ public final class SlotDirectory {
     if (NETWORK.contains(t) || fuse) {
       throw new SfException(
           ErrorCode.SLOT_FILESYSTEM,
-          "sf_dir="
-              + root
-              + " is on the network file system '"
-              + type
-              + "', where locks and mapped files cannot be relied on; use a local disk");
+          ("sf_dir=%s is on the network file system '%s', where locks and mapped files are"
+                  + " unreliable; use a local disk")
+              .formatted(root, type));
     }
     if (TEMPORARY.contains(t) && warnOnce.isFirst(SlotDirectory.class, root)) {
       LOG.warn(
-          "sf_dir={} is on '{}', which does not outlive this host or container; rows that wait"
-              + " there are lost with it",
+          "sf_dir={} is on '{}', which does not outlive this host or container; undelivered rows"
+              + " are lost with it",
           root,
           type);
     } else if (root.startsWith(System.getProperty("java.io.tmpdir"))
         && warnOnce.isFirst(SlotDirectory.class, root)) {
-      LOG.warn("sf_dir={} is under the directory for temporary files, which may be emptied", root);
+      LOG.warn("sf_dir={} is under the temporary directory, which may be emptied", root);
     }
   }
 

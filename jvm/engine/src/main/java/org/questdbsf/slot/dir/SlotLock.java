@@ -31,7 +31,7 @@ public final class SlotLock implements AutoCloseable {
   private final Path outerFile;
   private final Path innerFile;
   private final DiskIo io;
-  private final Deque<Path> made = new ArrayDeque<>();
+  private final Deque<Path> created = new ArrayDeque<>();
   private DiskIo.Lock outer;
   private DiskIo.Lock inner;
 
@@ -66,44 +66,44 @@ public final class SlotLock implements AutoCloseable {
   }
 
   private DiskIo.Lock takeOuter(String slot) throws IOException {
-    makeSiblings();
+    createLockDirectory();
     try {
       return take(outerFile, slot);
     } catch (NoSuchFileException e) { // the directory's creator has just removed it
-      makeSiblings();
+      createLockDirectory();
       return take(outerFile, slot);
     }
   }
 
-  private void makeSiblings() throws IOException {
-    Path siblings = outerFile.getParent();
-    if (!io.exists(siblings)) {
-      made.push(siblings);
-      SlotDirectory.make(siblings, io);
+  private void createLockDirectory() throws IOException {
+    Path directory = outerFile.getParent();
+    if (!io.exists(directory)) {
+      created.push(directory);
+      SlotDirectory.create(directory, io);
     }
   }
 
   /** Records this process as the holder in the pid files. */
-  void sign() throws IOException {
+  void writePid() throws IOException {
     byte[] pid = (ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII);
     io.rewrite(pidFile(outerFile), pid);
     io.rewrite(pidFile(innerFile), pid);
-    made.clear();
+    created.clear();
   }
 
   private DiskIo.Lock take(Path file, String slot) throws IOException {
-    boolean there = io.exists(file);
+    boolean existed = io.exists(file);
     DiskIo.Lock lock = io.lock(file);
     if (lock != null) {
-      if (!there) {
-        made.push(file);
+      if (!existed) {
+        created.push(file);
       }
       return lock;
     }
     OptionalLong recorded = recordedPid(file, io);
     FlockOwners.Holder holder = FlockOwners.of(file, recorded);
     OptionalLong pid = holder.pid().isPresent() ? holder.pid() : recorded;
-    String who =
+    String owner =
         pid.isEmpty()
             ? "another process (holder=unknown)"
             : pid.getAsLong() == ProcessHandle.current().pid()
@@ -111,9 +111,9 @@ public final class SlotLock implements AutoCloseable {
                 : "process " + pid.getAsLong() + " (holder=" + pid.getAsLong() + ")";
     throw new SfException(
         ErrorCode.SLOT_LOCKED,
-        ("slot '%s': %s is held by %s; two senders cannot share a slot. Use another sender_id,"
-                + " or end that process")
-            .formatted(slot, file, who));
+        ("slot '%s': %s is held by %s; two senders cannot share a slot. Use another sender_id, or"
+                + " stop that process")
+            .formatted(slot, file, owner));
   }
 
   /** Returns the holder of a slot without trying its locks. */
@@ -150,7 +150,7 @@ public final class SlotLock implements AutoCloseable {
   }
 
   /**
-   * Releases the locks, inner first. If {@link #sign} was never called, first deletes the files
+   * Releases the locks, inner first. If {@link #writePid} was never called, first deletes the files
    * created for the locks. Doing so under the lock keeps other processes from locking a file that
    * is about to be deleted.
    */
@@ -158,17 +158,17 @@ public final class SlotLock implements AutoCloseable {
   public void close() throws IOException {
     try (DiskIo.Lock first = outer;
         DiskIo.Lock second = inner) {
-      while (!made.isEmpty()) {
-        unmake(made.pop());
+      while (!created.isEmpty()) {
+        deleteUnlessShared(created.pop());
       }
     }
   }
 
-  private void unmake(Path path) throws IOException {
+  private void deleteUnlessShared(Path path) throws IOException {
     try {
       io.delete(path);
     } catch (DirectoryNotEmptyException e) {
-      LOG.debug("{} stays: another process has its lock in it", path);
+      LOG.debug("keeping {}: it holds another process's lock file", path);
     }
   }
 }

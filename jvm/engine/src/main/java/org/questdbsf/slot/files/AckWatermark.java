@@ -26,10 +26,10 @@ public final class AckWatermark {
   private final MarkFile file;
 
   /**
-   * @param there whether a valid file already exists
+   * @param exists whether a valid file already exists
    */
-  public AckWatermark(Path directory, DiskIo io, boolean there) {
-    this.file = new MarkFile(directory, FILE, io, there);
+  public AckWatermark(Path directory, DiskIo io, boolean exists) {
+    this.file = new MarkFile(directory, FILE, io, exists);
   }
 
   /**
@@ -37,13 +37,12 @@ public final class AckWatermark {
    * supported. It is not needed, because such a slot has a manifest and is never opened.
    */
   public static OptionalLong read(Path directory, DiskIo io) throws IOException {
-    byte[] bytes = new byte[BYTES];
+    ByteBuffer b = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
     try (DiskIo.Reader reader = io.open(directory.resolve(FILE))) {
-      if (reader.size() != BYTES || reader.read(ByteBuffer.wrap(bytes), 0) != BYTES) {
+      if (reader.size() != BYTES || reader.read(b, 0) != BYTES) {
         return OptionalLong.empty();
       }
     }
-    ByteBuffer b = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     long fsn = b.getLong(FSN_OFFSET);
     return b.getInt(0) == MAGIC && b.getInt(4) == 0 && fsn >= -1
         ? OptionalLong.of(fsn)

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
+import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.Segment;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentStorage;
@@ -15,49 +16,73 @@ public final class DiskStorage implements SegmentStorage {
   private final DiskIo io;
   private final Clock clock;
   private final int segmentBytes;
-  private final AckWatermark watermark;
-  private final SlotWitness witness;
+  private final SlotFiles files;
   private long nextGeneration;
 
   /**
+   * The state of a slot's files after recovery.
+   *
    * @param nextGeneration higher than that of any existing file. Generations are never reused, so a
    *     file that could not be deleted is not written to again
    */
+  public record SlotFiles(AckWatermark watermark, SlotWitness witness, long nextGeneration) {
+    /** Writes the watermark, then the witness. Recovery relies on this order. */
+    public void writeMarks(Marks marks, boolean force) throws IOException {
+      watermark.write(marks.acked(), force);
+      witness.write(marks, force);
+    }
+  }
+
   public DiskStorage(
-      Path directory,
-      DiskIo io,
-      Clock clock,
-      int segmentBytes,
-      AckWatermark watermark,
-      SlotWitness witness,
-      long nextGeneration) {
+      Path directory, DiskIo io, Clock clock, RingSettings settings, SlotFiles files) {
     this.directory = directory;
     this.io = io;
     this.clock = clock;
-    this.segmentBytes = segmentBytes;
-    this.watermark = watermark;
-    this.witness = witness;
-    this.nextGeneration = nextGeneration;
+    this.segmentBytes = (int) settings.segmentBytes();
+    this.files = files;
+    this.nextGeneration = files.nextGeneration();
     io.fence(); // the first call of a native function is slow
   }
 
+  /**
+   * Creates an empty segment file, and deletes it on failure. The header has base FSN 0; other
+   * clients treat such a file as a spare while it has no frames.
+   */
   @Override
   public Segment create() throws IOException {
     Path path = directory.resolve(SegmentFormat.fileName(nextGeneration++));
-    return SegmentFile.create(path, segmentBytes, io, clock);
+    DiskIo.Region region = null;
+    try {
+      io.create(path, segmentBytes);
+      region = io.map(path, segmentBytes);
+      SegmentFile segment = new SegmentFile(path, region, 0);
+      segment.prefault();
+      segment.begin(0, clock);
+      return segment;
+    } catch (IOException | RuntimeException | Error e) {
+      if (region != null) {
+        region.unmap();
+      }
+      try {
+        io.delete(path);
+      } catch (IOException suppressed) {
+        e.addSuppressed(suppressed);
+      }
+      throw e;
+    }
   }
 
   @Override
   public void remove(Segment segment) throws IOException {
     SegmentFile file = (SegmentFile) segment;
     // Delete before unmapping: if the delete fails, the segment can still be read and forced.
-    io.delete(file.path());
+    io.delete(file.path);
     file.unmap();
   }
 
   @Override
   public void force(Segment segment) throws IOException {
-    ((SegmentFile) segment).force();
+    ((SegmentFile) segment).region.force();
   }
 
   @Override
@@ -67,8 +92,7 @@ public final class DiskStorage implements SegmentStorage {
 
   @Override
   public void writeMarks(Marks marks, boolean force) throws IOException {
-    watermark.write(marks.acked(), force);
-    witness.write(marks, force);
+    files.writeMarks(marks, force);
   }
 
   @Override
@@ -84,5 +108,22 @@ public final class DiskStorage implements SegmentStorage {
   @Override
   public long usableBytes() throws IOException {
     return io.usableBytes(directory);
+  }
+
+  /** A segment backed by a fully allocated, mapped file. */
+  public static final class SegmentFile extends Segment {
+    private final Path path;
+    private final DiskIo.Region region;
+
+    public SegmentFile(Path path, DiskIo.Region region, long baseFsn) {
+      super(path.getFileName().toString(), region.bytes(), baseFsn);
+      this.path = path;
+      this.region = region;
+    }
+
+    /** Unmaps the file. The segment must not be read or written afterwards. */
+    public void unmap() {
+      region.unmap();
+    }
   }
 }

@@ -14,18 +14,18 @@ final class MarkFile {
   private final Path file;
   private final DiskIo io;
   private byte[] content; // null if unknown
-  private boolean there;
+  private boolean exists;
   private boolean contentForced;
   private boolean nameForced;
 
   /**
-   * @param there whether a valid file already exists; it is overwritten in place
+   * @param exists whether a valid file already exists; it is overwritten in place
    */
-  MarkFile(Path directory, String name, DiskIo io, boolean there) {
+  MarkFile(Path directory, String name, DiskIo io, boolean exists) {
     this.directory = directory;
     this.file = directory.resolve(name);
     this.io = io;
-    this.there = there;
+    this.exists = exists;
   }
 
   /**
@@ -48,11 +48,11 @@ final class MarkFile {
   private void put(byte[] bytes) throws IOException {
     content = null;
     contentForced = false;
-    if (there) {
+    if (exists) {
       io.write(file, 0, bytes);
     } else {
       io.rewrite(file, bytes);
-      there = true;
+      exists = true;
     }
     content = bytes;
   }

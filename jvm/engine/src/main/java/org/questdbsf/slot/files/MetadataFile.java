@@ -21,29 +21,18 @@ public final class MetadataFile {
   public static final String LAST_ERROR = ".last_error";
   public static final String TARGET = ".target";
   public static final String OUTAGE = ".outage";
-  private static final String TEMPORARY = ".tmp";
   private static final int MAX_BYTES = 1 << 20;
 
   private MetadataFile() {}
 
   public static boolean isTemporary(String name) {
-    return name.startsWith(".") && name.endsWith(TEMPORARY);
+    return name.startsWith(".") && name.endsWith(DiskIo.TEMPORARY_SUFFIX);
   }
 
   /** Replaces a file atomically and durably by renaming a temporary file. */
   public static void write(Path directory, String name, String text, DiskIo io) throws IOException {
-    Path temporary = directory.resolve(name + TEMPORARY);
-    io.rewrite(temporary, text.getBytes(StandardCharsets.UTF_8));
-    io.force(temporary);
-    io.rename(temporary, directory.resolve(name));
+    io.replace(directory.resolve(name), text.getBytes(StandardCharsets.UTF_8), true);
     io.forceDirectory(directory);
-  }
-
-  /** Like {@link #write} without forcing, for a file that need not survive a host crash. */
-  public static void note(Path directory, String name, String text, DiskIo io) throws IOException {
-    Path temporary = directory.resolve(name + TEMPORARY);
-    io.rewrite(temporary, text.getBytes(StandardCharsets.UTF_8));
-    io.rename(temporary, directory.resolve(name));
   }
 
   /** Reads {@code .target}; empty when there is none. */
@@ -60,14 +49,12 @@ public final class MetadataFile {
    */
   public static String encode(Map<String, String> entries) {
     StringBuilder text = new StringBuilder();
-    new TreeMap<>(entries)
-        .forEach(
-            (key, value) -> {
-              if (!key.matches("[A-Za-z0-9_.-]+")) {
-                throw new IllegalArgumentException("not a key of a slot's file: " + key);
-              }
-              text.append(key).append('=').append(escape(value)).append('\n');
-            });
+    for (var entry : new TreeMap<>(entries).entrySet()) {
+      if (!entry.getKey().matches("[A-Za-z0-9_.-]+")) {
+        throw new IllegalArgumentException("invalid metadata key: " + entry.getKey());
+      }
+      text.append(entry.getKey()).append('=').append(escape(entry.getValue())).append('\n');
+    }
     return text.toString();
   }
 

@@ -44,7 +44,7 @@ public final class SlotWitness {
    * @param sameBoot whether the host has stayed up since the write, so that no written frame can
    *     have been lost
    */
-  public record Testimony(Marks marks, boolean sameBoot) {
+  public record Contents(Marks marks, boolean sameBoot) {
     /** Highest FSN known to have been written to a segment. */
     public long written() {
       return Math.max(marks.written(), marks.forced());
@@ -57,7 +57,7 @@ public final class SlotWitness {
   }
 
   /** Reads the file; empty if it is incomplete or invalid. */
-  public static Optional<Testimony> read(Path directory, DiskIo io) throws IOException {
+  public static Optional<Contents> read(Path directory, DiskIo io) throws IOException {
     ByteBuffer b = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
     try (DiskIo.Reader reader = io.open(directory.resolve(FILE))) {
       if (reader.size() != BYTES || reader.read(b, 0) != BYTES) {
@@ -69,7 +69,7 @@ public final class SlotWitness {
     }
     Marks marks = new Marks(b.getLong(8), b.getLong(16), b.getLong(24), b.getLong(32));
     long boot = b.getLong(40);
-    return Optional.of(new Testimony(marks, boot != 0 && boot == io.boot()));
+    return Optional.of(new Contents(marks, boot != 0 && boot == io.boot()));
   }
 
   /** Writes the marks and optionally forces the file and its directory entry. */

@@ -1,8 +1,7 @@
 /**
  * The files of a slot directory and their layouts (docs/slot-format.md): segments ({@code
- * SegmentFile}, {@code DiskStorage}), the ring's progress ({@code AckWatermark} and {@code
- * SlotWitness}, each a {@code MarkFile}), and the notes for operators and adopters ({@code
- * MetadataFile}).
+ * DiskStorage}), the ring's progress ({@code AckWatermark} and {@code SlotWitness}, each a {@code
+ * MarkFile}), and the notes for operators and adopters ({@code MetadataFile}).
  *
  * <p>May depend on: {@code slot.log}, {@code slot.io}, the clock of {@code runtime}.
  */

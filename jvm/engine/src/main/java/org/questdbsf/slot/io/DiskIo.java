@@ -8,12 +8,15 @@ import java.util.List;
 
 /**
  * The only place that opens, maps, forces, renames, deletes or lists files, so that tests can fail
- * each call. Never called by a thread that may be interrupted: an interrupt closes the file. New
- * files get mode 0600, new directories 0700.
+ * each call. An interrupt closes the file and fails the call, so slots use threads that are never
+ * interrupted. New files get mode 0600, new directories 0700.
  */
 public interface DiskIo {
   /** The real disk. */
   DiskIo PRODUCTION = new FileDiskIo();
+
+  /** Ends the name of a file that {@link #replace} has not yet renamed. */
+  String TEMPORARY_SUFFIX = ".tmp";
 
   /** A file open for reading. */
   interface Reader extends Closeable {
@@ -84,6 +87,16 @@ public interface DiskIo {
   void forceDirectory(Path directory) throws IOException;
 
   void rename(Path from, Path to) throws IOException;
+
+  /** Writes a file atomically. For durability, set {@code force} and then force the directory. */
+  default void replace(Path file, byte[] bytes, boolean force) throws IOException {
+    Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
+    rewrite(temporary, bytes);
+    if (force) {
+      force(temporary);
+    }
+    rename(temporary, file);
+  }
 
   /** Deletes a file if it exists. */
   void delete(Path file) throws IOException;

@@ -1,11 +1,17 @@
 package org.questdbsf.slot.io;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.EOFException;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -14,18 +20,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
@@ -35,38 +41,71 @@ final class FileDiskIo implements DiskIo {
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
   private static final FileAttribute<Set<PosixFilePermission>> DIRECTORY_MODE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-  private static final Set<OpenOption> READ =
-      Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
-  private static final Set<OpenOption> CHANGE =
-      Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
-  private static final Set<OpenOption> WRITE =
-      Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, LinkOption.NOFOLLOW_LINKS);
-  private static final Set<OpenOption> REWRITE =
-      Set.of(
-          StandardOpenOption.WRITE,
-          StandardOpenOption.CREATE,
-          StandardOpenOption.TRUNCATE_EXISTING,
-          LinkOption.NOFOLLOW_LINKS);
-  private static final Set<OpenOption> CREATE_NEW =
-      Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(1 << 20).asReadOnlyBuffer();
   private static final int CHUNK = 1 << 16;
   private static final int LOCK_ATTEMPTS = 10;
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+  private static final int S_IFMT = 0170000;
+  private static final int S_IFREG = 0100000;
+  private static final int UNKNOWN_USER = -1;
+
+  /** This process's user id; unknown without /proc. */
+  private static final int USER = user();
 
   /**
    * Opens a regular file owned by this user, without following a link. Opening a FIFO would block
    * forever, and this library never creates links or files owned by other users.
    */
-  private static FileChannel open(Path file, Set<OpenOption> how) throws IOException {
+  private static FileChannel channel(Path file, OpenOption... options) throws IOException {
+    Set<OpenOption> how = new HashSet<>(List.of(options));
+    how.add(NOFOLLOW_LINKS);
     try {
-      OwnFiles.check(file);
+      checkOwned(file);
     } catch (NoSuchFileException e) {
-      if (!how.contains(StandardOpenOption.CREATE)) {
+      if (!how.contains(CREATE)) {
         throw e;
       }
     }
     return FileChannel.open(file, how, FILE_MODE);
+  }
+
+  /**
+   * Checks that a path is a regular file owned by this user.
+   *
+   * @throws NoSuchFileException if it does not exist
+   * @throws IOException if the check fails; the message gives the reason and the fix
+   */
+  private static void checkOwned(Path file) throws IOException {
+    Map<String, Object> found = Files.readAttributes(file, "unix:mode,uid", NOFOLLOW_LINKS);
+    int type = (Integer) found.get("mode") & S_IFMT;
+    if (type != S_IFREG) {
+      throw new IOException(file + " is " + kind(type) + ", not a regular file; remove it");
+    }
+    int owner = (Integer) found.get("uid");
+    if (USER != UNKNOWN_USER && owner != USER) {
+      throw new IOException(
+          ("%s belongs to user id %s, but this process runs as %s; run as its owner, or chown it to"
+                  + " this user")
+              .formatted(file, owner, USER));
+    }
+  }
+
+  private static String kind(int type) {
+    return switch (type) {
+      case 0120000 -> "a symbolic link";
+      case 0040000 -> "a directory";
+      case 0010000 -> "a FIFO";
+      case 0140000 -> "a socket";
+      default -> "a device";
+    };
+  }
+
+  private static int user() {
+    try {
+      return (Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+    } catch (IOException e) {
+      return UNKNOWN_USER; // macOS
+    }
   }
 
   @Override
@@ -85,7 +124,7 @@ final class FileDiskIo implements DiskIo {
   @Override
   public boolean exists(Path path) throws IOException {
     try {
-      Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
       return true;
     } catch (NoSuchFileException e) {
       return false;
@@ -95,8 +134,7 @@ final class FileDiskIo implements DiskIo {
   @Override
   public boolean isDirectory(Path path) throws IOException {
     try {
-      return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
-          .isDirectory();
+      return Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS).isDirectory();
     } catch (NoSuchFileException e) {
       return false;
     }
@@ -109,7 +147,7 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public byte[] readHead(Path file, int limit) throws IOException {
-    OwnFiles.check(file);
+    checkOwned(file);
     try (InputStream in = new FileInputStream(file.toFile())) { // not closed by an interrupt
       return in.readNBytes(limit);
     }
@@ -126,7 +164,7 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public Reader open(Path file) throws IOException {
-    FileChannel channel = open(file, READ);
+    FileChannel channel = channel(file, READ);
     return new Reader() {
       @Override
       public long size() throws IOException {
@@ -147,15 +185,19 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public void write(Path file, long at, byte[] bytes) throws IOException {
-    try (FileChannel channel = open(file, WRITE)) {
+    try (FileChannel channel = channel(file, WRITE, CREATE)) {
       writeFully(channel, ByteBuffer.wrap(bytes), at);
     }
   }
 
   @Override
   public void rewrite(Path file, byte[] bytes) throws IOException {
-    try (FileChannel channel = open(file, REWRITE)) {
-      writeFully(channel, ByteBuffer.wrap(bytes), 0);
+    try (FileChannel channel = channel(file, WRITE, CREATE, TRUNCATE_EXISTING)) {
+      // Write in chunks: the JDK keeps a direct buffer as large as the thread's largest write.
+      for (long at = 0; at < bytes.length; at += CHUNK) {
+        int count = (int) Math.min(CHUNK, bytes.length - at);
+        writeFully(channel, ByteBuffer.wrap(bytes, (int) at, count), at);
+      }
     }
   }
 
@@ -169,7 +211,7 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public void create(Path file, long bytes) throws IOException {
-    FileChannel.open(file, CREATE_NEW, FILE_MODE).close();
+    FileChannel.open(file, Set.of(WRITE, CREATE_NEW), FILE_MODE).close();
     // Allocate all blocks up front if possible, to detect a full disk before writing.
     LibC.fallocate(file, bytes);
     // Write zeros too: loading pages by large writes costs a quarter as much as faulting them in.
@@ -185,19 +227,19 @@ final class FileDiskIo implements DiskIo {
 
   /** Writes zeros, which makes the file system allocate blocks. */
   private static void fillWithZeros(Path file, long bytes) throws IOException {
-    try (FileChannel channel = open(file, WRITE)) {
+    try (FileChannel channel = channel(file, WRITE, CREATE)) {
       for (long at = 0; at < bytes; at += ZEROS.capacity()) {
         int count = (int) Math.min(ZEROS.capacity(), bytes - at);
         writeFully(channel, ZEROS.duplicate().limit(count), at);
       }
     } catch (IOException e) {
-      throw fullOr(e, file, bytes);
+      throw detectDiskFull(e, file, bytes);
     }
   }
 
   /** Rewrites a file with its own contents to allocate blocks for its holes. */
   private static void rewriteInPlace(Path file, long bytes) throws IOException {
-    try (FileChannel channel = open(file, CHANGE)) {
+    try (FileChannel channel = channel(file, READ, WRITE)) {
       for (long at = 0; at < bytes; at += CHUNK) {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, bytes - at));
         int n = 0;
@@ -207,24 +249,25 @@ final class FileDiskIo implements DiskIo {
         writeFully(channel, chunk.clear(), at);
       }
     } catch (IOException e) {
-      throw fullOr(e, file, bytes);
+      throw detectDiskFull(e, file, bytes);
     }
   }
 
   /**
    * Detects a full disk. The error message depends on the locale, so this also checks free space.
    */
-  private static IOException fullOr(IOException e, Path file, long bytes) throws IOException {
+  private static IOException detectDiskFull(IOException e, Path file, long bytes)
+      throws IOException {
     boolean full =
         String.valueOf(e.getMessage()).contains("No space left")
             || Files.getFileStore(file).getUsableSpace() < bytes;
-    return full ? new DiskFullException("no room for " + bytes + " bytes of " + file, e) : e;
+    return full ? new DiskFullException("no space for " + bytes + " bytes of " + file, e) : e;
   }
 
   @Override
   public Region map(Path file, int bytes) throws IOException {
     MappedByteBuffer map;
-    try (FileChannel channel = open(file, CHANGE)) {
+    try (FileChannel channel = channel(file, READ, WRITE)) {
       if (channel.size() < bytes) {
         throw new EOFException(
             file + " has " + channel.size() + " bytes, fewer than the " + bytes + " to be mapped");
@@ -288,7 +331,7 @@ final class FileDiskIo implements DiskIo {
     static void unmap(ByteBuffer map) {
       try {
         INVOKE_CLEANER.invoke(UNSAFE, map);
-      } catch (IllegalAccessException | InvocationTargetException e) {
+      } catch (ReflectiveOperationException e) {
         throw new IllegalStateException("cannot unmap", e);
       }
     }
@@ -296,14 +339,14 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public void force(Path file) throws IOException {
-    try (FileChannel channel = open(file, CHANGE)) {
+    try (FileChannel channel = channel(file, READ, WRITE)) {
       channel.force(true);
     }
   }
 
   @Override
   public void forceDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
     }
   }
@@ -331,7 +374,7 @@ final class FileDiskIo implements DiskIo {
   @Override
   public Lock lock(Path file) throws IOException {
     for (int attempt = 0; attempt < LOCK_ATTEMPTS; attempt++) {
-      open(file, WRITE).close();
+      channel(file, WRITE, CREATE).close();
       final int fd = LibC.openExisting(file);
       if (fd < 0) {
         continue;
@@ -351,13 +394,13 @@ final class FileDiskIo implements DiskIo {
         return () -> LibC.unlockAndClose(fd, file);
       }
     }
-    throw new IOException(file + " is replaced by another program again and again");
+    throw new IOException(file + " keeps being replaced by another program");
   }
 
   /** Whether the path still refers to the descriptor's file, which may have been deleted. */
   private static boolean isSameFile(int fd, Path file) throws IOException {
     Path open = Path.of("/proc/self/fd/" + fd);
-    if (!Files.exists(open, LinkOption.NOFOLLOW_LINKS)) {
+    if (!Files.exists(open, NOFOLLOW_LINKS)) {
       return Files.exists(file); // no /proc: macOS
     }
     try {

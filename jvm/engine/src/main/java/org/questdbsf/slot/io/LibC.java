@@ -128,7 +128,7 @@ public final class LibC {
     }
     if (error == ENOSPC || error == EDQUOT) {
       throw new DiskFullException(
-          "no room for " + bytes + " bytes of " + file + " (errno " + error + ")", null);
+          "no space for " + bytes + " bytes of " + file + " (errno " + error + ")", null);
     }
     return error == 0;
   }

@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
  */
 final class MemoryStorage implements SegmentStorage {
   private final int segmentBytes;
-  private byte[] kept;
-  private long made;
+  private byte[] recycled;
+  private long created;
 
   MemoryStorage(int segmentBytes) {
     this.segmentBytes = segmentBytes;
@@ -18,14 +18,14 @@ final class MemoryStorage implements SegmentStorage {
 
   @Override
   public Segment create() {
-    byte[] array = kept != null ? kept : new byte[segmentBytes];
-    kept = null;
-    return new Segment("memory-" + made++, ByteBuffer.wrap(array), 0);
+    byte[] array = recycled != null ? recycled : new byte[segmentBytes];
+    recycled = null;
+    return new Segment("memory-" + created++, ByteBuffer.wrap(array), 0);
   }
 
   @Override
   public void remove(Segment segment) {
-    kept = segment.bytes().array();
+    recycled = segment.bytes().array();
   }
 
   @Override

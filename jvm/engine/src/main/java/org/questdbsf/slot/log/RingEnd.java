@@ -3,6 +3,7 @@ package org.questdbsf.slot.log;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.questdbsf.slot.log.RingSettings.Durability;
 
 /**
  * The segments of a ring after its producer and consumer have stopped. The slot decides whether to

@@ -3,9 +3,8 @@ package org.questdbsf.slot.log;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.slot.io.DiskFullException;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +23,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private final SegmentStorage storage;
   private final long syncNanos;
 
-  private volatile boolean watching;
+  private volatile boolean scheduled;
 
   private Marks written = Marks.EMPTY;
   private Marks forced = Marks.EMPTY;
@@ -33,13 +32,12 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private long retryTrimAt;
   private long trimPause;
   private boolean namesDirty;
-  private long warnedFull;
-  private boolean everWarnedFull;
+  private long lastFullWarning;
 
   RingMaintenance(RingState state, long now) {
     this.state = state;
     this.storage = state.storage;
-    this.watching = !storage.durable();
+    this.scheduled = !storage.durable();
     // The previous owner of a recovered slot may not have forced the segments' names.
     this.namesDirty = state.storage.durable();
     this.syncNanos =
@@ -49,6 +47,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     this.lastMarks = now - MARKS_PAUSE_NANOS;
     this.lastSync = now;
     this.retryTrimAt = now;
+    this.lastFullWarning = now - DISK_FULL_WARN_NANOS;
   }
 
   /** Sets the marks that are on disk when the ring starts. */
@@ -60,22 +59,20 @@ final class RingMaintenance implements SegmentKeeper.Task {
    * Whether a new frame, or an acknowledgement within a segment, can skip waking the keeper. True
    * if a run is already scheduled or the ring is in memory.
    */
-  boolean watching() {
-    return watching;
+  boolean scheduled() {
+    return scheduled;
   }
 
   @Override
   public long service(long now) {
     try {
       long pause = trim(now);
-      pause = Math.min(pause, makeSpare(now));
+      pause = Math.min(pause, createSpare(now));
       pause = Math.min(pause, force(now));
       return Math.min(pause, marks(now));
     } catch (RuntimeException | Error e) {
-      LOG.error("slot {}: upkeep failed; the slot takes no more frames", state.slot, e);
-      state.failDisk(
-          new SfException(
-              ErrorCode.DISK_FAILED, "slot " + state.slot + ": upkeep failed: " + e, e));
+      LOG.error("slot {}: maintenance failed; the slot accepts no more frames", state.slot, e);
+      state.failDisk("maintenance failed: " + e, e);
       return Long.MAX_VALUE;
     }
   }
@@ -99,7 +96,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
         namesDirty = true;
         Segment next = oldest.next();
         state.head = next;
-        state.share.give(oldest.capacity());
+        state.share.release(oldest.capacity());
         oldest = next;
       }
     } catch (IOException e) {
@@ -142,7 +139,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
   }
 
   /** Creates a spare for the next rotation if there is none. */
-  private long makeSpare(long now) {
+  private long createSpare(long now) {
     if (state.failure() != null) {
       state.share.stopWaiting(); // leave freed space to other rings
       return Long.MAX_VALUE;
@@ -159,32 +156,27 @@ final class RingMaintenance implements SegmentKeeper.Task {
       if (storage.usableBytes() - bytes < state.settings.minFreeBytes()) {
         return diskFull(bytes, now);
       }
-      Segment made = storage.create();
+      Segment spare = storage.create();
       namesDirty = true;
-      state.offerSpare(made);
+      state.offerSpare(spare);
       return Long.MAX_VALUE;
     } catch (DiskFullException e) {
       return diskFull(bytes, now);
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
-      giveBack(bytes);
-      state.spareTrouble(
-          new SfException(
-              ErrorCode.DISK_FAILED,
-              "slot " + state.slot + ": cannot make a new segment: " + e.getMessage(),
-              e));
+      releaseBudget(bytes);
+      state.failSpare(e);
       return Long.MAX_VALUE; // the next producer that needs it wakes us
     }
   }
 
   private long diskFull(int bytes, long now) {
-    giveBack(bytes);
+    releaseBudget(bytes);
     state.shortage(RingState.Shortage.DISK);
-    if (!everWarnedFull || now - warnedFull >= DISK_FULL_WARN_NANOS) {
-      everWarnedFull = true;
-      warnedFull = now;
+    if (now - lastFullWarning >= DISK_FULL_WARN_NANOS) {
+      lastFullWarning = now;
       LOG.warn(
-          "slot {}: no room on the disk for a segment of {} bytes above the floor of"
-              + " sf_min_free_bytes={}; the producer waits",
+          "slot {}: not enough disk space for a segment of {} bytes plus sf_min_free_bytes={}; the"
+              + " producer is blocked",
           state.slot,
           bytes,
           state.settings.minFreeBytes());
@@ -192,8 +184,8 @@ final class RingMaintenance implements SegmentKeeper.Task {
     return FULL_RETRY_NANOS;
   }
 
-  private void giveBack(int bytes) {
-    state.share.give(bytes);
+  private void releaseBudget(int bytes) {
+    state.share.release(bytes);
     state.share.stopWaiting();
   }
 
@@ -232,12 +224,10 @@ final class RingMaintenance implements SegmentKeeper.Task {
 
   private void failForce(String what, IOException e) {
     state.failDisk(
-        new SfException(
-            ErrorCode.DISK_FAILED,
-            ("slot %s: cannot force %s to disk: %s; what the system did with the unwritten pages is"
-                    + " not known, so the slot takes no more frames. Those it holds are still sent")
-                .formatted(state.slot, what, e.getMessage()),
-            e));
+        ("cannot force %s to disk: %s; the state of the unwritten pages is unknown, so the slot"
+                + " accepts no more frames. Its existing frames are still sent")
+            .formatted(what, e.getMessage()),
+        e);
   }
 
   /** Writes changed marks, so that the files lag the ring by at most {@link #MARKS_PAUSE_NANOS}. */
@@ -247,7 +237,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     }
     Marks marks = state.marks(state.ackedFsn);
     if (marks.equals(written) || state.diskFailed()) {
-      watching = false;
+      scheduled = false;
       // A change between the read above and the store did not wake us, so read again. The fence
       // orders that read after the store. It pairs with the producer's and the consumer's fences.
       VarHandle.fullFence();
@@ -255,7 +245,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     }
     long since = now - lastMarks;
     if (since < MARKS_PAUSE_NANOS) {
-      watching = true;
+      scheduled = true;
       return MARKS_PAUSE_NANOS - since;
     }
     try {
@@ -269,7 +259,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
           state.slot,
           e.getMessage());
     }
-    watching = true;
+    scheduled = true;
     return MARKS_PAUSE_NANOS;
   }
 }

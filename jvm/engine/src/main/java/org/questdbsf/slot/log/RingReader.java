@@ -30,7 +30,7 @@ final class RingReader {
   }
 
   int frameLength(long wanted) {
-    checkReadable();
+    state.checkOpen();
     if (wanted > state.publishedFsn()) {
       return -1;
     }
@@ -62,7 +62,7 @@ final class RingReader {
   }
 
   void acknowledge(long upTo) {
-    checkReadable();
+    state.checkOpen();
     long acked = Math.min(upTo, state.publishedFsn());
     if (acked <= state.ackedFsn) {
       return;
@@ -73,16 +73,10 @@ final class RingReader {
     state.ackedFsn = acked;
   }
 
-  private void checkReadable() {
-    if (state.closed) {
-      throw new SfException(ErrorCode.SENDER_CLOSED, "slot " + state.slot + ": the ring is closed");
-    }
-  }
-
   private void seek(long wanted) {
     if (wanted <= state.ackedFsn) {
       throw new IllegalArgumentException(
-          "FSN " + wanted + " is acknowledged already (up to " + state.ackedFsn + ")");
+          "FSN " + wanted + " is already acknowledged (up to " + state.ackedFsn + ")");
     }
     if (segment != null && wanted == fsn) {
       return;
@@ -122,7 +116,7 @@ final class RingReader {
       len = headerView.getInt(4);
     }
     if (len < 1 || len > room) {
-      throw damaged("has the impossible length " + len, null);
+      throw damaged("has invalid length " + len, null);
     }
     length = len;
     expectedCrc = headerView.getInt(0);
@@ -139,8 +133,8 @@ final class RingReader {
     }
     return new SfException(
         ErrorCode.DISK_FAILED,
-        ("slot %s, segment %s, offset %s: frame %s %s; the disk or another program changed it."
-                + " Stop the sender and look at the slot with 'questdb-sf slots show'")
+        ("slot %s, segment %s, offset %s: frame %s %s; the disk or another program changed it. Stop"
+                + " the sender and inspect the slot with 'questdb-sf slots show'")
             .formatted(state.slot, where == null ? "?" : where.label(), offset, fsn, what),
         cause);
   }

@@ -15,6 +15,16 @@ import org.questdbsf.error.SfException;
 public record RingSettings(
     long segmentBytes, Durability durability, long syncIntervalMillis, long minFreeBytes) {
 
+  /** When frames of a disk ring are forced to stable storage (option {@code sf_durability}). */
+  public enum Durability {
+    /** Never: frames survive a process crash, but not a host crash. */
+    MEMORY,
+    /** By the keeper, every {@code sf_sync_interval_millis}. */
+    PERIODIC,
+    /** Whenever the producer calls {@link SegmentRing#force()}. */
+    FLUSH
+  }
+
   /** The smallest segment: a page, so that header and one useful frame fit. */
   public static final int MIN_SEGMENT_BYTES = 4096;
 
@@ -26,20 +36,19 @@ public record RingSettings(
    */
   public RingSettings {
     if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes > MAX_SEGMENT_BYTES) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "sf_max_segment_bytes=%s is out of range; give a size from %s to %s"
-              .formatted(segmentBytes, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES));
+      String valid = "a size from " + MIN_SEGMENT_BYTES + " to " + MAX_SEGMENT_BYTES;
+      throw outOfRange("sf_max_segment_bytes", segmentBytes, valid);
     }
     if (syncIntervalMillis <= 0) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "sf_sync_interval_millis=" + syncIntervalMillis + " is out of range; give 1 or more");
+      throw outOfRange("sf_sync_interval_millis", syncIntervalMillis, "1 or more");
     }
     if (minFreeBytes < 0) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "sf_min_free_bytes=" + minFreeBytes + " is out of range; give 0 or more");
+      throw outOfRange("sf_min_free_bytes", minFreeBytes, "0 or more");
     }
+  }
+
+  static SfException outOfRange(String key, long value, String valid) {
+    return new SfException(
+        ErrorCode.CONFIG_INVALID_VALUE, key + "=" + value + " is out of range; use " + valid);
   }
 }

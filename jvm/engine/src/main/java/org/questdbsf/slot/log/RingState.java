@@ -59,7 +59,7 @@ final class RingState {
 
   private volatile SfException failure;
   private volatile Shortage shortage = Shortage.NONE;
-  private final AtomicReference<SfException> spareTrouble = new AtomicReference<>();
+  private final AtomicReference<SfException> spareFailure = new AtomicReference<>();
 
   /** Written by the producer; the release store that makes a frame's bytes visible. */
   @SuppressWarnings("UnusedVariable") // read through PUBLISHED
@@ -70,18 +70,15 @@ final class RingState {
       SegmentStorage storage,
       SegmentBudget.Share share,
       RingSettings settings,
-      Segment head,
-      long publishedFsn,
-      long ackedFsn,
-      long forcedEarlier) {
+      SegmentRing.Contents contents) {
     this.slot = slot;
     this.storage = storage;
     this.share = share;
     this.settings = settings;
-    this.head = head;
-    this.publishedFsn = publishedFsn;
-    this.ackedFsn = ackedFsn;
-    this.forcedEarlier = forcedEarlier;
+    this.head = contents.segments().isEmpty() ? null : contents.segments().get(0);
+    this.publishedFsn = contents.publishedFsn();
+    this.ackedFsn = contents.ackedFsn();
+    this.forcedEarlier = contents.forced();
     this.forcedFsn = -1; // frames left by a crash may be in the page cache only
     this.forceTarget = -1;
   }
@@ -118,9 +115,13 @@ final class RingState {
   }
 
   /** Stops appends permanently after a disk failure. The keeper no longer deletes or forces. */
-  SfException failDisk(SfException reason) {
+  SfException failDisk(String fault, Throwable cause) {
     diskFailed = true;
-    return fail(reason);
+    return fail(diskError(fault, cause));
+  }
+
+  private SfException diskError(String fault, Throwable cause) {
+    return new SfException(ErrorCode.DISK_FAILED, "slot " + slot + ": " + fault, cause);
   }
 
   boolean diskFailed() {
@@ -130,13 +131,10 @@ final class RingState {
   /** Fails the ring after a fault in a mapping. Any write since the last fence may be lost. */
   SfException failMap(InternalError cause, Segment segment) {
     return failDisk(
-        new SfException(
-            ErrorCode.DISK_FAILED,
-            ("slot %s: the map of segment %s faulted; was the file truncated, or did the disk fail?"
-                 + " The slot takes no more frames; look at it with 'questdb-sf slots show' before"
-                 + " it is used again")
-                .formatted(slot, segment == null ? "?" : segment.label()),
-            cause));
+        ("the mapping of segment %s faulted: the file was truncated or the disk failed. The slot"
+             + " accepts no more frames; inspect it with 'questdb-sf slots show' before reusing it")
+            .formatted(segment == null ? "?" : segment.label()),
+        cause);
   }
 
   /** Throws if the ring has failed or is closed. The exception has the caller's stack trace. */
@@ -145,6 +143,10 @@ final class RingState {
     if (f != null) {
       throw new SfException(f.code(), f.detail(), f);
     }
+    checkOpen();
+  }
+
+  void checkOpen() {
     if (closed) {
       throw new SfException(ErrorCode.SENDER_CLOSED, "slot " + slot + ": the ring is closed");
     }
@@ -170,19 +172,19 @@ final class RingState {
   synchronized void offerSpare(Segment segment) {
     spare.set(segment);
     shortage = Shortage.NONE;
-    spareTrouble.set(null);
+    spareFailure.set(null);
     notifyAll();
   }
 
   /** Reports to a waiting producer that creating a spare failed, other than for lack of space. */
-  synchronized void spareTrouble(SfException e) {
-    spareTrouble.set(e);
+  synchronized void failSpare(Throwable cause) {
+    spareFailure.set(diskError("cannot create a new segment: " + cause.getMessage(), cause));
     notifyAll();
   }
 
   /** Returns and clears the last failure to create a spare; null if there is none. */
-  SfException takeSpareTrouble() {
-    return spareTrouble.getAndSet(null);
+  SfException takeSpareFailure() {
+    return spareFailure.getAndSet(null);
   }
 
   /**
@@ -191,7 +193,7 @@ final class RingState {
   @SuppressWarnings("WaitNotInLoop") // the caller loops
   synchronized void awaitSpare(Shortage seen, long millis) throws InterruptedException {
     if (spare.get() == null
-        && spareTrouble.get() == null
+        && spareFailure.get() == null
         && failure == null
         && !closed
         && shortage == seen) {

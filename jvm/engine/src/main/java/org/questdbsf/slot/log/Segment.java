@@ -66,7 +66,7 @@ public class Segment {
   }
 
   /** Fills a spare with zeros, so that page faults happen now and not on the producer thread. */
-  public final void touch() {
+  public final void prefault() {
     for (int at = 0; at < capacity; at += ZEROS.length) {
       bytes.put(at, ZEROS, 0, Math.min(ZEROS.length, capacity - at));
     }

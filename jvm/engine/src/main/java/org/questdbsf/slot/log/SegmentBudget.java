@@ -30,9 +30,7 @@ public final class SegmentBudget {
    */
   public SegmentBudget(long totalBytes) {
     if (totalBytes <= 0) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "sf_max_total_bytes=" + totalBytes + " is out of range; give a size above 0");
+      throw RingSettings.outOfRange("sf_max_total_bytes", totalBytes, "a size above 0");
     }
     this.totalBytes = totalBytes;
   }
@@ -58,9 +56,9 @@ public final class SegmentBudget {
     if (committed + guaranteed > totalBytes) {
       throw new SfException(
           ErrorCode.BACKPRESSURE_TIMEOUT,
-          ("no room for another ring: 2 x sf_max_segment_bytes (%s) = %s bytes, but of"
-                  + " sf_max_total_bytes (%s) %s are taken; wait until other rings drain, raise"
-                  + " sf_max_total_bytes, or lower sf_max_segment_bytes or max_lanes")
+          ("no space for another ring: 2 x sf_max_segment_bytes (%s) = %s bytes, but"
+               + " sf_max_total_bytes (%s) already has %s reserved; wait until other rings drain,"
+               + " raise sf_max_total_bytes, or lower sf_max_segment_bytes or max_lanes")
               .formatted(segmentBytes, guaranteed, totalBytes, committed));
     }
     committed += guaranteed;
@@ -90,17 +88,12 @@ public final class SegmentBudget {
     return used;
   }
 
-  /** The size of the budget. */
-  public long totalBytes() {
-    return totalBytes;
-  }
-
   /** The part of the budget that one ring uses. */
   public final class Share implements AutoCloseable {
     private final long guaranteed;
-    private long usedHere;
+    private long shareBytes;
     private boolean closed;
-    private Runnable onRoom = () -> {};
+    private Runnable onSpace = () -> {};
 
     private Share(long guaranteed) {
       this.guaranteed = guaranteed;
@@ -113,15 +106,14 @@ public final class SegmentBudget {
     void claim(Runnable action) {
       synchronized (SegmentBudget.this) {
         checkOpen();
-        onRoom = action;
+        onSpace = action;
       }
     }
 
     private void checkOpen() {
       if (closed) {
         throw new IllegalStateException(
-            "this share is closed: a ring, or a slot that could not be opened, had it; open"
-                + " another");
+            "this share is closed, by its ring or by a failed open; open a new one");
       }
     }
 
@@ -132,9 +124,9 @@ public final class SegmentBudget {
         if (closed) {
           return false;
         }
-        long more = Math.max(0, usedHere + bytes - Math.max(guaranteed, usedHere));
-        boolean mine = waiting.isEmpty() || waiting.iterator().next() == this;
-        if (more > 0 && !(mine && committed + more <= totalBytes)) {
+        long more = Math.max(0, shareBytes + bytes - Math.max(guaranteed, shareBytes));
+        boolean first = waiting.isEmpty() || waiting.iterator().next() == this;
+        if (more > 0 && !(first && committed + more <= totalBytes)) {
           waiting.add(this);
           return false;
         }
@@ -155,14 +147,14 @@ public final class SegmentBudget {
     }
 
     private void charge(long bytes) {
-      long before = Math.max(guaranteed, usedHere);
-      usedHere += bytes;
+      long before = Math.max(guaranteed, shareBytes);
+      shareBytes += bytes;
       used += bytes;
-      committed += Math.max(guaranteed, usedHere) - before;
+      committed += Math.max(guaranteed, shareBytes) - before;
     }
 
     /** Returns bytes to the budget. */
-    void give(long bytes) {
+    void release(long bytes) {
       Runnable next;
       synchronized (SegmentBudget.this) {
         charge(-bytes);
@@ -187,7 +179,7 @@ public final class SegmentBudget {
     /** Bytes this share uses. */
     long usedBytes() {
       synchronized (SegmentBudget.this) {
-        return usedHere;
+        return shareBytes;
       }
     }
 
@@ -205,7 +197,7 @@ public final class SegmentBudget {
           return;
         }
         closed = true;
-        charge(-usedHere);
+        charge(-shareBytes);
         committed -= guaranteed;
         SegmentBudget.this.notifyAll();
         waiting.remove(this);
@@ -216,6 +208,6 @@ public final class SegmentBudget {
   }
 
   private Runnable firstWaiting() {
-    return waiting.isEmpty() ? () -> {} : waiting.iterator().next().onRoom;
+    return waiting.isEmpty() ? () -> {} : waiting.iterator().next().onSpace;
   }
 }

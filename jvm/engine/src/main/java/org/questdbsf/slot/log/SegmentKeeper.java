@@ -35,34 +35,34 @@ public final class SegmentKeeper implements AutoCloseable {
   }
 
   /** A registered task. */
-  final class Ticket {
+  final class Registration {
     private final Task task;
-    private final AtomicBoolean wanted = new AtomicBoolean();
+    private final AtomicBoolean woken = new AtomicBoolean();
     private long dueNanos;
     private boolean waiting;
     private boolean removed;
 
-    private Ticket(Task task) {
+    private Registration(Task task) {
       this.task = task;
     }
 
     /** Schedules the task to run soon. Cheap; any thread. */
     void wake() {
-      if (!wanted.getAndSet(true)) {
+      if (!woken.getAndSet(true)) {
         LockSupport.unpark(thread);
       }
     }
 
     /** Unregisters the task. On return it is not running and never runs again. */
     void remove() {
-      tickets.remove(this);
+      registrations.remove(this);
       synchronized (this) {
         removed = true;
       }
     }
 
     private synchronized void serviceIfDue(long now) {
-      boolean due = wanted.getAndSet(false) || (waiting && dueNanos - now <= 0);
+      boolean due = woken.getAndSet(false) || (waiting && dueNanos - now <= 0);
       if (due && !removed) {
         long pause = task.service(now);
         waiting = pause != Long.MAX_VALUE;
@@ -74,7 +74,7 @@ public final class SegmentKeeper implements AutoCloseable {
   private static final PerContext<SegmentKeeper> SHARED = PerContext.with(SegmentKeeper::new);
 
   private final EngineContext context;
-  private final List<Ticket> tickets = new CopyOnWriteArrayList<>();
+  private final List<Registration> registrations = new CopyOnWriteArrayList<>();
   private final Thread thread;
   private final ThreadPoolExecutor slotThreads;
   private volatile boolean closed;
@@ -111,18 +111,18 @@ public final class SegmentKeeper implements AutoCloseable {
   }
 
   /** Registers a task. It first runs when it is woken. */
-  Ticket add(Task task) {
+  Registration add(Task task) {
     if (closed) {
       throw new IllegalStateException("the keeper is closed");
     }
-    Ticket ticket = new Ticket(task);
-    tickets.add(ticket);
-    return ticket;
+    Registration registration = new Registration(task);
+    registrations.add(registration);
+    return registration;
   }
 
   /** The number of registered rings. */
   public int registered() {
-    return tickets.size();
+    return registrations.size();
   }
 
   /** Runs potentially slow disk work on another thread. */
@@ -143,11 +143,11 @@ public final class SegmentKeeper implements AutoCloseable {
     Clock clock = context.clock();
     while (!closed) {
       long now = clock.nanoTime();
-      for (Ticket t : tickets) {
+      for (Registration t : registrations) {
         t.serviceIfDue(now);
       }
       long pause = Long.MAX_VALUE;
-      for (Ticket t : tickets) {
+      for (Registration t : registrations) {
         synchronized (t) {
           if (t.waiting) {
             pause = Math.min(pause, t.dueNanos - clock.nanoTime());

@@ -12,6 +12,10 @@ import java.util.zip.CRC32C;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.slot.log.RingSettings.Durability;
+import org.questdbsf.slot.log.RingState.Shortage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The log of frames between one producer and one consumer, in memory or on disk. Frame sequence
@@ -32,8 +36,13 @@ public final class SegmentRing implements AutoCloseable {
    */
   static final int FENCE_INTERVAL_BYTES = 1 << 16;
 
+  /** Delay before the first warning about a stalled producer, and the interval between warnings. */
+  private static final long WARN_MILLIS = 5000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentRing.class);
+
   private final RingState state;
-  private final SegmentKeeper.Ticket ticket;
+  private final SegmentKeeper.Registration registration;
   private final RingMaintenance maintenance;
   private final RingReader reader;
 
@@ -47,19 +56,26 @@ public final class SegmentRing implements AutoCloseable {
   private int unfenced;
   private long nextFsn;
   private final Clock clock;
-  private final StallReport stalls;
+  private long lastWarning = Long.MIN_VALUE;
   private Runnable wakeUp = VarHandle::fullFence;
 
-  private SegmentRing(RingState state, Segment active, SegmentKeeper keeper) {
-    this.state = state;
-    this.active = active;
+  /** Creates a ring over existing segments. It is read-only until {@link #start}. */
+  public SegmentRing(
+      String slot,
+      SegmentStorage storage,
+      SegmentBudget.Share share,
+      RingSettings settings,
+      Contents contents,
+      SegmentKeeper keeper) {
+    List<? extends Segment> segments = contents.segments();
+    this.state = new RingState(slot, storage, share, settings, contents);
+    this.active = segments.isEmpty() ? null : segments.get(segments.size() - 1);
     this.nextFsn = state.publishedFsn() + 1;
     this.maxFrameBytes = (int) state.settings.segmentBytes() - SegmentFormat.OVERHEAD_BYTES;
     this.reader = new RingReader(state);
     this.clock = keeper.context().clock();
-    this.stalls = new StallReport(state, clock);
     this.maintenance = new RingMaintenance(state, clock.nanoTime());
-    this.ticket = keeper.add(maintenance);
+    this.registration = keeper.add(maintenance);
   }
 
   /**
@@ -71,12 +87,8 @@ public final class SegmentRing implements AutoCloseable {
   public void start(int at, Marks onDisk) {
     position = at;
     maintenance.begin(onDisk);
-    state.share.claim(this::wakeKeeper);
-    wakeKeeper();
-  }
-
-  private void wakeKeeper() {
-    ticket.wake();
+    state.share.claim(registration::wake);
+    registration.wake();
   }
 
   /**
@@ -85,31 +97,8 @@ public final class SegmentRing implements AutoCloseable {
    * @param segments linked, oldest first; empty for an empty slot
    * @param forced highest FSN forced by a previous owner of the slot, −1 for none
    */
-  public record Found(
+  public record Contents(
       List<? extends Segment> segments, long publishedFsn, long ackedFsn, long forced) {}
-
-  /** Creates a ring over recovered segments. It is read-only until {@link #start}. */
-  public static SegmentRing recovered(
-      String slot,
-      SegmentStorage storage,
-      SegmentBudget.Share share,
-      RingSettings settings,
-      Found found,
-      SegmentKeeper keeper) {
-    List<? extends Segment> segments = found.segments();
-    RingState state =
-        new RingState(
-            slot,
-            storage,
-            share,
-            settings,
-            segments.isEmpty() ? null : segments.get(0),
-            found.publishedFsn(),
-            found.ackedFsn(),
-            found.forced());
-    Segment active = segments.isEmpty() ? null : segments.get(segments.size() - 1);
-    return new SegmentRing(state, active, keeper);
-  }
 
   /**
    * Creates an in-memory ring.
@@ -120,17 +109,9 @@ public final class SegmentRing implements AutoCloseable {
    */
   public static SegmentRing memory(
       RingSettings settings, SegmentBudget.Share share, SegmentKeeper keeper) {
-    RingState state =
-        new RingState(
-            "(memory)",
-            new MemoryStorage((int) settings.segmentBytes()),
-            share,
-            settings,
-            null,
-            -1,
-            -1,
-            -1);
-    SegmentRing ring = new SegmentRing(state, null, keeper);
+    var storage = new MemoryStorage((int) settings.segmentBytes());
+    var empty = new Contents(List.of(), -1, -1, -1);
+    SegmentRing ring = new SegmentRing("(memory)", storage, share, settings, empty, keeper);
     ring.start(0, Marks.EMPTY);
     return ring;
   }
@@ -177,8 +158,8 @@ public final class SegmentRing implements AutoCloseable {
       position += bytes;
       state.publish(nextFsn);
       wakeUp.run();
-      if (!maintenance.watching()) { // ordered by wakeUp's fence, paired with RingMaintenance.marks
-        ticket.wake();
+      if (!maintenance.scheduled()) { // ordered by wakeUp's fence; see RingMaintenance.marks
+        registration.wake();
       }
     } catch (InternalError e) { // may be thrown late, for an earlier frame
       throw state.failMap(e, active);
@@ -194,12 +175,12 @@ public final class SegmentRing implements AutoCloseable {
   private SfException badLength(int len) {
     if (len < 1) {
       return new SfException(
-          ErrorCode.FRAME_TOO_LARGE, "slot " + state.slot + ": a frame of no bytes cannot be kept");
+          ErrorCode.FRAME_TOO_LARGE, "slot " + state.slot + ": cannot store an empty frame");
     }
     return new SfException(
         ErrorCode.FRAME_TOO_LARGE,
-        ("slot %s: a frame of %s bytes does not fit a segment; at most sf_max_segment_bytes -"
-                + " %s = %s. Make frames smaller (frame_bytes, frame_rows) or segments larger")
+        ("slot %s: a frame of %s bytes does not fit in a segment; the limit is sf_max_segment_bytes"
+                + " - %s = %s. Make frames smaller (frame_bytes, frame_rows) or segments larger")
             .formatted(state.slot, len, SegmentFormat.OVERHEAD_BYTES, maxFrameBytes));
   }
 
@@ -222,7 +203,7 @@ public final class SegmentRing implements AutoCloseable {
     }
     active = next;
     position = SegmentFormat.HEADER_BYTES;
-    ticket.wake();
+    registration.wake();
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the producer counts stalls
@@ -230,35 +211,76 @@ public final class SegmentRing implements AutoCloseable {
       throws InterruptedException {
     final long start = clock.nanoTime();
     boolean counted = false;
-    state.takeSpareTrouble(); // discard a stale failure; the keeper retries now
-    ticket.wake();
+    state.takeSpareFailure(); // discard a stale failure; the keeper retries now
+    registration.wake();
     while (true) {
-      final RingState.Shortage shortage = state.shortage();
-      Segment made = state.spare.getAndSet(null);
-      if (made != null) {
-        return made;
+      final Shortage shortage = state.shortage();
+      Segment spare = state.spare.getAndSet(null);
+      if (spare != null) {
+        return spare;
       }
       state.checkUsable();
-      SfException trouble = state.takeSpareTrouble();
-      if (trouble != null) {
-        throw trouble;
+      SfException failure = state.takeSpareFailure();
+      if (failure != null) {
+        throw failure;
       }
       long waited = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start);
       if (deadlineMillis >= 0 && waited >= deadlineMillis) {
         throw new SfException(
             ErrorCode.BACKPRESSURE_TIMEOUT,
-            stalls.describe(len, shortage, waited, stallDetail)
-                + "; wait longer (sf_append_deadline_millis), give more room, or fix what keeps"
-                + " the server from acknowledging");
+            describeStall(len, shortage, waited, stallDetail)
+                + "; raise sf_append_deadline_millis, provide more space, or find out why the"
+                + " server is not acknowledging");
       }
-      if (shortage != RingState.Shortage.NONE && !counted) {
+      if (shortage != Shortage.NONE && !counted) {
         counted = true;
         state.stalls++;
       }
-      stalls.warn(len, shortage, waited, stallDetail);
-      long left = deadlineMillis < 0 ? StallReport.WARN_MILLIS : deadlineMillis - waited;
-      state.awaitSpare(shortage, Math.min(left, StallReport.WARN_MILLIS));
+      warnOfStall(len, shortage, waited, stallDetail);
+      long left = deadlineMillis < 0 ? WARN_MILLIS : deadlineMillis - waited;
+      state.awaitSpare(shortage, Math.min(left, WARN_MILLIS));
     }
+  }
+
+  /** Logs a rate-limited warning if the wait is long. */
+  private void warnOfStall(int len, Shortage why, long waitedMillis, Supplier<String> detail) {
+    if (waitedMillis < WARN_MILLIS) {
+      return;
+    }
+    long now = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime());
+    if (lastWarning == Long.MIN_VALUE || now - lastWarning >= WARN_MILLIS) {
+      lastWarning = now;
+      LOG.warn("{}", describeStall(len, why, waitedMillis, detail));
+    }
+  }
+
+  /**
+   * Describes a wait in one sentence.
+   *
+   * @param len size of the blocked frame in bytes
+   * @param detail what the sender is doing
+   */
+  private String describeStall(int len, Shortage why, long waitedMillis, Supplier<String> detail) {
+    String reason =
+        switch (why) {
+          case NONE -> "the next segment is not ready yet";
+          case BUDGET -> "the budget is used up";
+          case DISK ->
+              "the disk is full (sf_min_free_bytes=%s is kept free)"
+                  .formatted(state.settings.minFreeBytes());
+        };
+    return ("slot %s: no space for a frame of %s bytes after %s ms: %s; this ring holds %s bytes of"
+            + " sf_max_total_bytes=%s, frames %s to %s unacknowledged; %s")
+        .formatted(
+            state.slot,
+            len,
+            waitedMillis,
+            reason,
+            state.share.usedBytes(),
+            state.share.totalBytes(),
+            state.ackedFsn + 1,
+            state.publishedFsn(),
+            detail.get());
   }
 
   /** The largest frame that fits: segment size − 32. */
@@ -282,7 +304,7 @@ public final class SegmentRing implements AutoCloseable {
     final long target = nextFsn - 1;
     if (state.forcedFsn < target) {
       state.forceTarget = target;
-      ticket.wake();
+      registration.wake();
       state.awaitForced(target);
     }
     state.checkUsable();
@@ -388,8 +410,8 @@ public final class SegmentRing implements AutoCloseable {
   public void acknowledge(long fsn) {
     reader.acknowledge(fsn);
     Segment oldest = state.head;
-    if ((oldest != null && oldest.endsBy(state.ackedFsn)) || !maintenance.watching()) {
-      ticket.wake();
+    if ((oldest != null && oldest.endsBy(state.ackedFsn)) || !maintenance.scheduled()) {
+      registration.wake();
     }
   }
 
@@ -419,7 +441,7 @@ public final class SegmentRing implements AutoCloseable {
       }
       state.close();
     }
-    ticket.remove();
+    registration.remove();
     return true;
   }
 }

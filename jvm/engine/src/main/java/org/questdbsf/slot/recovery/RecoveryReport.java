@@ -5,7 +5,6 @@ import java.util.List;
 /**
  * The findings of a slot's recovery. A refused slot has no report; the exception gives the reason.
  *
- * @param slot the slot's name
  * @param verdict whether the last write was cut off
  * @param baseFsn FSN of the oldest frame, −1 when the slot holds none
  * @param publishedFsn FSN of the newest frame, −1 if none was ever published
@@ -13,11 +12,9 @@ import java.util.List;
  * @param frames frames found, acknowledged ones in the same segments included
  * @param tornBytes bytes after the last valid frame, or 0 if they are all zero
  * @param missing frames missing from the opened slot; their delivery is unknown
- * @param segments the segments that hold frames, by FSN
  * @param notes one clause for each thing that recovery discarded or corrected
  */
 public record RecoveryReport(
-    String slot,
     Verdict verdict,
     long baseFsn,
     long publishedFsn,
@@ -25,7 +22,6 @@ public record RecoveryReport(
     long frames,
     long tornBytes,
     List<Missing> missing,
-    List<SegmentReport> segments,
     List<String> notes) {
 
   /** The state a slot was in. */
@@ -47,16 +43,4 @@ public record RecoveryReport(
       return "frames " + fromFsn + " to " + toFsn + " " + why;
     }
   }
-
-  /**
-   * One segment file.
-   *
-   * @param file its name
-   * @param baseFsn FSN of its first frame
-   * @param frames number of complete frames
-   * @param validEnd offset just after the last complete frame
-   * @param tornBytes bytes from there to the end of the file if any is non-zero, otherwise 0
-   */
-  public record SegmentReport(
-      String file, long baseFsn, long frames, long validEnd, long tornBytes) {}
 }

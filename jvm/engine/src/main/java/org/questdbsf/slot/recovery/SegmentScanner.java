@@ -83,7 +83,7 @@ public final class SegmentScanner {
 
   private Scan scan() throws IOException {
     if (size > Integer.MAX_VALUE) { // check first: a sparse file may span terabytes
-      return headerFailure(Kind.DAMAGED, "is larger than a segment can be (" + size + " bytes)");
+      return headerFailure(Kind.DAMAGED, "is too large for a segment (" + size + " bytes)");
     }
     if (firstNonZero(0) < 0) {
       return new Scan(Kind.EMPTY, size, -1, 0, Math.min(size, SegmentFormat.HEADER_BYTES), 0, null);
@@ -98,8 +98,7 @@ public final class SegmentScanner {
     int reserved = view.getShort(at + SegmentFormat.RESERVED_OFFSET) & 0xffff;
     final long baseFsn = view.getLong(at + SegmentFormat.BASE_FSN_OFFSET);
     if (magic != SegmentFormat.MAGIC) {
-      return headerFailure(
-          Kind.DAMAGED, String.format("has no segment header (magic 0x%08x)", magic));
+      return headerFailure(Kind.DAMAGED, "has no segment header (magic 0x%08x)".formatted(magic));
     }
     if (version > SegmentFormat.VERSION) {
       return headerFailure(Kind.NEWER, "has version " + version);
@@ -108,19 +107,19 @@ public final class SegmentScanner {
       return headerFailure(Kind.DAMAGED, "has version 0");
     }
     if (flags != 0) {
-      return headerFailure(Kind.NEWER, String.format("has flags 0x%02x", flags));
+      return headerFailure(Kind.NEWER, "has flags 0x%02x".formatted(flags));
     }
     if (reserved != 0) {
       return headerFailure(
-          Kind.DAMAGED, String.format("has 0x%04x in a reserved header field", reserved));
+          Kind.DAMAGED, "has 0x%04x in a reserved header field".formatted(reserved));
     }
     if (baseFsn < 0 || baseFsn > MAX_BASE_FSN) {
-      return headerFailure(Kind.DAMAGED, "has the impossible base FSN " + baseFsn);
+      return headerFailure(Kind.DAMAGED, "has invalid base FSN " + baseFsn);
     }
     return frames(baseFsn);
   }
 
-  private Scan headerFailure(Kind kind, String problem) throws IOException {
+  private Scan headerFailure(Kind kind, String problem) {
     return new Scan(kind, size, -1, 0, 0, size, problem);
   }
 
@@ -135,17 +134,12 @@ public final class SegmentScanner {
     if (firstNonZero(at) < 0) {
       return new Scan(frames == 0 ? Kind.EMPTY : Kind.FRAMES, size, baseFsn, frames, at, 0, null);
     }
-    long behind = frameBehind(at);
-    if (behind >= 0) {
-      return new Scan(
-          Kind.DAMAGED,
-          size,
-          baseFsn,
-          frames,
-          at,
-          size - at,
-          "has a bad frame at offset %s (FSN %s) with a good one behind it, at offset %s"
-              .formatted(at, baseFsn + frames, behind));
+    long next = nextValidFrame(at);
+    if (next >= 0) {
+      String problem =
+          "has a bad frame at offset %s (FSN %s), followed by a valid one at offset %s"
+              .formatted(at, baseFsn + frames, next);
+      return new Scan(Kind.DAMAGED, size, baseFsn, frames, at, size - at, problem);
     }
     return new Scan(Kind.FRAMES, size, baseFsn, frames, at, size - at, null);
   }
@@ -155,7 +149,7 @@ public final class SegmentScanner {
    * damage in the middle of the log. Without one, the last write was torn. Candidates are found by
    * the message magic that starts every payload. Exceeding the search limit also counts as damage.
    */
-  private long frameBehind(long bad) throws IOException {
+  private long nextValidFrame(long bad) throws IOException {
     final long limit = SEARCH_FACTOR * (size - bad);
     long checked = 0;
     for (long at = bad + 1; at + SegmentFormat.FRAME_HEADER_BYTES + 4 <= size; at++) {
@@ -205,21 +199,14 @@ public final class SegmentScanner {
       windowStart = at;
       windowLength = (int) Math.min(WINDOW_BYTES, size - at);
       ByteBuffer dst = ByteBuffer.wrap(window, 0, windowLength);
-      readFully(at, dst);
+      while (dst.hasRemaining()) {
+        if (reader.read(dst, at + dst.position()) < 0) {
+          windowLength = 0;
+          throw new EOFException("the file became shorter while it was read");
+        }
+      }
     }
     return (int) (at - windowStart);
-  }
-
-  private void readFully(long at, ByteBuffer dst) throws IOException {
-    long position = at;
-    while (dst.hasRemaining()) {
-      int n = reader.read(dst, position);
-      if (n < 0) {
-        windowLength = 0;
-        throw new EOFException("the file became shorter while it was read");
-      }
-      position += n;
-    }
   }
 
   /** Returns the offset of the first non-zero byte at or after {@code from}, or −1. */

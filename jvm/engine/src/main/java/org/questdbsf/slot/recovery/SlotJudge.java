@@ -3,8 +3,9 @@ package org.questdbsf.slot.recovery;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.questdbsf.slot.files.SlotWitness;
-import org.questdbsf.slot.files.SlotWitness.Testimony;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.recovery.RecoveryReport.Missing;
@@ -18,7 +19,7 @@ import org.questdbsf.slot.recovery.SegmentScanner.Scan;
  */
 final class SlotJudge {
   /** A segment file and its scan result. */
-  record Found(String name, Scan scan) {
+  record ScannedFile(String name, Scan scan) {
     long generation() {
       return SegmentFormat.generation(name);
     }
@@ -28,6 +29,10 @@ final class SlotJudge {
   static final class Refusal extends Exception {
     private static final long serialVersionUID = 1L;
     private final boolean newer;
+
+    private Refusal(String reason) {
+      this(false, reason);
+    }
 
     private Refusal(boolean newer, String reason) {
       super(reason, null, false, false);
@@ -51,9 +56,9 @@ final class SlotJudge {
    * @param missing frames to report as missing; their delivery is unknown
    */
   record Decision(
-      List<Found> keep,
-      List<Found> drop,
-      List<Found> empty,
+      List<ScannedFile> keep,
+      List<ScannedFile> drop,
+      List<ScannedFile> empty,
       long publishedFsn,
       long ackedFsn,
       long forcedFsn,
@@ -65,37 +70,96 @@ final class SlotJudge {
     }
   }
 
-  private final SlotClues clues;
-  private final List<Found> framed = new ArrayList<>();
-  private final List<Found> empty = new ArrayList<>();
-  private final List<Found> keep = new ArrayList<>();
-  private final List<Found> drop = new ArrayList<>();
+  /**
+   * Evidence for recovery from the files next to a slot's segments.
+   *
+   * @param watermark FSN in the watermark file, empty when it holds none
+   * @param witness the record in {@code .witness}, empty if there is no valid one
+   * @param ours whether this engine created the slot. A {@code .target} proves this even if an
+   *     earlier version wrote no witness. This engine never leaves a gap at the front
+   * @param quarantined names of segments that another client set aside as damaged
+   */
+  record Evidence(
+      OptionalLong watermark,
+      Optional<SlotWitness.Contents> witness,
+      boolean ours,
+      List<String> quarantined) {
+
+    /**
+     * Highest FSN that either file records as acknowledged. Frames up to it may be missing at the
+     * end of the log.
+     */
+    long released() {
+      return Math.max(watermark.orElse(-1), witness.isPresent() ? byWitness() : -1);
+    }
+
+    /**
+     * Highest FSN that need not be sent: the lower of watermark and witness, because resending is
+     * safe. A witness without a watermark may refer to earlier frames with the same FSNs.
+     */
+    long acked() {
+      long byWatermark = watermark.orElse(-1);
+      return witness.isPresent() ? Math.min(byWatermark, byWitness()) : byWatermark;
+    }
+
+    /**
+     * Whether a client without witness support has emptied the slot and left the old witness
+     * behind. Such clients delete the watermark when they empty a slot, and may start a new one.
+     * This engine forces the watermark before the first frame and always writes it before the
+     * witness.
+     *
+     * <p>Routine writes force neither file, so a power cut may keep the newer witness and lose the
+     * newer watermark. After a reboot a lower watermark therefore proves nothing, and all forced
+     * frames must exist. This rule does not refuse a slot that another client emptied: that slot
+     * has no watermark, and a power cut never removes one. It does refuse a slot that the client
+     * then reused, until the slot is emptied, is repaired, or holds as many frames as were forced.
+     */
+    boolean witnessIsStale() {
+      if (witness.isEmpty() || watermark.isEmpty()) {
+        return witness.isPresent();
+      }
+      return witness.get().sameBoot() && watermark.getAsLong() < byWitness();
+    }
+
+    /** Describes a watermark that is missing or below the witness. */
+    String watermarkFault() {
+      return watermark.isEmpty() ? "missing" : "lower than in " + SlotWitness.FILE;
+    }
+
+    private long byWitness() {
+      return witness.get().marks().acked();
+    }
+  }
+
+  private final Evidence evidence;
+  private final List<ScannedFile> framed = new ArrayList<>();
+  private final List<ScannedFile> empty = new ArrayList<>();
+  private final List<ScannedFile> keep = new ArrayList<>();
+  private final List<ScannedFile> drop = new ArrayList<>();
   private final List<Missing> missing = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
 
-  private SlotJudge(SlotClues clues) {
-    this.clues = clues;
+  SlotJudge(Evidence evidence) {
+    this.evidence = evidence;
   }
 
-  static Decision judge(List<Found> found, SlotClues clues) throws Refusal {
-    return new SlotJudge(clues).judge(found);
-  }
-
-  private Decision judge(List<Found> found) throws Refusal {
-    for (Found f : found) {
+  /** Call once per instance. */
+  Decision judge(List<ScannedFile> found) throws Refusal {
+    for (ScannedFile f : found) {
       if (f.scan().kind() == Kind.NEWER) {
         throw new Refusal(true, f.name() + " " + f.scan().problem());
       }
     }
-    for (Found f : found) {
+    for (ScannedFile f : found) {
       switch (f.scan().kind()) {
         case FRAMES -> framed.add(f);
         case EMPTY -> empty.add(f);
-        default -> throw new Refusal(false, f.name() + " " + f.scan().problem());
+        default -> throw new Refusal(f.name() + " " + f.scan().problem());
       }
     }
     framed.sort(
-        Comparator.comparingLong((Found f) -> f.scan().baseFsn()).thenComparing(Found::name));
+        Comparator.comparingLong((ScannedFile f) -> f.scan().baseFsn())
+            .thenComparing(ScannedFile::name));
     if (framed.isEmpty()) {
       checkEnd(-1);
       return new Decision(framed, List.of(), empty, -1, -1, -1, missing, notes);
@@ -105,7 +169,7 @@ final class SlotJudge {
 
   private Decision judgeFrames() throws Refusal {
     long published = framed.get(framed.size() - 1).scan().lastFsn();
-    final long acked = believedAck(published);
+    final long acked = trustedAck(published);
     for (int i = 0; i < framed.size() - 1; i++) {
       long end = lastHeld(framed.get(i).scan(), framed.get(i + 1).scan());
       (end > acked ? keep : drop).add(framed.get(i));
@@ -116,15 +180,8 @@ final class SlotJudge {
     checkFront(lowest, published);
     checkContiguous();
     checkEnd(published);
-    return new Decision(
-        keep,
-        drop,
-        empty,
-        published,
-        Math.max(acked, lowest - 1),
-        forced(published),
-        missing,
-        notes);
+    long ackedFsn = Math.max(acked, lowest - 1);
+    return new Decision(keep, drop, empty, published, ackedFsn, forced(published), missing, notes);
   }
 
   /** Highest FSN that a segment held. A torn segment is assumed to have reached the next one. */
@@ -134,15 +191,15 @@ final class SlotJudge {
         : segment.lastFsn();
   }
 
-  private long believedAck(long published) {
+  private long trustedAck(long published) {
     if (headDisplaced(published)) {
       notes.add(
-          ("no segment begins with FSN %s, as %s says, so FSNs are in doubt and all frames are"
-                  + " sent again")
-              .formatted(clues.witness().get().marks().head(), SlotWitness.FILE));
+          ("no segment begins with FSN %s, which %s records as the head; FSNs are unreliable, so"
+                  + " all frames are sent again")
+              .formatted(evidence.witness().get().marks().head(), SlotWitness.FILE));
       return -1;
     }
-    long acked = clues.acked();
+    long acked = evidence.acked();
     if (acked <= published) {
       return acked;
     }
@@ -157,10 +214,10 @@ final class SlotJudge {
    * Either a base FSN is wrong, or another client emptied and reused the slot.
    */
   private boolean headDisplaced(long published) {
-    if (clues.witness().isEmpty()) {
+    if (evidence.witness().isEmpty()) {
       return false;
     }
-    long head = clues.witness().get().marks().head();
+    long head = evidence.witness().get().marks().head();
     return framed.get(0).scan().baseFsn() < head
         && head <= published
         && framed.stream().noneMatch(f -> f.scan().baseFsn() == head);
@@ -168,20 +225,19 @@ final class SlotJudge {
 
   private long forced(long published) {
     boolean fits =
-        clues.witness().isPresent() && !clues.witnessIsStale() && !headDisplaced(published);
-    return fits ? Math.min(clues.witness().get().marks().forced(), published) : -1;
+        evidence.witness().isPresent() && !evidence.witnessIsStale() && !headDisplaced(published);
+    return fits ? Math.min(evidence.witness().get().marks().forced(), published) : -1;
   }
 
   /** Checks that base FSNs follow the order in which the segments were created. */
   private void checkOrder() throws Refusal {
     for (int i = 1; i < framed.size(); i++) {
-      Found before = framed.get(i - 1);
-      Found after = framed.get(i);
+      ScannedFile before = framed.get(i - 1);
+      ScannedFile after = framed.get(i);
       if (before.generation() > after.generation()) {
         throw new Refusal(
-            false,
-            ("%s begins with FSN %s, but %s, which is older, with FSN %s: one of the two"
-                    + " headers is wrong")
+            ("%s begins with FSN %s, but the older %s begins with FSN %s: one of the two headers is"
+                    + " wrong")
                 .formatted(
                     before.name(), before.scan().baseFsn(), after.name(), after.scan().baseFsn()));
       }
@@ -194,54 +250,54 @@ final class SlotJudge {
    * refer to earlier frames with the same FSNs.
    */
   private void checkFront(long lowest, long published) throws Refusal {
-    long released = clues.watermark().orElse(-1);
+    long released = evidence.watermark().orElse(-1);
     if (lowest - 1 <= released) {
       noteOtherClient(lowest);
       return;
     }
-    if (witnessIsMet(lowest, published)) {
-      lack(
+    if (matchesWitness(lowest, published)) {
+      reportMissing(
           released + 1,
           lowest - 1,
-          "are taken for acknowledged, as %s says; the watermark is %s"
-              .formatted(SlotWitness.FILE, clues.watermarkFault()));
+          "are assumed acknowledged, based on %s; the watermark is %s"
+              .formatted(SlotWitness.FILE, evidence.watermarkFault()));
       return;
     }
-    Found first = keep.get(0);
+    ScannedFile first = keep.get(0);
     String gap =
         "frames " + (released + 1) + " to " + (lowest - 1) + " are missing before " + first.name();
-    if (clues.watermark().isPresent()) {
-      throw new Refusal(false, gap + ": they are above the watermark");
+    if (evidence.watermark().isPresent()) {
+      throw new Refusal(gap + ": they are above the watermark");
     }
-    if (clues.ours()) {
-      throw new Refusal(false, gap + ", and no watermark says that they were acknowledged");
+    if (evidence.ours()) {
+      throw new Refusal(gap + ", and no watermark shows that they were acknowledged");
     }
-    if (!clues.setAside().isEmpty()) {
+    if (!evidence.quarantined().isEmpty()) {
       throw new Refusal(
-          false, gap + "; they may be in " + clues.setAside().get(0) + ", which was set aside");
+          gap + "; they may be in " + evidence.quarantined().get(0) + ", which was quarantined");
     }
-    lack(
+    reportMissing(
         0,
         lowest - 1,
-        "are taken for acknowledged, as another client made the slot and wrote no watermark");
+        "are assumed acknowledged: another client created the slot without a watermark");
   }
 
   private void noteOtherClient(long lowest) {
-    if (clues.witness().isEmpty()) {
+    if (evidence.witness().isEmpty()) {
       return;
     }
-    Marks marks = clues.witness().get().marks();
+    Marks marks = evidence.witness().get().marks();
     if (lowest > marks.head() && lowest - 1 > marks.acked()) {
       notes.add("another client acknowledged frames above FSN " + marks.acked());
     }
   }
 
   /** Whether all frames that the witness records exist. If so, the watermark is at fault. */
-  private boolean witnessIsMet(long lowest, long published) {
-    if (clues.witness().isEmpty()) {
+  private boolean matchesWitness(long lowest, long published) {
+    if (evidence.witness().isEmpty()) {
       return false;
     }
-    Testimony witness = clues.witness().get();
+    SlotWitness.Contents witness = evidence.witness().get();
     return lowest <= witness.marks().head()
         && witness.written() <= published
         && !headDisplaced(published);
@@ -249,25 +305,21 @@ final class SlotJudge {
 
   private void checkContiguous() throws Refusal {
     for (int i = 1; i < keep.size(); i++) {
-      Found before = keep.get(i - 1);
-      Found after = keep.get(i);
+      ScannedFile before = keep.get(i - 1);
+      ScannedFile after = keep.get(i);
       long expected = before.scan().lastFsn() + 1;
       long base = after.scan().baseFsn();
       if (base != expected) {
+        Scan scan = before.scan();
+        String damage =
+            scan.tornBytes() > 0 ? " and is damaged from offset " + scan.validEnd() : "";
+        String fault =
+            base > expected
+                ? expected + " to " + (base - 1) + " are missing"
+                : base + " to " + (expected - 1) + " appear twice";
         throw new Refusal(
-            false,
-            "%s ends with FSN %s%s, but %s begins with FSN %s%s"
-                .formatted(
-                    before.name(),
-                    expected - 1,
-                    before.scan().tornBytes() > 0
-                        ? " and is damaged from offset " + before.scan().validEnd()
-                        : "",
-                    after.name(),
-                    base,
-                    base > expected
-                        ? ": frames " + expected + " to " + (base - 1) + " are missing"
-                        : ": frames " + base + " to " + (expected - 1) + " are there twice"));
+            "%s ends with FSN %s%s, but %s begins with FSN %s: frames %s"
+                .formatted(before.name(), expected - 1, damage, after.name(), base, fault));
       }
     }
   }
@@ -277,39 +329,36 @@ final class SlotJudge {
    * because only a host crash loses unforced frames.
    */
   private void checkEnd(long published) throws Refusal {
-    if (clues.witness().isEmpty()) {
+    if (evidence.witness().isEmpty()) {
       return;
     }
-    Testimony witness = clues.witness().get();
-    long known = Math.max(published, clues.released());
+    SlotWitness.Contents witness = evidence.witness().get();
+    long known = Math.max(published, evidence.released());
     if (witness.written() <= known) {
       return;
     }
-    if (clues.witnessIsStale()) {
-      lack(
+    if (evidence.witnessIsStale()) {
+      reportMissing(
           known + 1,
           witness.written(),
-          "are taken for acknowledged, as another client emptied the slot: its watermark is "
-              + clues.watermarkFault());
+          "are assumed acknowledged, because another client emptied the slot: its watermark is "
+              + evidence.watermarkFault());
       return;
     }
     if (witness.promised() > known) {
+      String how = witness.sameBoot() ? "written since the host last booted" : "forced to disk";
       throw new Refusal(
-          false,
           ("frames %s to %s are missing at the end: %s says they were %s. If another client emptied"
-                  + " the slot and began again, 'questdb-sf slots repair' takes it as it is")
-              .formatted(
-                  known + 1,
-                  witness.promised(),
-                  SlotWitness.FILE,
-                  witness.sameBoot() ? "written, and the host is up since" : "forced to disk"));
+                  + " the slot and reused it, run 'questdb-sf slots repair' to accept it as it is")
+              .formatted(known + 1, witness.promised(), SlotWitness.FILE, how));
     }
-    lack(known + 1, witness.written(), "were written, not forced to disk, and are lost");
+    reportMissing(
+        known + 1, witness.written(), "were written but not forced to disk, and are lost");
   }
 
-  private void lack(long from, long to, String why) {
-    Missing these = new Missing(from, to, why);
-    missing.add(these);
-    notes.add(these.toString());
+  private void reportMissing(long from, long to, String why) {
+    Missing range = new Missing(from, to, why);
+    missing.add(range);
+    notes.add(range.toString());
   }
 }

@@ -10,21 +10,23 @@ import java.util.function.BooleanSupplier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.slot.files.AckWatermark;
+import org.questdbsf.slot.files.DiskStorage.SegmentFile;
+import org.questdbsf.slot.files.DiskStorage.SlotFiles;
 import org.questdbsf.slot.files.MetadataFile;
-import org.questdbsf.slot.files.SegmentFile;
 import org.questdbsf.slot.files.SlotWitness;
-import org.questdbsf.slot.files.SlotWitness.Testimony;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
+import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.SlotJudge.Decision;
-import org.questdbsf.slot.recovery.SlotJudge.Found;
+import org.questdbsf.slot.recovery.SlotJudge.Evidence;
+import org.questdbsf.slot.recovery.SlotJudge.ScannedFile;
 
 /**
  * Recovers the segments of a locked slot in numbered passes (docs/slot-format.md, "Recovery").
  * Passes 1 to 5 only read, so a refusal leaves every byte unchanged. The caller inspects the frames
- * and then calls {@link #takeIntoUse}, which changes the slot. Problems are never just logged:
+ * and then calls {@link #activate}, which changes the slot. Problems are never just logged:
  * findings go into the report, and failures throw.
  */
 public final class SlotRecovery {
@@ -33,14 +35,23 @@ public final class SlotRecovery {
   private static final String CORRUPT = SegmentFormat.SUFFIX + ".corrupt";
   private static final int ZEROS = 1 << 16;
 
+  /** The files of a drained slot other than segments, in deletion order. */
+  public static final List<String> LEFTOVERS =
+      List.of(
+          AckWatermark.FILE,
+          DICTIONARY,
+          MetadataFile.TARGET,
+          MetadataFile.LAST_ERROR,
+          MetadataFile.OUTAGE,
+          SlotWitness.FILE);
+
   private final Path directory;
   private final String slot;
   private final DiskIo io;
   private List<String> names;
-  private SlotClues clues;
+  private Evidence evidence;
   private Decision decision;
-  private AckWatermark watermark;
-  private SlotWitness witness;
+  private SlotFiles files;
   private Marks marks;
 
   private SlotRecovery(Path directory, String slot, DiskIo io) {
@@ -56,11 +67,11 @@ public final class SlotRecovery {
    * @throws SfException SLOT_REFUSED, SLOT_NEWER_FORMAT
    * @throws IOException if a read fails; this does not imply damage, and retrying is safe
    */
-  public static SlotRecovery look(Path directory, String slot, DiskIo io, BooleanSupplier abandoned)
-      throws IOException {
+  public static SlotRecovery inspect(
+      Path directory, String slot, DiskIo io, BooleanSupplier abandoned) throws IOException {
     SlotRecovery recovery = new SlotRecovery(directory, slot, io);
     recovery.list();
-    recovery.readClues();
+    recovery.readEvidence();
     recovery.judge(recovery.scan(abandoned));
     return recovery;
   }
@@ -75,59 +86,60 @@ public final class SlotRecovery {
   }
 
   /** Pass 2: reads the watermark, the witness and other evidence. */
-  private void readClues() throws IOException {
+  private void readEvidence() throws IOException {
     OptionalLong acked =
         names.contains(AckWatermark.FILE) ? AckWatermark.read(directory, io) : OptionalLong.empty();
-    Optional<Testimony> testimony =
+    Optional<SlotWitness.Contents> witness =
         names.contains(SlotWitness.FILE) ? SlotWitness.read(directory, io) : Optional.empty();
     boolean ours = names.contains(MetadataFile.TARGET) || names.contains(SlotWitness.FILE);
-    List<String> setAside = names.stream().filter(n -> n.endsWith(CORRUPT)).toList();
-    clues = new SlotClues(acked, testimony, ours, setAside);
+    List<String> quarantined = names.stream().filter(n -> n.endsWith(CORRUPT)).toList();
+    evidence = new Evidence(acked, witness, ours, quarantined);
   }
 
   /** Pass 3: scans every segment file. */
-  private List<Found> scan(BooleanSupplier abandoned) throws IOException {
-    List<Found> found = new ArrayList<>();
+  private List<ScannedFile> scan(BooleanSupplier abandoned) throws IOException {
+    List<ScannedFile> found = new ArrayList<>();
     for (String name : names) {
       if (name.endsWith(SegmentFormat.SUFFIX)) {
         if (abandoned.getAsBoolean()) {
-          throw new IOException("who wanted slot " + slot + " gave up before it was read");
+          throw new IOException("the caller cancelled the recovery of slot " + slot);
         }
-        found.add(new Found(name, SegmentScanner.scan(directory.resolve(name), io)));
+        found.add(new ScannedFile(name, SegmentScanner.scan(directory.resolve(name), io)));
       }
     }
     return found;
   }
 
   /** Pass 4: decides what to keep, or refuses the slot. */
-  private void judge(List<Found> found) {
+  private void judge(List<ScannedFile> found) {
     try {
-      decision = SlotJudge.judge(found, clues);
+      decision = new SlotJudge(evidence).judge(found);
     } catch (SlotJudge.Refusal e) {
       throw e.newer() ? newer(e.getMessage()) : refused(e.getMessage(), e);
     }
     Decision d = decision;
     if (d.tornBytes() > 0) {
-      d.notes().add(d.tornBytes() + " torn bytes behind FSN " + d.publishedFsn() + " are dropped");
+      d.notes().add(d.tornBytes() + " torn bytes after FSN " + d.publishedFsn() + " are dropped");
     }
     if (!d.drop().isEmpty()) {
       d.notes().add(d.drop().size() + " acknowledged segments are dropped");
     }
-    if (clues.watermark().isEmpty() && names.contains(AckWatermark.FILE)) {
+    if (evidence.watermark().isEmpty() && names.contains(AckWatermark.FILE)) {
       d.notes().add("the watermark file held no FSN and was reset");
     }
-    watermark = new AckWatermark(directory, io, clues.watermark().isPresent());
-    witness = new SlotWitness(directory, io);
+    var watermark = new AckWatermark(directory, io, evidence.watermark().isPresent());
+    long lastGeneration = names.stream().mapToLong(SegmentFormat::generation).max().orElse(-1);
+    files = new SlotFiles(watermark, new SlotWitness(directory, io), lastGeneration + 1);
   }
 
   /** Pass 5: maps the segments to keep and links them in FSN order. */
   public List<SegmentFile> map() throws IOException {
     List<SegmentFile> segments = new ArrayList<>();
     try {
-      for (Found f : decision.keep()) {
-        SegmentFile segment =
-            SegmentFile.map(
-                directory.resolve(f.name()), (int) f.scan().fileBytes(), f.scan().baseFsn(), io);
+      for (ScannedFile f : decision.keep()) {
+        Path file = directory.resolve(f.name());
+        DiskIo.Region region = io.map(file, (int) f.scan().fileBytes());
+        SegmentFile segment = new SegmentFile(file, region, f.scan().baseFsn());
         if (!segments.isEmpty()) {
           segments.get(segments.size() - 1).link(segment);
         }
@@ -145,15 +157,15 @@ public final class SlotRecovery {
    *
    * @return the append offset in the last segment, or its size if it accepts no more frames
    */
-  public int takeIntoUse() throws IOException {
+  public int activate() throws IOException {
     writeMarks();
-    clearAway();
-    return mendTail();
+    deleteObsolete();
+    return repairTail();
   }
 
   /**
    * Pass 6: writes the marks. The watermark goes first and must exist before the first frame; see
-   * {@link SlotClues#witnessIsStale}. Both files are forced before any segment that they release is
+   * {@link Evidence#witnessIsStale}. Both files are forced before any segment that they release is
    * deleted.
    */
   private void writeMarks() throws IOException {
@@ -163,36 +175,33 @@ public final class SlotRecovery {
       long lowest = decision.keep().get(0).scan().baseFsn();
       marks = new Marks(decision.ackedFsn(), lowest, decision.publishedFsn(), decision.forcedFsn());
     }
-    watermark.write(marks.acked(), true);
-    witness.write(marks, true);
+    files.writeMarks(marks, true);
   }
 
-  /** Highest recovered FSN that a previous owner of the slot forced, −1 for none. */
-  public long forced() {
-    return decision.forcedFsn();
+  /** The contents of the ring, given the segments from {@link #map}. */
+  public SegmentRing.Contents contents(List<SegmentFile> segments) {
+    return new SegmentRing.Contents(
+        segments, decision.publishedFsn(), decision.ackedFsn(), decision.forcedFsn());
   }
 
   /** Pass 7: deletes the files that recovery does not keep. */
-  private void clearAway() throws IOException {
+  private void deleteObsolete() throws IOException {
     boolean empty = decision.keep().isEmpty();
-    List<String> goners = new ArrayList<>();
-    decision.drop().forEach(f -> goners.add(f.name()));
-    decision.empty().forEach(f -> goners.add(f.name()));
+    List<String> toDelete = new ArrayList<>();
+    decision.drop().forEach(f -> toDelete.add(f.name()));
+    decision.empty().forEach(f -> toDelete.add(f.name()));
     for (String name : names) {
       boolean stale =
-          empty
-              && (name.equals(DICTIONARY)
-                  || name.equals(MetadataFile.TARGET)
-                  || name.equals(MetadataFile.LAST_ERROR));
+          empty && List.of(DICTIONARY, MetadataFile.TARGET, MetadataFile.LAST_ERROR).contains(name);
       boolean old = name.equals(MetadataFile.OUTAGE); // left by the previous owner
       if (stale || old || MetadataFile.isTemporary(name)) {
-        goners.add(name);
+        toDelete.add(name);
       }
     }
-    for (String name : goners) {
+    for (String name : toDelete) {
       io.delete(directory.resolve(name));
     }
-    if (!goners.isEmpty()) {
+    if (!toDelete.isEmpty()) {
       io.forceDirectory(directory);
     }
   }
@@ -202,11 +211,11 @@ public final class SlotRecovery {
    * no scan mistakes them for a frame, and allocates all its disk blocks. If the disk is full, the
    * segment is only read.
    */
-  private int mendTail() throws IOException {
+  private int repairTail() throws IOException {
     if (decision.keep().isEmpty()) {
       return 0;
     }
-    Found last = decision.keep().get(decision.keep().size() - 1);
+    ScannedFile last = decision.keep().get(decision.keep().size() - 1);
     Path file = directory.resolve(last.name());
     long end = last.scan().fileBytes();
     if (last.scan().tornBytes() > 0) {
@@ -223,48 +232,26 @@ public final class SlotRecovery {
     }
   }
 
-  public AckWatermark watermark() {
-    return watermark;
+  public SlotFiles files() {
+    return files;
   }
 
-  public SlotWitness witness() {
-    return witness;
-  }
-
-  /** The marks written by {@link #takeIntoUse}. */
+  /** The marks written by {@link #activate}. */
   public Marks marks() {
     return marks;
   }
 
-  /** Returns a generation above that of every existing segment file. */
-  public long nextGeneration() {
-    return names.stream().mapToLong(SegmentFormat::generation).max().orElse(-1) + 1;
-  }
-
   /** Returns the findings of this recovery. */
   public RecoveryReport report() {
-    List<RecoveryReport.SegmentReport> segments =
-        decision.keep().stream()
-            .map(
-                f ->
-                    new RecoveryReport.SegmentReport(
-                        f.name(),
-                        f.scan().baseFsn(),
-                        f.scan().frames(),
-                        f.scan().validEnd(),
-                        f.scan().tornBytes()))
-            .toList();
-    long frames = segments.stream().mapToLong(RecoveryReport.SegmentReport::frames).sum();
+    long frames = decision.keep().stream().mapToLong(f -> f.scan().frames()).sum();
     return new RecoveryReport(
-        slot,
         decision.tornBytes() > 0 ? RecoveryReport.Verdict.TORN : RecoveryReport.Verdict.CLEAN,
-        frames == 0 ? -1 : segments.get(0).baseFsn(),
+        frames == 0 ? -1 : decision.keep().get(0).scan().baseFsn(),
         decision.publishedFsn(),
         decision.ackedFsn(),
         frames,
         decision.tornBytes(),
         decision.missing(),
-        segments,
         List.copyOf(decision.notes()));
   }
 
@@ -279,22 +266,11 @@ public final class SlotRecovery {
   private SfException refused(String reason, Exception cause) {
     return new SfException(
         ErrorCode.SLOT_REFUSED,
-        ("slot '%s' at %s is damaged: %s. Nothing was changed. 'questdb-sf slots show' says more,"
-             + " 'questdb-sf slots extract' saves the readable rows, then 'questdb-sf slots repair'"
-             + " says what it would keep and what it would give up, or 'questdb-sf slots"
-             + " quarantine' sets the slot aside")
+        ("slot '%s' at %s is damaged: %s. Nothing was changed. Run 'questdb-sf slots show' for"
+             + " details and 'questdb-sf slots extract' to save the readable rows. Then preview a"
+             + " repair with 'questdb-sf slots repair', or move the slot away with 'questdb-sf"
+             + " slots quarantine'")
             .formatted(slot, directory, reason),
         cause);
-  }
-
-  /** The files of a drained slot other than segments, in deletion order. */
-  public static List<String> leftovers() {
-    return List.of(
-        AckWatermark.FILE,
-        DICTIONARY,
-        MetadataFile.TARGET,
-        MetadataFile.LAST_ERROR,
-        MetadataFile.OUTAGE,
-        SlotWitness.FILE);
   }
 }

@@ -39,7 +39,7 @@ class RowSizeTest {
 
   /** By what a later row says: that it needs a bitmap, a precision, or a scale. */
   private static boolean mayGrow(ColumnBuffer column) {
-    return column.type() == QwpType.GEOHASH || !column.rows().store().writable(1);
+    return column.type() == QwpType.GEOHASH || !column.rows.store().writable(1);
   }
 
   /** The verdict is given before the row ends, and holds whatever comes after. */

@@ -12,8 +12,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.io.DiskIo;
-import org.questdbsf.slot.log.Durability;
 import org.questdbsf.slot.log.RingSettings;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentFormat;
 

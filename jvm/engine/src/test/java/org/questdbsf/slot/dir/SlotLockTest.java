@@ -31,8 +31,8 @@ import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.io.LibC;
-import org.questdbsf.slot.log.Durability;
 import org.questdbsf.slot.log.RingSettings;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 
@@ -196,7 +196,7 @@ class SlotLockTest {
             try (SlotLock lock = SlotLock.acquire(fix.sfDir, "s", DiskIo.PRODUCTION)) {
               taken++;
               if (round % 2 == 0) {
-                lock.sign();
+                lock.writePid();
               }
             } catch (SfException e) {
               assertEquals(ErrorCode.SLOT_LOCKED, e.code());

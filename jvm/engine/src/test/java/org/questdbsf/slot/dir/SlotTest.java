@@ -22,7 +22,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Frames;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.io.DiskIo;
-import org.questdbsf.slot.log.Durability;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentRing;
 
 @Timeout(300)
@@ -130,7 +130,7 @@ class SlotTest {
       DiskIo.PRODUCTION.write(
           slot.directory().resolve("sf-0000000000000000.sfa"), secondFrame + 4, new byte[8]);
       e = assertThrows(SfException.class, () -> read(slot.ring(), 1));
-      assertTrue(e.getMessage().contains("impossible length 0"), e::getMessage);
+      assertTrue(e.getMessage().contains("invalid length 0"), e::getMessage);
     }
   }
 

@@ -23,8 +23,8 @@ import org.questdbsf.fixture.SlotFiles;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.io.DiskIo;
-import org.questdbsf.slot.log.Durability;
 import org.questdbsf.slot.log.Marks;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
@@ -192,7 +192,7 @@ class SlotWitnessTest {
       assertEquals(FRAMES - 2, open.report().publishedFsn());
       assertEquals(8, open.report().missing().get(0).fromFsn());
       String notes = open.report().notes().toString();
-      assertTrue(notes.contains("frames 8 to 8 were written, not forced to disk"), notes);
+      assertTrue(notes.contains("frames 8 to 8 were written but not forced to disk"), notes);
     }
     try (Slot again = fix.open("s", FaultyDiskIo.afterReboot())) {
       assertEquals(RecoveryReport.Verdict.CLEAN, again.report().verdict());
@@ -377,7 +377,7 @@ class SlotWitnessTest {
     SlotFiles.write(slot, AckWatermark.FILE, SlotFiles.watermark(7));
     Map<String, String> before = everything();
     Slot looked =
-        Slot.openToLook(
+        Slot.openReadOnly(
             fix.sfDir,
             "s",
             SlotFixture.settings(SlotFixture.SEGMENT, Durability.FLUSH),

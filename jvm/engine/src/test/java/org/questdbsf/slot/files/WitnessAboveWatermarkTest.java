@@ -88,7 +88,7 @@ class WitnessAboveWatermarkTest {
         RecoveryReport.Missing missing = open.report().missing().get(0);
         assertEquals(Math.max(0, watermark + 1), missing.fromFsn());
         assertEquals(5, missing.toFsn());
-        assertTrue(missing.why().contains("as .witness says"), missing::why);
+        assertTrue(missing.why().contains("based on .witness"), missing::why);
       }
       try (Slot again = fix.open(name, DiskIo.PRODUCTION)) {
         assertEquals(List.of(), again.report().missing());
@@ -108,7 +108,7 @@ class WitnessAboveWatermarkTest {
     assertTrue(why.contains("slots repair"), why);
     try (Slot open = fix.open("unforced", rebooted)) {
       String notes = open.report().notes().toString();
-      assertTrue(notes.contains("frames 3 to 8 were written, not forced to disk"), notes);
+      assertTrue(notes.contains("frames 3 to 8 were written but not forced to disk"), notes);
       assertEquals(2, SlotWitness.read(unforced, rebooted).get().marks().forced());
     }
     Files.delete(forced.resolve(SegmentFormat.fileName(1))); // another client sends what is there

@@ -14,6 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Frames;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.log.RingSettings.Durability;
 
 @Timeout(180)
 class MemoryRingTest {

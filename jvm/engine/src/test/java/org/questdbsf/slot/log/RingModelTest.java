@@ -16,6 +16,7 @@ import org.questdbsf.fixture.Frames;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.slot.log.RingSettings.Durability;
 
 /** Random plans against a list in memory: append, read, acknowledge, force, close, kill, reopen. */
 @Timeout(600)

@@ -45,7 +45,7 @@ class SegmentBudgetTest {
     assertTrue(a.tryTake(10) && a.tryTake(10) && a.tryTake(10));
     budget.awaitRoom(10, 1, Clock.SYSTEM); // there is none, and it is not waited for for long
     assertThrows(SfException.class, () -> budget.open(10));
-    Thread giver = new Thread(() -> a.give(10));
+    Thread giver = new Thread(() -> a.release(10));
     giver.start();
     budget.awaitRoom(10, 60_000, Clock.SYSTEM);
     SegmentBudget.Share c = budget.open(10);
@@ -115,7 +115,7 @@ class SegmentBudgetTest {
         assertTrue(taken || held.get(i) >= 2, "guaranteed; seed " + seed);
         held.set(i, held.get(i) + (taken ? 1 : 0));
       } else if (held.get(i) > 0) {
-        shares.get(i).give(sizes.get(i));
+        shares.get(i).release(sizes.get(i));
         held.set(i, held.get(i) - 1);
       }
       assertTrue(budget.usedBytes() <= 1000, "seed " + seed);

@@ -219,6 +219,6 @@ class SegmentScannerTest {
     }
     Scan s = SegmentScanner.scan(file, DiskIo.PRODUCTION);
     assertEquals(Kind.DAMAGED, s.kind());
-    assertTrue(s.problem().contains("larger than a segment can be"), s::problem);
+    assertTrue(s.problem().contains("too large for a segment"), s::problem);
   }
 }

@@ -107,7 +107,7 @@ class SlotRecoveryTest {
     byte[] bytes = SlotFiles.segment(SIZE, 0, frames(0, 4));
     bytes[24 + 8] ^= 1;
     SlotFiles.write(s, SegmentFormat.fileName(0), bytes);
-    assertRefused(ErrorCode.SLOT_REFUSED, "good one behind it");
+    assertRefused(ErrorCode.SLOT_REFUSED, "followed by a valid one");
   }
 
   @Test
@@ -130,7 +130,7 @@ class SlotRecoveryTest {
   void anOverlapIsRefused() throws Exception {
     segment(0, 0, frames(0, 3));
     segment(1, 2, frames(2, 5));
-    assertRefused(ErrorCode.SLOT_REFUSED, "are there twice");
+    assertRefused(ErrorCode.SLOT_REFUSED, "appear twice");
   }
 
   @Test
@@ -291,7 +291,7 @@ class SlotRecoveryTest {
   void aMissingHeadIsNoticedWhereAnotherClientSetItAside() throws Exception {
     segment(1, 3, frames(3, 5));
     SlotFiles.write(s, "sf-0000000000000000.sfa.corrupt", new byte[100]);
-    assertRefused(ErrorCode.SLOT_REFUSED, "was set aside");
+    assertRefused(ErrorCode.SLOT_REFUSED, "was quarantined");
   }
 
   @Test

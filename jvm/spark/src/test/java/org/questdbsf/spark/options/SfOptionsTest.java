@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.slot.log.Durability;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.plan.SenderSettings;
 
