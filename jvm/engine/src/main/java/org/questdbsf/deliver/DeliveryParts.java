@@ -185,7 +185,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     SlotTargetFile targetFile = null;
     DeadLetterSink sink = deadLetters;
     if (slot != null) {
-      slot.takeIntoUse();
+      slot.activate();
       targetFile = new SlotTargetFile(slot, target());
       sink = sink != null ? sink : new LocalDeadLetters(slot.directory().getParent());
     }
@@ -244,7 +244,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     }
     SegmentBudget.Share share = share();
     try {
-      return Slot.openToLook(
+      return Slot.openReadOnly(
           sfDir, config.senderId(), config.ringSettings(), share, keeper(), context.disk());
     } catch (Throwable e) {
       share.close();

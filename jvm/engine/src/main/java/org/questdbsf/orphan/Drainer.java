@@ -52,7 +52,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
     // An orphan's frames are already on disk, so it does not use the lanes' budget.
     SegmentBudget budget = new SegmentBudget(2 * config.segmentBytes());
     Slot slot =
-        Slot.openToLook(
+        Slot.openReadOnly(
             config.sfDir().orElseThrow(),
             orphan.name(),
             config.ringSettings(),
