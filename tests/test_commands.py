@@ -96,7 +96,7 @@ def test_check_says_what_keeps_rows_away(
     assert checked(capsys, "http://h") == (
         2,
         [
-            "error connect string: CONFIG_INVALID_VALUE: addr entry 'http://h' is a URL; write host:port without a "
+            "error connect string: CONFIG_INVALID_VALUE: addr entry 'http://h' is a URL; use host:port without a "
             "scheme, and tls=on for TLS."
         ],
     )

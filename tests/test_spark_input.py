@@ -60,11 +60,15 @@ WRONG_OPTIONS: dict[str, tuple[dict[str, str | None], list[str]]] = {
     "table and table_column": ({"table_column": "name"}, ["table and table_column", "keep one"]),
     "no designated timestamp": (
         {"timestamp": None},
-        ["timestamp is not set", "name the column", "server_timestamp=on"],
+        [
+            "timestamp is not set",
+            "set it to the designated timestamp column",
+            "server_timestamp=on",
+        ],
     ),
     "a column that is not there": (
         {"symbols": "nam"},
-        ["symbols", "column 'nam'", "did you mean 'name'", "They have: id, name"],
+        ["symbols", "column 'nam'", "did you mean 'name'", "Columns: id, name"],
     ),
     "a timestamp that is not there": ({"timestamp": "time"}, ["timestamp", "column 'time'"]),
     "a timestamp of another type": ({"timestamp": "name"}, ["'name'", "STRING", "Timestamp"]),
@@ -94,7 +98,7 @@ WRONG_OPTIONS: dict[str, tuple[dict[str, str | None], list[str]]] = {
     "user without password": ({"username": "me"}, ["username", "password"]),
     "token and password": (
         {"username": "me", "password": "p", "token": "t"},
-        ["token", "username", "keep the token"],
+        ["token", "username", "keep one authentication method"],
     ),
     "a type that does not exist": (
         {"column_types": "name UUIDD"},
@@ -223,8 +227,8 @@ def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
     many = {"table": None, "table_column": "name"}
     for more, words in (
         ({}, "allow_truncate=on"),
-        ({**on, **slots}, "with sf_dir is refused"),
-        ({**on, **many}, "with table_column is refused"),
+        ({**on, **slots}, "cannot be used with sf_dir"),
+        ({**on, **many}, "cannot be used with table_column"),
     ):
         with pytest.raises(Exception, match=words):
             write(10, "overwrite", **more)
@@ -291,7 +295,7 @@ def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProces
         "CREATE TABLE zombie (id LONG) USING `questdb-sf`",
         "CREATE TABLE zombie USING questdb OPTIONS (table 'x') AS SELECT 1 AS id",
     ):
-        with pytest.raises(Exception, match="Cannot be a table of Spark's catalog"):
+        with pytest.raises(Exception, match="Cannot use the sink as a table in Spark's catalog"):
             spark.sql(statement)
     assert not spark.catalog.tableExists("zombie")
     with pytest.raises(Exception, match="writes only"):

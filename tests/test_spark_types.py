@@ -385,8 +385,8 @@ REFUSED: dict[str, tuple[str, tuple[int, int], str, str]] = {
     "interval of both": ("make_interval(1)", (3, 5), "INTERVAL", "cast it, or drop it"),
     "variant": ("parse_json('1')", (4, 0), "VARIANT", "set unsupported=json"),
     "time": ("CAST('01:02:03' AS TIME(6))", (4, 3), "TIME(6)", "one of [LONG]"),
-    "user-defined type": ("point", (3, 5), POINT, "make columns of its parts, by a UDF"),
-    "user-defined type in an array": ("array(point)", (3, 5), "ARRAY<", f"it holds {POINT}"),
+    "user-defined type": ("point", (3, 5), POINT, "split it into columns with a UDF"),
+    "user-defined type in an array": ("array(point)", (3, 5), "ARRAY<", f"it contains {POINT}"),
 }
 
 
@@ -417,11 +417,15 @@ def test_types_that_are_refused(spark: Any, server: ServerProcess, name: str) ->
 
 REFUSED_BY_ROW = {
     "time": ("TIME'01:02:03.123456789'", "LONG", "microseconds"),
-    "timestamp": (f"CAST('{FINE}' AS TIMESTAMP_LTZ(9))", "TIMESTAMP", f"{FINE} has more digits"),
+    "timestamp": (
+        f"CAST('{FINE}' AS TIMESTAMP_LTZ(9))",
+        "TIMESTAMP",
+        f"{FINE} would lose precision",
+    ),
     "timestamp as DATE": (
         "CAST('2024-01-01T00:00:00.000001' AS TIMESTAMP_NTZ(9))",
         "DATE",
-        "milliseconds of DATE",
+        "DATE (milliseconds)",
     ),
     "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "out of range"),
 }
@@ -475,6 +479,6 @@ def test_a_designated_timestamp_of_nanoseconds(spark: Any, server: ServerProcess
     write("fine_old", "2024-03-01T00:00:00.000001", "TIMESTAMP_LTZ(9)")
     with pytest.raises(Exception, match="VALUE_INVALID") as caught:
         write("fine_old", FINE, "TIMESTAMP_LTZ(9)")
-    assert f"column 'ts': time {FINE} has more digits" in str(failure(caught.value))
+    assert f"column 'ts': time {FINE} would lose precision" in str(failure(caught.value))
     assert server.await_count("fine_old", 1) == 1
     assert server.sql("SELECT ts FROM fine_old") == [["2024-03-01T00:00:00.000001Z"]]

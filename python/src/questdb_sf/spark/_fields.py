@@ -13,316 +13,320 @@ class OptionFields:
     """One field an option of the sink; ``None`` leaves it at its default."""
 
     connect_string: str | None = None
-    """A connect string, ws::... or wss::...; may hold every other option as a key."""
+    """A ws::... or wss::... string that can set any other option."""
 
     addr: str | Sequence[str] | None = None
-    """Servers as host[:port]; port 9000 where none is given. Required, here or in
-    connect_string.
-    """
+    """Servers as host[:port]. The default port is 9000. Required, here or in connect_string."""
 
     tls: bool | None = None
-    """Whether to use TLS; the scheme wss of a connect string says so too. Default: off."""
+    """Whether to use TLS. The wss scheme also turns it on. Default: off."""
 
     tls_verify: Literal["on", "unsafe_off"] | None = None
-    """Whether the server's certificate and host name are checked. Default: on."""
+    """Whether to verify the server's certificate and host name. Default: on."""
 
     tls_roots: str | os.PathLike[str] | None = None
-    """File of trusted certificates, on the driver and every executor: PEM, PKCS12 or JKS.
-    Default: those of the Java installation.
+    """File of trusted certificates (PEM, PKCS12 or JKS). It must exist on the driver and on
+    every executor. Default: the JVM's trust store.
     """
 
     tls_roots_password: str | None = None
-    """Password of the tls_roots file."""
+    """Password for the tls_roots file."""
 
     username: str | None = None
-    """User for basic authentication, with password."""
+    """User for HTTP basic authentication. Requires password."""
 
     password: str | None = None
-    """Password for basic authentication, with username."""
+    """Password for HTTP basic authentication. Requires username."""
 
     token: str | None = None
-    """Bearer token, instead of username and password."""
+    """Bearer token. Cannot be combined with username and password."""
 
     table: str | None = None
-    """Table that all rows go to. Either this or table_column is required."""
+    """Table to write to. Either this or table_column is required."""
 
     table_column: str | None = None
-    """String column that names each row's table; it is not itself written."""
+    """String column that names each row's table. It is not written."""
 
     timestamp: str | None = None
-    """Column of the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with
-    timestamp_unit. Required on a stream.
+    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with
+    timestamp_unit. Required for streams unless server_timestamp is on.
     """
 
     server_timestamp: bool | None = None
-    """The server sets the designated timestamp. A row that is sent twice is then two rows, which
-    no keys can tell apart. Default: off.
+    """Let the server assign the designated timestamp. Resent rows then cannot be deduplicated.
+    Default: off.
     """
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
-    """Unit of Long columns that become times. Default: us."""
+    """Unit of Long columns written as timestamps. Default: us."""
 
     symbols: str | Sequence[str] | None = None
-    """String columns written as SYMBOL instead of VARCHAR."""
+    """String columns to write as SYMBOL instead of VARCHAR."""
 
     column_types: str | None = None
-    """Types by column, as in "dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)". This comes before
-    questdb.type in a column's metadata, that before the type in the live table, and that before
-    the default.
+    """QuestDB types by column, for example "dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)". Order
+    of precedence: this option, questdb.type in the column's metadata, the type in the existing
+    table, the default mapping.
     """
 
     nulls_boolean: Literal["error", "zero"] | None = None
-    """A null for a BOOLEAN column, which has none: refuse the row, or write false. Default:
-    error.
+    """How to handle nulls, which BOOLEAN cannot store. error: reject the row. zero: write false.
+    Default: error.
     """
 
     nulls_byte: Literal["error", "zero"] | None = None
-    """A null for a BYTE column, which has none: refuse the row, or write 0. Default: error."""
+    """How to handle nulls, which BYTE cannot store. error: reject the row. zero: write 0.
+    Default: error.
+    """
 
     nulls_short: Literal["error", "zero"] | None = None
-    """A null for a SHORT column, which has none: refuse the row, or write 0. Default: error."""
+    """How to handle nulls, which SHORT cannot store. error: reject the row. zero: write 0.
+    Default: error.
+    """
 
     nulls_char: Literal["error", "zero"] | None = None
-    """A null for a CHAR column, which has none: refuse the row, or write 0. Default: error."""
+    """How to handle nulls, which CHAR cannot store. error: reject the row. zero: write 0.
+    Default: error.
+    """
 
     sentinel_values: Literal["error", "null"] | None = None
-    """The values that QuestDB reads as null (smallest Int and Long, infinities, address 0.0.0.0,
-    the CHAR U+0000): refuse the row, or write null. Default: error.
+    """How to handle values that QuestDB reads as null: the minimum Int and Long, infinities, the
+    address 0.0.0.0 and the CHAR U+0000. error: reject the row. null: write null. Default: error.
     """
 
     unsupported: Literal["error", "skip", "json"] | None = None
-    """Columns whose type has no counterpart (struct, map, variant, interval, other arrays):
-    refuse the query, leave them out, or write JSON text. Default: error.
+    """How to handle columns that have no QuestDB type (struct, map, variant, interval, some
+    arrays). error: fail the query. skip: omit them. json: write them as JSON text. Default:
+    error.
     """
 
     ntz_zone: str | None = None
-    """Zone of TimestampNTZ wall clocks. A time that the zone skips is refused; of a time that it
-    has twice, the earlier instant is taken. Default: UTC.
+    """Time zone of TimestampNTZ values. A time in a daylight saving gap is rejected. An
+    ambiguous time resolves to the earlier instant. Default: UTC.
     """
 
     decimals_double: str | Sequence[str] | None = None
-    """Decimal columns written as DOUBLE, which may lose digits. Only those named here."""
+    """Decimal columns to write as DOUBLE, which may lose precision."""
 
     create_table: bool | None = None
-    """Create the table where it is not there, with partition_by, ttl and dedup_keys, before the
-    first row is sent. Default: off.
+    """Create a missing table before sending any rows, using partition_by, ttl and dedup_keys.
+    Default: off.
     """
 
     partition_by: Literal["HOUR", "DAY", "WEEK", "MONTH", "YEAR"] | None = None
-    """Partitioning of a created table. Only with create_table or on_missing_table=create.
-    Default: DAY.
+    """Partitioning of a table that the sink creates. Only with create_table or
+    on_missing_table=create. Default: DAY.
     """
 
     ttl: str | None = None
-    """TTL of a created table, as in "30 DAYS". Only with create_table or
+    """TTL of a table that the sink creates, such as 30 DAYS. Only with create_table or
     on_missing_table=create.
     """
 
     dedup_keys: str | Sequence[str] | None = None
-    """DEDUP UPSERT KEYS of a created table; the designated timestamp is added where it is
-    missing. Only with create_table or on_missing_table=create.
+    """DEDUP UPSERT KEYS of a table that the sink creates, in addition to the designated
+    timestamp. Only with create_table or on_missing_table=create.
     """
 
     on_missing_table: Literal["fail", "create"] | None = None
-    """What to do where the table is not there, also in mid-stream, and where it was dropped
-    under rows on the way (the server recreates it, without keys): fail ends the query; create
-    makes it as asked for, or enables dedup_keys where the server was quicker. Default: create
-    with create_table=on, else fail.
+    """What to do if the table is missing at the start or is dropped while the query runs. fail:
+    fail the query. create: create the table as configured; if rows in flight made the server
+    recreate it without keys, enable dedup_keys on it. Default: create with create_table=on,
+    otherwise fail.
     """
 
     require_dedup: bool | None = None
-    """Refuse a table without DEDUP UPSERT KEYS. Default: off."""
+    """Fail if the table has no DEDUP UPSERT KEYS. Default: off."""
 
     allow_truncate: bool | None = None
-    """Let mode("overwrite") empty the table (TRUNCATE TABLE) before its tasks write. If the
-    write fails afterwards, the old rows are gone. Batch writes only. Default: off.
+    """Allow mode("overwrite") to empty the table (TRUNCATE TABLE) before writing. If the write
+    then fails, the old rows are not restored. Batch writes only. Default: off.
     """
 
     update_keys: str | Sequence[str] | None = None
-    """Required by outputMode("update"), where it must equal the table's DEDUP UPSERT KEYS.
-    Streams only.
-    """
+    """Required for outputMode("update"). Must match the table's DEDUP UPSERT KEYS. Streams only."""
 
     commit_on: Literal["ack", "store", "durable"] | None = None
-    """When a task commits. ack: the server acknowledged its rows. store: they are in a slot
-    below sf_dir, forced to disk. durable: the server acknowledged them as durable. With sf_dir
-    it must be said. Default: ack.
+    """When a task commits. ack: once the server has acknowledged its rows. store: once they are
+    synced to a slot in sf_dir. durable: once the server has confirmed that they are durable.
+    Must be set explicitly if sf_dir is set. Default: ack.
     """
 
     sf_dir: str | os.PathLike[str] | None = None
-    """Directory of the slots, on a local disk of each executor. For commit_on=store, and to send
-    what an earlier run left there.
+    """Directory for slots, on each executor's local disk. Required for commit_on=store. In the
+    other modes it is used only to drain the slots of earlier runs.
     """
 
     sf_dir_is_persistent: bool | None = None
-    """You vouch that sf_dir outlives the executor. commit_on=store needs it with dynamic
-    allocation, on Kubernetes and on YARN. Only with commit_on=store. Default: off.
+    """Confirms that sf_dir outlives executors. Required with Kubernetes, YARN or dynamic
+    allocation. Only with commit_on=store. Default: off.
     """
 
     sender_id: str | None = None
-    """Prefix of the slots' names: letters, digits, _ and -. Default: spark- and the query's id.
-    A batch write needs it, except with commit_on=ack and drain_orphans=off. Only with sf_dir.
+    """Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID.
+    Required for batch writes, except with commit_on=ack and drain_orphans=off. Only with sf_dir.
     """
 
     target_id: str | None = None
-    """Identity of the database. Slots of the same target_id are sent also when the server's
-    addresses have changed since. Only with sf_dir.
+    """Identifies the database, so that its slots are drained even if its addresses have changed.
+    Only with sf_dir.
     """
 
     sf_durability: Literal["memory", "periodic", "flush"] | None = None
-    """When commit_on=store forces rows to disk. flush: at each task commit. periodic: every
-    sf_sync_interval_millis. memory: never; rows survive the process, not the host. Only with
+    """When to sync rows to disk. flush: at every task commit. periodic: every
+    sf_sync_interval_millis. memory: never; rows survive only a process crash. Only with
     commit_on=store. Default: flush.
     """
 
     sf_sync_interval_millis: int | None = None
-    """Time between two forces with sf_durability=periodic. Only with commit_on=store. Default:
-    5000.
-    """
+    """Sync interval for sf_durability=periodic. Only with commit_on=store. Default: 5000."""
 
     sf_max_total_bytes: int | str | None = None
-    """Most bytes that wait for acknowledgement in one executor JVM, all lanes together. Default:
-    128m, with commit_on=store 10g.
+    """Maximum size of unacknowledged data per executor JVM, across all lanes. Default: 128m, or
+    10g with commit_on=store.
     """
 
     sf_max_segment_bytes: int | str | None = None
-    """Bytes of one segment. Default: as much as lets two segments for each lane fit half of
-    sf_max_total_bytes, at most 4m.
+    """Size of a segment. Default: 4m, reduced if necessary so that two segments per lane fit in
+    half of sf_max_total_bytes.
     """
 
     sf_min_free_bytes: int | str | None = None
-    """Free space on the disk below which no segment is made. Only with commit_on=store. Default:
+    """Minimum free disk space for creating a new segment. Only with commit_on=store. Default:
     1g.
     """
 
     sf_format: Literal["1"] | None = None
-    """Format of the slots. Only with commit_on=store. Default: 1."""
+    """Format version of new slots. Only with commit_on=store. Default: 1."""
 
     drain_orphans: Literal["off", "own", "all"] | None = None
-    """Slots of ended processes that this one sends. off: none. own: those of the same sender_id.
-    all: all in sf_dir. Only ever those for the same server. Only with sf_dir. Default: own.
+    """Which slots left by stopped processes to drain. off: none. own: those with the same
+    sender_id. all: every slot in sf_dir. Slots for other servers are skipped. Only with sf_dir.
+    Default: own.
     """
 
     max_lanes: int | None = None
-    """Most connections of one executor for this query. Default: the number of tasks it runs at
-    once.
-    """
+    """Maximum connections per executor for this query. Default: one per concurrent task."""
 
     drain_on_stop_millis: int | None = None
-    """How long an ending executor goes on sending what waits in its slots; one deadline for all
-    lanes. Default: 5000.
+    """How long an executor keeps draining its slots at shutdown. All lanes share this deadline.
+    Default: 5000.
     """
 
     frame_rows: int | None = None
-    """Most rows in a frame. Default: 65536."""
+    """Maximum number of rows per frame. Default: 65536."""
 
     frame_bytes: int | str | None = None
-    """Most bytes in a frame; never more than 90 % of what the server takes, nor than 120k until
-    it has said what it takes. Default: 1m.
+    """Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known.
+    Default: 1m.
     """
 
     on_schema_error: Literal["halt", "drop"] | None = None
-    """The server refuses a frame because its rows do not fit the table. halt: fail the query
-    with the server's words. drop: write the frame to dead_letter_dir and go on. Default: halt.
+    """What to do when the server rejects a frame whose rows do not fit the table. halt: fail the
+    query with the server's message. drop: write the frame to dead_letter_dir and continue.
+    Default: halt.
     """
 
     on_parse_error: Literal["halt", "drop"] | None = None
-    """The server refuses a frame because it cannot be read. halt: fail the query with the
-    server's words. drop: write the frame to dead_letter_dir and go on. Default: halt.
+    """What to do when the server rejects a frame that it cannot parse. halt: fail the query with
+    the server's message. drop: write the frame to dead_letter_dir and continue. Default: halt.
     """
 
     on_security_error: Literal["halt", "drop"] | None = None
-    """The server refuses a frame because the user may not write. halt: fail the query with the
-    server's words. drop: write the frame to dead_letter_dir and go on. Default: halt.
+    """What to do when the server rejects a frame because the user lacks permission. halt: fail
+    the query with the server's message. drop: write the frame to dead_letter_dir and continue.
+    Default: halt.
     """
 
     on_write_error: Literal["retry", "halt", "drop"] | None = None
-    """The server refuses a frame because the table did not take the rows. retry: send it again,
-    paced, while it may be taken. halt: fail the query with the server's words. drop: write the
-    frame to dead_letter_dir and go on. Default: retry.
+    """What to do when the server rejects a frame because the write to the table failed. retry:
+    resend it with backoff while it may succeed. halt: fail the query with the server's message.
+    drop: write the frame to dead_letter_dir and continue. Default: retry.
     """
 
     on_internal_error: Literal["retry", "halt", "drop"] | None = None
-    """The server refuses a frame because of a fault inside it. retry: send it again, paced,
-    while it may be taken. halt: fail the query with the server's words. drop: write the frame to
-    dead_letter_dir and go on. Default: retry.
+    """What to do when the server rejects a frame because of an internal error. retry: resend it
+    with backoff while it may succeed. halt: fail the query with the server's message. drop:
+    write the frame to dead_letter_dir and continue. Default: retry.
     """
 
     on_unknown_error: Literal["retry", "halt", "drop"] | None = None
-    """The server refuses a frame because of something that no category covers. retry: send it
-    again, paced, while it may be taken. halt: fail the query with the server's words. drop:
-    write the frame to dead_letter_dir and go on. Default: retry.
+    """What to do when the server rejects a frame with an unrecognized status. retry: resend it
+    with backoff while it may succeed. halt: fail the query with the server's message. drop:
+    write the frame to dead_letter_dir and continue. Default: retry.
     """
 
     on_server_error: Literal["halt", "drop", "retry"] | None = None
-    """What to do in every category whose own option is not set."""
+    """Policy for every rejection category whose own option is not set."""
 
     on_row_error: Literal["fail", "dead_letter"] | None = None
-    """A row with a value that its column cannot hold. fail: fail the task. dead_letter: write
-    the row to dead_letter_dir and go on. Default: fail.
+    """What to do when a row has a value that its column cannot store. fail: fail the task.
+    dead_letter: write the row to dead_letter_dir and continue. Default: fail.
     """
 
     dead_letter_dir: str | None = None
-    """Directory, any Hadoop path, for what is dropped. Required by drop and dead_letter."""
+    """Directory (any Hadoop path) for dropped frames and rows. Required by drop and dead_letter."""
 
     max_dead_letter_rows: int | None = None
-    """Most rows that one task may write to dead_letter_dir before it fails. Default: 10000."""
+    """Maximum number of rows that a task may write to dead_letter_dir before it fails. Default:
+    10000.
+    """
 
     max_frame_rejections: int | None = None
-    """How often a frame must be refused, besides poison_min_escalation_window_millis, before the
-    lane gives it up as poison. Default: 4.
+    """Number of rejections before a frame is treated as poison and no longer retried.
+    poison_min_escalation_window_millis must also have passed. Default: 4.
     """
 
     poison_min_escalation_window_millis: int | None = None
-    """For how long a frame must be refused, besides max_frame_rejections, before the lane gives
-    it up as poison. Default: 300000.
+    """How long a frame must keep being rejected before it is treated as poison.
+    max_frame_rejections must also be reached. Default: 300000.
     """
 
     initial_connect: Literal["fail", "wait"] | None = None
-    """What the driver does at the start of a run if its settings fit no server: an unknown host,
-    a port without QWP, TLS on one side only, a certificate that is not trusted, a file or
-    variable that is not there. fail: end with an error. wait: go on as in an outage, for runs
-    that start before their server or its name exists. A server that is merely down is always
-    waited for, and so is everything after the first connection. Default: fail.
+    """What to do if the driver's first connection attempt suggests a configuration error: an
+    unknown host, a port without QWP, a TLS mismatch, an untrusted certificate, or a missing file
+    or environment variable. fail: stop with an error. wait: treat it as an outage, for jobs that
+    start before their server or its DNS name exists. The sink always waits if the server is just
+    down, or if these errors occur after the first connection. Default: fail.
     """
 
     connect_timeout: int | None = None
-    """Longest wait for a TCP connection. Default: 5000."""
+    """Timeout for opening a TCP connection. Default: 5000."""
 
     auth_timeout_ms: int | None = None
-    """Longest wait for TLS and the WebSocket upgrade. Default: 15000."""
+    """Timeout for the TLS handshake and WebSocket upgrade. Default: 15000."""
 
     ack_timeout_millis: int | None = None
-    """Time without an acknowledgement while rows are unacknowledged, whatever else the server
-    says, after which the connection is given up and another begun. Default: 30000.
+    """How long to wait for an acknowledgement before reconnecting. Other traffic does not count.
+    Default: 30000.
     """
 
     reconnect_initial_backoff_millis: int | None = None
-    """First pause after all servers failed. Default: 100."""
+    """Initial delay after all servers fail. Default: 100."""
 
     reconnect_max_backoff_millis: int | None = None
-    """Longest pause after all servers failed. Default: 5000."""
+    """Maximum delay after all servers fail. Default: 5000."""
 
     reconnect_max_duration_millis: int | None = None
-    """Longest outage, and longest wait for a refusal to pass, before it is an error; 0: no
-    limit. Default: 0 on a stream, 300000 in a batch write.
+    """How long to retry during an outage or a transient rejection before failing. 0 means no
+    limit. Default: 0 for streams, 300000 for batch writes.
     """
 
     durable_ack_keepalive_interval_millis: int | None = None
-    """With commit_on=durable, pause between PINGs that ask for durable acknowledgements; 0:
-    none. Default: 200.
+    """With commit_on=durable, the interval between pings for acknowledgements. 0 disables them.
+    Default: 200.
     """
 
     error_inbox_capacity: int | None = None
-    """Most errors that are kept until they are reported; the oldest go first. Default: 256."""
+    """Size of the error queue. If full, it drops the oldest error. Default: 256."""
 
     max_symbols_per_slot: int | None = None
-    """Distinct symbol values after which a lane begins a new connection or slot. Default:
-    200000.
+    """Number of distinct symbol values after which a lane starts a new connection or slot.
+    Default: 200000.
     """
 
     max_name_len: int | None = None
-    """Longest table and column name, in bytes of UTF-8. Default: 127."""
+    """Maximum length of table and column names in UTF-8 bytes. Default: 127."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -6,7 +6,7 @@ import json
 import os
 import re
 import zoneinfo
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -15,30 +15,22 @@ from typing import Any
 from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.spark._fields import OptionFields
 
-_POLICIES = (
-    "on_schema_error",
-    "on_parse_error",
-    "on_security_error",
-    "on_write_error",
-    "on_internal_error",
-    "on_unknown_error",
-    "on_server_error",
-)
+_CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown", "server")
 _ACK = (
-    "a task commits when the server acknowledged all its rows; until then they wait in memory and Spark's checkpoint "
-    "is the truth"
+    "a task commits when the server has acknowledged all its rows; until then they are buffered in memory, and "
+    "recovery relies on Spark's checkpoint"
 )
-_STORE = "a task commits when its rows are in the local slot; from then on the slot is the truth"
+_STORE = "a task commits when its rows are in the local slot, and recovery relies on that slot"
 _REFERENCES = ("${env:", "${file:")
-_WHOLE = re.compile(r"[+-]?[0-9]+\Z")
+_INTEGER = re.compile(r"[+-]?[0-9]+\Z")
 _SIZE = re.compile(r"([+-]?[0-9]+)([kmgt])b?\Z", re.IGNORECASE)
 _OFFSET = re.compile(r"(?:Z|(?:UTC|GMT|UT)?[+-](?:\d|\d\d(?::?\d\d){0,2})|UTC|GMT|UT)\Z")
-_LONGEST = 2**63 - 1
+_MAX_LONG = 2**63 - 1
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
 class SinkOptions(OptionFields):
-    """The options of ``format("questdb-sf")``, checked when it is made. See the options page for what each one does.
+    """The options of ``format("questdb-sf")``, validated on creation. See the options page for what each one does.
 
     ::
 
@@ -64,7 +56,7 @@ class SinkOptions(OptionFields):
             value = getattr(self, name)
             if value is not None:
                 object.__setattr__(self, name, _typed(option, value))
-        _check_together(self._in_force())
+        _check_combinations(_connect_string_options(self.connect_string) | self.to_options())
 
     @classmethod
     def of(cls, options: Mapping[str, Any]) -> SinkOptions:
@@ -75,14 +67,13 @@ class SinkOptions(OptionFields):
         """
         known: dict[str, Any] = {}
         for name, value in options.items():
-            option = _named(name.lower())
+            option = _by_alias().get(name.lower())
             if option is None:
                 raise unknown(name.lower())
             key = option["key"]
             if key in known and known[key] != value:
-                raise ConfigError(
-                    ErrorCode.CONFIG_CONFLICT,
-                    f"option {key} is set twice (here as '{name}') with different values; keep one.",
+                raise _conflict(
+                    f"option {key} is set twice (also as '{name}') with different values; keep one.",
                 )
             known[key] = value
         return cls(**known)
@@ -108,13 +99,13 @@ class SinkOptions(OptionFields):
         )
 
     def to_options(self) -> dict[str, str]:
-        """What is set, as text, for ``writeStream.options(**...)``; secrets included."""
+        """The options that are set, as text, for ``writeStream.options(**...)``; secrets included."""
         return {
             name: _text(value) for name in table() if (value := getattr(self, name)) is not None
         }
 
     def keys(self) -> Iterable[str]:
-        """Names of what is set; with :meth:`__getitem__` this makes ``**options`` work."""
+        """Names of the options that are set; with :meth:`__getitem__` this makes ``**options`` work."""
         return self.to_options().keys()
 
     def __getitem__(self, name: str) -> str:
@@ -126,12 +117,6 @@ class SinkOptions(OptionFields):
             for name, text in self.to_options().items()
         )
         return f"SinkOptions({shown})"
-
-    def _in_force(self) -> dict[str, str]:
-        """What is set here, and in a connect string that can be read without resolving a reference."""
-        said = _connect_string_options(self.connect_string)
-        said.update(self.to_options())
-        return said
 
 
 @cache
@@ -156,26 +141,22 @@ def _by_alias() -> dict[str, dict[str, Any]]:
     }
 
 
-def _named(name: str) -> dict[str, Any] | None:
-    return _by_alias().get(name)
-
-
 def _typed(option: dict[str, Any], value: Any) -> Any:
-    """The value as its type wants it, or the JVM's error."""
+    """Converts a value to the option's type, or raises the JVM's error."""
     kind, name = option["kind"], option["key"]
     text = _text(value)
     if text == "":
-        raise _invalid(name, text, f"is empty; give {option['takes']} or leave the key out")
+        raise _invalid(name, text, f"is empty; use {option['takes']} or remove the key")
     if kind == "BOOL":
         switch = {"on": True, "true": True, "off": False, "false": False}.get(text.lower())
         if switch is None:
-            raise _invalid(name, text, "is not a switch; give on or off")
+            raise _invalid(name, text, "is not valid; use on or off")
         return switch
     if kind == "ENUM":
         for word in option["words"]:
             if word.lower() == text.lower():
                 return word
-        raise _invalid(name, text, f"is not known; give {option['takes']}")
+        raise _invalid(name, text, f"is not valid; use {option['takes']}")
     if kind == "LIST":
         entries = tuple(entry.strip() for entry in text.split(","))
         if "" in entries:
@@ -196,19 +177,19 @@ def _number(option: dict[str, Any], text: str) -> int:
     size = _SIZE.match(text) if option["kind"] == "SIZE" else None
     if size:
         number = int(size[1]) << 10 * ("kmgt".index(size[2].lower()) + 1)
-        valid = 0 <= number <= _LONGEST
+        valid = 0 <= number <= _MAX_LONG
     else:
-        valid = bool(_WHOLE.match(text)) and -_LONGEST - 1 <= int(text) <= _LONGEST
+        valid = bool(_INTEGER.match(text)) and -_MAX_LONG - 1 <= int(text) <= _MAX_LONG
         number = int(text) if valid else 0
     if not valid:
-        wanted = {
+        expected = {
             "INT": "a whole number",
             "MILLIS": "a whole number of milliseconds",
             "SIZE": "bytes or a whole number with k, m, g or t (1024-based), for example 64m",
         }[option["kind"]]
-        raise _invalid(option["key"], text, f"is not valid; give {wanted}")
+        raise _invalid(option["key"], text, f"is not valid; use {expected}")
     if not option["min"] <= number <= option["max"]:
-        raise _invalid(option["key"], text, f"is out of range; give {option['takes']}")
+        raise _invalid(option["key"], text, f"is out of range; use {option['takes']}")
     return number
 
 
@@ -227,9 +208,8 @@ def _check_secret(name: str, text: str) -> None:
         return
     known = text.startswith(_REFERENCES) and text.endswith("}")
     if not known or not text[text.index(":") + 1 : -1].strip():
-        raise ConfigError(
-            ErrorCode.CONFIG_INVALID_VALUE,
-            f"{name} begins with ${{ but is no reference that is known; give ${{env:NAME}} or ${{file:/path}}.",
+        raise _invalid(
+            name, "", "is not a valid secret reference; use ${env:NAME} or ${file:/path}"
         )
 
 
@@ -238,103 +218,82 @@ def _is_literal_secret(name: str, text: str) -> bool:
 
 
 def _connect_string_options(text: str | None) -> dict[str, str]:
-    """The options in a connect string; what is wrong with it is for the JVM to say."""
+    """The options in a connect string; the JVM reports any errors in it."""
     if text is None or "::" not in text:
         return {}
     pairs = re.findall(r"([a-z0-9_]+)=((?:[^;]|;;)*)(?:;|\Z)", text.split("::", 1)[1])
-    found: dict[str, str] = {}
-    for name, value in pairs:
-        option = _named(name)
-        if option is not None:
-            found[option["key"]] = value.replace(";;", ";")
-    return found
+    known = _by_alias()
+    return {known[name]["key"]: value.replace(";;", ";") for name, value in pairs if name in known}
 
 
-def _check_together(said: dict[str, str]) -> None:
-    """What options must satisfy together, in the JVM's order."""
-    if said.get("connect_string", "").startswith(_REFERENCES):
-        return  # nobody here knows what it says
-    if "addr" not in said:
-        raise _missing("addr is not set; give the server, for example addr=host:9000.")
-    _check_table(said)
-    _check_slots(said)
-    _check_dead_letters(said)
-    _check_zone(said.get("ntz_zone", "UTC"))
-    commit_on = said.get("commit_on", "ack")
-    creates = _on(said, "create_table") or said.get("on_missing_table") == "create"
-    reach: dict[str, Callable[[str], str | None]] = {
-        "STORE": lambda name: (
-            None
-            if commit_on == "store"
-            else f"{name} is set with commit_on={commit_on}, where it has no effect; drop it, or choose "
-            "commit_on=store."
-        ),
-        "SF_DIR": lambda name: (
-            None
-            if "sf_dir" in said
-            else f"{name} is set without sf_dir, where it has no effect; drop it."
-        ),
-        "CREATE_TABLE": lambda name: (
-            None
-            if creates
-            else f"{name} is set, but tables are not created here; drop it, or set create_table=on."
-        ),
-    }
+def _check_combinations(given: dict[str, str]) -> None:
+    """Checks the rules that involve several options, in the JVM's order."""
+    if given.get("connect_string", "").startswith(_REFERENCES):
+        return  # only the JVM resolves the reference
+    if "addr" not in given:
+        raise _missing("addr is not set; set it to the server, for example addr=host:9000.")
+    _check_table(given)
+    _check_slots(given)
+    _check_dead_letters(given)
+    _check_zone(given.get("ntz_zone", "UTC"))
+    _check_scope(given)
+
+
+def _check_scope(given: dict[str, str]) -> None:
+    problems = {}
+    if (commit_on := given.get("commit_on", "ack")) != "store":
+        problems["STORE"] = f"with commit_on={commit_on}; remove it or set commit_on=store"
+    if "sf_dir" not in given:
+        problems["SF_DIR"] = "without sf_dir; remove it"
+    if not _on(given, "create_table") and given.get("on_missing_table") != "create":
+        problems["CREATE_TABLE"] = "without create_table=on; remove it"
     for name, option in table().items():
-        complaint = (
-            reach[option["where"]](name) if name in said and option["where"] in reach else None
-        )
-        if complaint:
-            raise _conflict(complaint)
+        if name in given and option["where"] in problems:
+            raise _conflict(f"{name} has no effect {problems[option['where']]}.")
 
 
-def _check_table(said: dict[str, str]) -> None:
-    if "table" not in said and "table_column" not in said:
-        raise _missing("table is not set; name the table, or the column that does (table_column).")
-    if "table" in said and "table_column" in said:
+def _check_table(given: dict[str, str]) -> None:
+    if "table" not in given and "table_column" not in given:
+        raise _missing("table is not set; set either table or table_column.")
+    if "table" in given and "table_column" in given:
         raise _conflict("table and table_column are both set; keep one.")
-    if "timestamp" in said and _on(said, "server_timestamp"):
-        raise _conflict(
-            "timestamp is set and server_timestamp is on; a row has one designated timestamp, keep one."
-        )
+    if "timestamp" in given and _on(given, "server_timestamp"):
+        raise _conflict("timestamp and server_timestamp=on are both set; keep one.")
 
 
-def _check_slots(said: dict[str, str]) -> None:
-    if "sf_dir" in said and "commit_on" not in said:
+def _check_slots(given: dict[str, str]) -> None:
+    if "sf_dir" in given and "commit_on" not in given:
         raise _missing(
-            f"sf_dir is set without commit_on; say which. commit_on=ack: {_ACK} (sf_dir then only sends what earlier "
-            f"runs left there). commit_on=store: {_STORE}."
+            f"sf_dir is set without commit_on; choose a mode. commit_on=ack: {_ACK} (sf_dir is then used only to "
+            f"drain the slots of earlier runs). commit_on=store: {_STORE}."
         )
-    if "sf_dir" not in said and said.get("commit_on") == "store":
+    if "sf_dir" not in given and given.get("commit_on") == "store":
         raise _missing(
-            "commit_on=store needs sf_dir, a directory on a local disk of each executor that outlives it."
+            "commit_on=store needs sf_dir, a directory on a local disk that outlives the executor."
         )
 
 
-def _check_dead_letters(said: dict[str, str]) -> None:
-    if "dead_letter_dir" in said:
+def _check_dead_letters(given: dict[str, str]) -> None:
+    if "dead_letter_dir" in given:
         return
-    if said.get("on_row_error") == "dead_letter":
+    if given.get("on_row_error") == "dead_letter":
         raise _missing("on_row_error=dead_letter needs dead_letter_dir.")
-    for policy in _POLICIES:
-        if said.get(policy) == "drop":
-            raise _missing(
-                f"{policy}=drop needs dead_letter_dir: nothing is dropped that is not kept there."
-            )
+    for policy in (f"on_{category}_error" for category in _CATEGORIES):
+        if given.get(policy) == "drop":
+            raise _missing(f"{policy}=drop needs dead_letter_dir, where dropped frames are saved.")
 
 
 def _check_zone(zone: str) -> None:
     names = zoneinfo.available_timezones()
     # Without a time zone database here, only the JVM can tell.
     if names and zone not in names and not _OFFSET.match(zone):
-        raise ConfigError(
-            ErrorCode.CONFIG_INVALID_VALUE,
-            f"ntz_zone={zone} is not a zone; give a name such as Europe/Paris, or UTC.",
+        raise _invalid(
+            "ntz_zone", zone, "is not a time zone; use a name such as Europe/Paris or UTC"
         )
 
 
-def _on(said: dict[str, str], name: str) -> bool:
-    return said.get(name, "off").lower() in ("on", "true")
+def _on(given: dict[str, str], name: str) -> bool:
+    return given.get(name, "off").lower() in ("on", "true")
 
 
 def _invalid(name: str, text: str, what: str) -> ConfigError:
@@ -353,22 +312,14 @@ def _conflict(message: str) -> ConfigError:
 def unknown(name: str) -> ConfigError:
     """The error for an option that does not exist, with the nearest name."""
     near = _nearest(name, _by_alias())
-    advice = (
-        f"; did you mean {near}"
-        if near
-        else "; the page Options of the documentation lists the keys"
-    )
+    advice = f"; did you mean {near}" if near else "; see the Options page of the documentation"
     return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' is not a known key{advice}.")
 
 
 def _nearest(typed: str, names: Iterable[str]) -> str | None:
     """The nearest name, if it differs in at most a third of its letters."""
-    best: tuple[int, str] | None = None
-    for name in names:
-        distance = _distance(typed, name)
-        if distance <= max(2, len(typed) // 3):
-            best = min(best or (distance, name), (distance, name))
-    return best[1] if best else None
+    distance, name = min((_distance(typed, name), name) for name in names)
+    return name if distance <= max(2, len(typed) // 3) else None
 
 
 def _distance(a: str, b: str) -> int:

@@ -18,7 +18,7 @@ public final class ClearCredentials {
     List<Endpoint> others = exposedTo(config);
     if (!others.isEmpty() && warnOnce.isFirst(ClearCredentials.class, others)) {
       LOG.warn(
-          "The password or token goes to {} without TLS: anyone on the network path can read it,"
+          "The password or token is sent to {} without TLS: anyone on the network path can read it"
               + " and the rows. Use wss:: (tls=on).",
           others);
     }

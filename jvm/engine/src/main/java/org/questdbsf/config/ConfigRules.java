@@ -1,5 +1,6 @@
 package org.questdbsf.config;
 
+import org.questdbsf.config.SenderConfig.DrainOrphans;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
@@ -23,25 +24,21 @@ final class ConfigRules {
     boolean password = c.isSet(ConnectKey.PASSWORD);
     if (c.isSet(ConnectKey.TOKEN) && (user || password)) {
       throw conflict(
-          "token and username or password are both set; keep the token (bearer) or the other two"
-              + " (basic).");
+          "token and username or password are both set; keep one authentication method.");
     }
     if (user != password) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
           user
-              ? "username is set without password; give both, or a token."
-              : "password is set without username; give both, or a token.");
+              ? "username is set without password; set both, or use a token."
+              : "password is set without username; set both, or use a token.");
     }
-    c.username()
-        .filter(name -> name.contains(":"))
-        .ifPresent(
-            name -> {
-              throw invalid(
-                  ("username=%s has a colon, which basic authentication cannot carry; use"
-                          + " another user or a token.")
-                      .formatted(name));
-            });
+    String name = c.username().orElse("");
+    if (name.contains(":")) {
+      throw invalid(
+          "username=%s contains a colon, which basic auth forbids; use another user or a token."
+              .formatted(name));
+    }
   }
 
   private static void tls(SenderConfig c) {
@@ -50,17 +47,14 @@ final class ConfigRules {
     };
     for (ConnectKey key : keys) {
       if (c.isSet(key) && !c.tls()) {
-        throw conflict(
-            key.key() + " is set without TLS; use the scheme wss (or tls=on), or drop the key.");
+        throw conflict(key.key() + " is set without TLS; use wss:: or tls=on, or remove the key.");
       }
     }
     if (c.isSet(ConnectKey.TLS_ROOTS) && !c.tlsVerify()) {
-      throw conflict(
-          "tls_roots is set with tls_verify=unsafe_off, which would not read it; drop one of"
-              + " them.");
+      throw conflict("tls_roots has no effect with tls_verify=unsafe_off; remove one of them.");
     }
     if (c.isSet(ConnectKey.TLS_ROOTS_PASSWORD) && !c.isSet(ConnectKey.TLS_ROOTS)) {
-      throw conflict("tls_roots_password is set without tls_roots; give the trust store too.");
+      throw conflict("tls_roots_password is set without tls_roots; set the trust store too.");
     }
   }
 
@@ -68,15 +62,15 @@ final class ConfigRules {
     String id = c.senderId();
     if (!id.matches("[A-Za-z0-9_-]{1," + MAX_SENDER_ID + "}")) {
       throw invalid(
-          "sender_id=%s cannot name a slot; use 1 to %s letters, digits, _ and -, no path."
+          "sender_id=%s is not a valid slot name; use 1 to %s letters, digits, _ or -."
               .formatted(id, MAX_SENDER_ID));
     }
     boolean disk = c.sfDir().isPresent();
     if (!disk && c.isSet(ConnectKey.DRAIN_ORPHANS) && c.drainOrphans() != DrainOrphans.OFF) {
-      throw conflict("drain_orphans is on without sf_dir; give the directory to look in.");
+      throw conflict("drain_orphans is on without sf_dir; set the directory to scan.");
     }
     if ("2".equals(c.value(ConnectKey.SF_FORMAT))) {
-      throw invalid("sf_format=2 is not written by this version; leave it out or give 1.");
+      throw invalid("sf_format=2 is not supported by this version; remove it or use 1.");
     }
   }
 
@@ -85,13 +79,13 @@ final class ConfigRules {
     long total = c.totalBytes();
     if (total / 2 < segment) {
       throw conflict(
-          ("sf_max_total_bytes=%s holds %s segments of sf_max_segment_bytes=%s, and 2 are"
-                  + " needed: raise the budget to at least %s or lower the segments to at most %s.")
+          ("sf_max_total_bytes=%s holds %s segments of sf_max_segment_bytes=%s, but 2 are needed;"
+                  + " raise the total to at least %s or lower the segment size to at most %s.")
               .formatted(total, total / segment, segment, 2 * segment, total / 2));
     }
     if (c.initBufSize() > c.maxBufSize()) {
       throw conflict(
-          "init_buf_size=" + c.initBufSize() + " is above max_buf_size=" + c.maxBufSize() + ".");
+          "init_buf_size=" + c.initBufSize() + " exceeds max_buf_size=" + c.maxBufSize() + ".");
     }
   }
 
@@ -99,18 +93,15 @@ final class ConfigRules {
     String durability = (String) c.value(ConnectKey.SF_DURABILITY);
     if (durability.equals("append")) {
       throw invalid(
-          "sf_durability=append, a force for each frame, is not supported; use flush, which forces"
-              + " at each flush() and before a commit.");
+          "sf_durability=append is not supported; use flush, which syncs before each commit.");
     }
-    boolean asked = c.isSet(ConnectKey.SF_DURABILITY) && !durability.equals("memory");
-    if (asked && c.sfDir().isEmpty()) {
-      throw conflict("sf_durability=" + durability + " is set without sf_dir; there is no disk.");
+    boolean syncs = c.isSet(ConnectKey.SF_DURABILITY) && !durability.equals("memory");
+    if (syncs && c.sfDir().isEmpty()) {
+      throw conflict("sf_durability=" + durability + " needs sf_dir.");
     }
     if (c.isSet(ConnectKey.SF_SYNC_INTERVAL_MILLIS) && !durability.equals("periodic")) {
       throw conflict(
-          "sf_sync_interval_millis is set, but sf_durability="
-              + durability
-              + " does not sync by time; set sf_durability=periodic or drop the interval.");
+          "sf_sync_interval_millis needs sf_durability=periodic, not " + durability + ".");
     }
   }
 
@@ -123,7 +114,7 @@ final class ConfigRules {
     }
   }
 
-  private static SfException conflict(String message) {
+  static SfException conflict(String message) {
     return new SfException(ErrorCode.CONFIG_CONFLICT, message);
   }
 

@@ -1,11 +1,15 @@
 package org.questdbsf.config;
 
+import static java.util.Map.entry;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -19,11 +23,63 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConnectString {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectString.class);
-  private static final String FORM = "write ws::addr=HOST:PORT;key=value; or wss::… for TLS";
+  private static final String FORM = "use ws::addr=HOST:PORT;key=value; or wss::… for TLS";
+
+  /** Keys of other clients, accepted with a warning so that their connect strings still work. */
+  static final Set<String> IGNORED =
+      Set.of(
+          "auth",
+          "buffer_pool_size",
+          "compression",
+          "compression_level",
+          "connection_listener_inbox_capacity",
+          "initial_credit",
+          "in_flight_window",
+          "max_batch_rows",
+          "max_schemas_per_connection",
+          "max_version",
+          "path",
+          "acquire_timeout_ms",
+          "idle_timeout_ms",
+          "max_lifetime_ms",
+          "housekeeper_interval_ms",
+          "lazy_connect",
+          "pool_reap",
+          "query_close_timeout_ms",
+          "target",
+          "zone");
+
+  private static final Set<String> IGNORED_PREFIXES =
+      Set.of("failover", "sender_pool_", "query_pool_");
+
+  /** Keys refused with advice, because ignoring them would change the requested behaviour. */
+  static final Map<String, String> REMOVED =
+      Map.ofEntries(
+          entry("max_in_flight", "remove it: sf_max_total_bytes limits the data in flight"),
+          entry("store_and_forward", "set sf_dir to enable it"),
+          entry("sf_fsync", "use sf_durability=flush"),
+          entry(
+              "sf_fsync_interval_millis", "use sf_durability=periodic and sf_sync_interval_millis"),
+          entry(
+              "catchup_cap_gap_min_escalation_window_millis",
+              "use catch_up_cap_gap_min_escalation_window_millis"),
+          entry("auth_timeout", "use auth_timeout_ms"),
+          entry("tls_ca", "use tls_roots"),
+          entry("token_x", "it applies only to TCP; use token, or username and password"),
+          entry("token_y", "it applies only to TCP; use token, or username and password"),
+          entry("protocol_version", "remove it: the version is negotiated"),
+          entry("max_backoff", "use reconnect_max_backoff_millis"),
+          entry("max_backoff_millis", "use reconnect_max_backoff_millis"),
+          entry("retry_timeout", "use reconnect_max_duration_millis"),
+          entry("retry_max_backoff", "use reconnect_max_backoff_millis"),
+          entry("request_timeout", "use ack_timeout_millis"),
+          entry("request_min_throughput", "remove it: it applies only to HTTP"),
+          entry("qwp_ws_progress", "remove it: frames are always sent in the background"),
+          entry("transaction", "remove it: this client does not write deferred groups"));
 
   private final Map<ConnectKey, String> values = new EnumMap<>(ConnectKey.class);
   private final Map<String, String> extras = new LinkedHashMap<>();
-  private final List<String> ignored = new ArrayList<>();
+  private final Set<String> ignored = new LinkedHashSet<>();
 
   private ConnectString() {}
 
@@ -51,7 +107,7 @@ public final class ConnectString {
     String name = text.substring(0, scheme);
     if (!name.equals("ws") && !name.equals("wss")) {
       throw malformed(
-          "scheme %s of the connect string is not supported, only ws and wss are; %s"
+          "the connect string has scheme %s, but only ws and wss are supported; %s"
               .formatted(printable(name), FORM));
     }
     result.readPairs(text, scheme + 2, extraKeys);
@@ -73,45 +129,27 @@ public final class ConnectString {
   }
 
   /** Keys that were accepted without effect; each caused one warning. */
-  public List<String> ignored() {
+  List<String> ignored() {
     return List.copyOf(ignored);
   }
 
-  /**
-   * Writes a connect string, secrets included, that {@link #parse} reads back to the same values.
-   */
-  public static String format(Map<ConnectKey, String> values) {
-    return write(values, false);
-  }
-
-  /** Writes a connect string in which literal secrets are {@code ***}, for display. */
-  public static String redacted(Map<ConnectKey, String> values) {
-    return write(values, true);
-  }
-
-  private static String write(Map<ConnectKey, String> values, boolean redact) {
+  /** Writes a connect string that {@link #parse} reads back to the same values. */
+  static String format(Map<ConnectKey, String> values) {
     boolean tls =
         "on".equals(values.get(ConnectKey.TLS)) || "true".equals(values.get(ConnectKey.TLS));
     StringBuilder out = new StringBuilder(tls ? "wss::" : "ws::");
     values.forEach(
         (key, value) -> {
           if (key != ConnectKey.TLS) {
-            String shown = redact ? shown(key, value) : value;
-            out.append(key.key()).append('=').append(shown.replace(";", ";;")).append(';');
+            out.append(key.key()).append('=').append(value.replace(";", ";;")).append(';');
           }
         });
     return out.toString();
   }
 
-  /** Returns a value for display, with a literal secret replaced by {@code ***}. */
-  static String shown(ConnectKey key, String value) {
-    boolean reference = value.startsWith("${env:") || value.startsWith("${file:");
-    return key.isSecret() && !reference ? "***" : value;
-  }
-
   private void readPairs(String text, int start, Set<String> extraKeys) {
     int at = start;
-    ConnectKey before = null;
+    ConnectKey previous = null;
     while (at < text.length()) {
       int eq = text.indexOf('=', at);
       int stop = text.indexOf(';', at);
@@ -120,22 +158,39 @@ public final class ConnectString {
             "the connect string has no '=' after the key at position " + at + "; " + FORM);
       }
       String key = text.substring(at, eq);
-      if (before != null && before.isSecret() && !isKnown(key, extraKeys)) {
-        throw afterSecret(before, key, at, extraKeys);
+      if (previous != null && previous.isSecret() && !isKnown(key, extraKeys)) {
+        throw afterSecret(previous, key, at, extraKeys);
       }
       checkKey(key, at);
       StringBuilder value = new StringBuilder();
       at = readValue(text, eq + 1, key, value);
       accept(key, value.toString(), extraKeys);
-      before = ConnectKey.named(key).orElse(null);
+      previous = ConnectKey.named(key).orElse(null);
     }
   }
 
   private static boolean isKnown(String key, Set<String> extraKeys) {
     return ConnectKey.named(key).isPresent()
         || extraKeys.contains(key)
-        || UnsupportedKeys.isIgnored(key)
-        || UnsupportedKeys.successor(key).isPresent();
+        || isIgnored(key)
+        || replacement(key).isPresent();
+  }
+
+  /** Whether the key is accepted without effect. */
+  private static boolean isIgnored(String key) {
+    return IGNORED.contains(key) || IGNORED_PREFIXES.stream().anyMatch(key::startsWith);
+  }
+
+  /** Returns advice on replacing a refused key. */
+  private static Optional<String> replacement(String key) {
+    String advice = REMOVED.get(key);
+    if (advice == null && key.startsWith("sf_fsync")) {
+      advice = REMOVED.get("sf_fsync");
+    }
+    if (advice == null && key.startsWith("catchup_")) {
+      advice = "use catch_up_" + key.substring("catchup_".length());
+    }
+    return Optional.ofNullable(advice);
   }
 
   /** Hide the text after a secret: it may be the rest of the secret, cut by a semicolon. */
@@ -143,7 +198,7 @@ public final class ConnectString {
       ConnectKey secret, String key, int at, Set<String> extraKeys) {
     return new SfException(
         ErrorCode.CONFIG_UNKNOWN_KEY,
-        ("what follows %s at position %s is not a known key%s; if it is part of the value,"
+        ("the text after %s at position %s is not a known key%s; if it is part of the value,"
                 + " write ;; for each semicolon in it.")
             .formatted(secret.key(), at, nearest(key, extraKeys)));
   }
@@ -173,17 +228,10 @@ public final class ConnectString {
     if (key.isEmpty()) {
       throw malformed("the connect string has an empty key at position " + at + "; " + FORM);
     }
-    for (int i = 0; i < key.length(); i++) {
-      char c = key.charAt(i);
-      if (!(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && c != '_') {
-        throw malformed(
-            ("key %s at position %s has other characters than lower-case letters, digits and"
-                    + " _; %s")
-                .formatted(
-                    printable(key),
-                    at,
-                    key.contains(";") ? "write ;; for a semicolon in a value" : "correct it"));
-      }
+    if (!key.matches("[a-z0-9_]+")) {
+      throw malformed(
+          "key %s at position %s may contain only lower-case letters, digits and _"
+              .formatted(printable(key), at));
     }
   }
 
@@ -196,24 +244,17 @@ public final class ConnectString {
     } else if (key == ConnectKey.ADDR && values.containsKey(key)) {
       values.merge(key, value, (first, next) -> first + "," + next);
     } else if (values.putIfAbsent(key, value) != null) {
-      throw new SfException(
-          ErrorCode.CONFIG_CONFLICT,
-          key.key()
-              + (key.key().equals(name) ? "" : " (here as " + name + ")")
-              + " is set twice in the connect string; keep one.");
+      throw setTwice(key.key().equals(name) ? name : key.key() + " (also as " + name + ")");
     }
   }
 
   private void acceptOther(String name, String value, Set<String> extraKeys) {
     if (extraKeys.contains(name)) {
       if (extras.putIfAbsent(name, value) != null) {
-        throw new SfException(
-            ErrorCode.CONFIG_CONFLICT, name + " is set twice in the connect string; keep one.");
+        throw setTwice(name);
       }
-    } else if (UnsupportedKeys.isIgnored(name)) {
-      if (!ignored.contains(name)) {
-        ignored.add(name);
-      }
+    } else if (isIgnored(name)) {
+      ignored.add(name);
     } else {
       throw unknown(name, extraKeys);
     }
@@ -222,8 +263,8 @@ public final class ConnectString {
   /** Creates the error for an unknown key, suggesting its replacement or the closest name. */
   public static SfException unknown(String name, Set<String> extraKeys) {
     String advice =
-        UnsupportedKeys.successor(name)
-            .map(text -> " is not a key of this client; " + text + ".")
+        replacement(name)
+            .map(text -> " is not supported by this client; " + text + ".")
             .orElseGet(() -> " is not a known key" + nearest(name, extraKeys) + ".");
     return new SfException(ErrorCode.CONFIG_UNKNOWN_KEY, printable(name) + advice);
   }
@@ -236,18 +277,14 @@ public final class ConnectString {
     }
     return EditDistance.nearest(name, names)
         .map(near -> "; did you mean " + near)
-        .orElse("; the page Options of the documentation lists the keys");
+        .orElse("; see the Options page of the documentation");
   }
 
   private void addTls(boolean tls) {
-    String said = values.get(ConnectKey.TLS);
-    if (said != null) {
-      boolean on = (Boolean) ConnectKey.TLS.type().parse("tls", said);
-      if (on != tls) {
-        throw new SfException(
-            ErrorCode.CONFIG_CONFLICT,
-            "tls=" + said + " contradicts the scheme " + (tls ? "wss" : "ws") + "; drop the key.");
-      }
+    String given = values.get(ConnectKey.TLS);
+    if (given != null && (Boolean) ConnectKey.TLS.type().parse("tls", given) != tls) {
+      throw ConfigRules.conflict(
+          "tls=%s contradicts the scheme %s; remove the key.".formatted(given, tls ? "wss" : "ws"));
     }
     values.put(ConnectKey.TLS, tls ? "on" : "off");
   }
@@ -259,5 +296,9 @@ public final class ConnectString {
 
   private static SfException malformed(String message) {
     return new SfException(ErrorCode.CONFIG_INVALID_VALUE, message + ".");
+  }
+
+  private static SfException setTwice(String key) {
+    return ConfigRules.conflict(key + " is set twice in the connect string; keep one.");
   }
 }

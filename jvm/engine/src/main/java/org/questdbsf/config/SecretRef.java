@@ -1,6 +1,7 @@
 package org.questdbsf.config;
 
 import java.io.IOException;
+import java.io.Serializable;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -10,19 +11,12 @@ import org.questdbsf.error.SfException;
 /**
  * A secret or a reference to one: a literal, {@code ${env:NAME}} or {@code ${file:/path}}.
  * References are resolved at each use, so that a rotated secret needs no restart. {@link #toString}
- * shows a reference as it is written, and a literal as {@code ***}. Immutable.
+ * shows a reference as it is written, and a literal as {@code ***}. Serialization keeps references
+ * unresolved.
  */
-public final class SecretRef {
+public record SecretRef(String key, String text) implements Serializable {
   private static final int MAX_FILE_BYTES = 1 << 20;
-  private static final String AGAIN = "; provide it, the next connect reads it again.";
-
-  private final String text;
-  private final String key;
-
-  private SecretRef(String key, String text) {
-    this.key = key;
-    this.text = text;
-  }
+  private static final String RETRY_HINT = "; fix the file, which is reread at the next connect.";
 
   /**
    * Reads the text of a secret.
@@ -36,16 +30,14 @@ public final class SecretRef {
       if (!known || !text.endsWith("}") || argument(text).isBlank()) {
         throw new SfException(
             ErrorCode.CONFIG_INVALID_VALUE,
-            key
-                + " begins with ${ but is no reference that is known; give ${env:NAME} or"
-                + " ${file:/path}.");
+            key + " is not a valid secret reference; use ${env:NAME} or ${file:/path}.");
       }
     }
     return new SecretRef(key, text);
   }
 
   /** Whether this is a reference rather than a literal. */
-  public boolean isReference() {
+  private boolean isReference() {
     return text.startsWith("${");
   }
 
@@ -70,10 +62,7 @@ public final class SecretRef {
     String value = System.getenv(name);
     if (value == null || value.isEmpty()) {
       throw unresolved(
-          "environment variable "
-              + name
-              + " is not set in this process; set it and start the process again.",
-          null);
+          "environment variable " + name + " is not set; set it and restart the process.", null);
     }
     return value;
   }
@@ -84,16 +73,16 @@ public final class SecretRef {
       Path path = Path.of(name);
       if (Files.size(path) > MAX_FILE_BYTES) {
         throw unresolved(
-            "file " + name + " is larger than " + MAX_FILE_BYTES + " bytes" + AGAIN, null);
+            "file " + name + " is larger than " + MAX_FILE_BYTES + " bytes" + RETRY_HINT, null);
       }
       value = Files.readString(path);
     } catch (IOException | InvalidPathException e) {
-      throw unresolved("file " + name + " cannot be read (" + e + ")" + AGAIN, e);
+      throw unresolved("file " + name + " cannot be read (" + e + ")" + RETRY_HINT, e);
     }
     String secret = value.endsWith("\n") ? value.substring(0, value.length() - 1) : value;
     secret = secret.endsWith("\r") ? secret.substring(0, secret.length() - 1) : secret;
     if (secret.isEmpty()) {
-      throw unresolved("file " + name + " is empty" + AGAIN, null);
+      throw unresolved("file " + name + " is empty" + RETRY_HINT, null);
     }
     return secret;
   }
@@ -101,16 +90,6 @@ public final class SecretRef {
   private SfException unresolved(String why, Exception cause) {
     return new SfException(
         ErrorCode.SECRET_UNRESOLVED, key + "=" + text + " cannot be resolved: " + why, cause);
-  }
-
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof SecretRef ref && ref.text.equals(text);
-  }
-
-  @Override
-  public int hashCode() {
-    return text.hashCode();
   }
 
   /** The reference as written; {@code ***} for a literal. */

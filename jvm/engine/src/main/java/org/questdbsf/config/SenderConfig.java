@@ -1,12 +1,16 @@
 package org.questdbsf.config;
 
+import java.io.Serializable;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectSettings;
@@ -18,41 +22,33 @@ import org.questdbsf.slot.log.RingSettings;
 
 /**
  * The validated, typed settings of a sender. A {@link ConfigPreset} supplies the default for each
- * unset {@link ConnectKey}. Immutable. {@link #toString} hides secrets. Secret references are
- * resolved at each connect, not here.
+ * unset {@link ConnectKey}. Immutable and serializable, so the sink parses it once on the driver.
+ * {@link #toString} hides secrets. Secret references are resolved at each connect, not here.
  */
-public final class SenderConfig {
+public final class SenderConfig implements Serializable {
   /** Environment variable with a connect string, as in the other clients. */
   public static final String ENVIRONMENT_VARIABLE = "QDB_CLIENT_CONF";
 
-  private static final long MEBI = 1L << 20;
-  private static final long MEMORY_TOTAL_BYTES = 128 * MEBI;
-  private static final long DISK_TOTAL_BYTES = 10 * 1024 * MEBI;
+  private static final long serialVersionUID = 1L;
+  private static final long MEMORY_TOTAL_BYTES = 128L << 20;
+  private static final long DISK_TOTAL_BYTES = 10L << 30;
 
   private final ConfigPreset preset;
-  private final Map<ConnectKey, String> set;
-  private final Map<ConnectKey, Object> values = new EnumMap<>(ConnectKey.class);
+  private final EnumMap<ConnectKey, Setting> set = new EnumMap<>(ConnectKey.class);
   private final List<Endpoint> endpoints;
 
-  private SenderConfig(Map<ConnectKey, String> set, ConfigPreset preset) {
+  /** Validates the settings. Parses {@code addr} only if {@code endpoints} is null. */
+  private SenderConfig(
+      Map<ConnectKey, Setting> set, ConfigPreset preset, List<Endpoint> endpoints) {
     this.preset = preset;
-    EnumMap<ConnectKey, String> copy = new EnumMap<>(ConnectKey.class);
-    copy.putAll(set);
-    this.set = Collections.unmodifiableMap(copy);
-    for (ConnectKey key : ConnectKey.values()) {
-      String text = copy.getOrDefault(key, key.defaultText(preset));
-      if (text != null) {
-        values.put(key, key.type().parse(key.key(), text));
-      }
-    }
-    long total = sfDir().isPresent() ? DISK_TOTAL_BYTES : MEMORY_TOTAL_BYTES;
-    values.putIfAbsent(ConnectKey.SF_MAX_TOTAL_BYTES, total);
-    if (!values.containsKey(ConnectKey.ADDR)) {
+    this.set.putAll(set);
+    this.set.values().removeIf(Objects::isNull);
+    if (!isSet(ConnectKey.ADDR)) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
-          "addr is not set; give the server, for example addr=host:9000.");
+          "addr is not set; set it to the server, for example addr=host:9000.");
     }
-    this.endpoints = Addresses.parse(strings(ConnectKey.ADDR));
+    this.endpoints = endpoints != null ? endpoints : Addresses.parse(strings(ConnectKey.ADDR));
     ConfigRules.check(this);
   }
 
@@ -72,9 +68,8 @@ public final class SenderConfig {
     if (text == null || text.isBlank()) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,
-          "environment variable "
-              + ENVIRONMENT_VARIABLE
-              + " is not set; put a connect string into it, for example ws::addr=host:9000;");
+          "environment variable %s is not set; set it to a connect string like ws::addr=host:9000;"
+              .formatted(ENVIRONMENT_VARIABLE));
     }
     return parse(text);
   }
@@ -90,19 +85,26 @@ public final class SenderConfig {
    * @throws SfException CONFIG_MISSING, CONFIG_INVALID_VALUE or CONFIG_CONFLICT
    */
   public static SenderConfig of(Map<ConnectKey, String> values, ConfigPreset preset) {
-    return new SenderConfig(values, preset);
+    Map<ConnectKey, Setting> parsed = new EnumMap<>(ConnectKey.class);
+    new TreeMap<>(values).forEach((key, text) -> parsed.put(key, key.parse(text)));
+    return ofParsed(parsed, preset);
+  }
+
+  /** As {@link #of(Map, ConfigPreset)}, for values that are already parsed. */
+  public static SenderConfig ofParsed(Map<ConnectKey, Setting> values, ConfigPreset preset) {
+    return new SenderConfig(values, preset, null);
   }
 
   /** Returns a validated copy with one key changed. A null value unsets the key. */
   public SenderConfig with(ConnectKey key, String value) {
-    EnumMap<ConnectKey, String> copy = new EnumMap<>(ConnectKey.class);
-    copy.putAll(set);
-    if (value == null) {
-      copy.remove(key);
-    } else {
-      copy.put(key, value);
-    }
-    return new SenderConfig(copy, preset);
+    return with(Collections.singletonMap(key, key.parse(value)));
+  }
+
+  /** Returns a validated copy with several keys changed. */
+  public SenderConfig with(Map<ConnectKey, Setting> changes) {
+    Map<ConnectKey, Setting> copy = new EnumMap<>(set);
+    copy.putAll(changes);
+    return new SenderConfig(copy, preset, changes.containsKey(ConnectKey.ADDR) ? null : endpoints);
   }
 
   public ConfigPreset preset() {
@@ -111,7 +113,13 @@ public final class SenderConfig {
 
   /** The keys that were set, as text, secrets included. */
   public Map<ConnectKey, String> asMap() {
-    return set;
+    return texts(Setting::text);
+  }
+
+  private Map<ConnectKey, String> texts(Function<Setting, String> format) {
+    Map<ConnectKey, String> texts = new EnumMap<>(ConnectKey.class);
+    set.forEach((key, setting) -> texts.put(key, format.apply(setting)));
+    return texts;
   }
 
   /** Whether a key was set rather than taken from the defaults. */
@@ -141,11 +149,11 @@ public final class SenderConfig {
 
   /** Credentials that resolve their references at each call. */
   public Credentials credentials() {
-    SecretRef token = (SecretRef) values.get(ConnectKey.TOKEN);
+    SecretRef token = (SecretRef) value(ConnectKey.TOKEN);
     if (token != null) {
       return new HeaderCredentials(null, token);
     }
-    SecretRef password = (SecretRef) values.get(ConnectKey.PASSWORD);
+    SecretRef password = (SecretRef) value(ConnectKey.PASSWORD);
     return username()
         .<Credentials>map(user -> new HeaderCredentials(user, password))
         .orElse(Credentials.NONE);
@@ -153,7 +161,7 @@ public final class SenderConfig {
 
   /** How to verify the server's certificate; ignored without {@link #tls}. */
   public TlsSettings tlsSettings() {
-    SecretRef password = (SecretRef) values.get(ConnectKey.TLS_ROOTS_PASSWORD);
+    SecretRef password = (SecretRef) value(ConnectKey.TLS_ROOTS_PASSWORD);
     return new TlsSettings(
         tlsVerify(),
         optional(ConnectKey.TLS_ROOTS).map(Path::of).orElse(null),
@@ -283,7 +291,8 @@ public final class SenderConfig {
   }
 
   public long totalBytes() {
-    return number(ConnectKey.SF_MAX_TOTAL_BYTES);
+    Long total = (Long) value(ConnectKey.SF_MAX_TOTAL_BYTES);
+    return total != null ? total : isSet(ConnectKey.SF_DIR) ? DISK_TOTAL_BYTES : MEMORY_TOTAL_BYTES;
   }
 
   public long minFreeBytes() {
@@ -345,19 +354,20 @@ public final class SenderConfig {
   }
 
   Object value(ConnectKey key) {
-    return values.get(key);
+    Setting setting = set.getOrDefault(key, key.byDefault(preset));
+    return setting == null ? null : setting.value();
   }
 
   private boolean bool(ConnectKey key) {
-    return (Boolean) values.get(key);
+    return (Boolean) value(key);
   }
 
   private long number(ConnectKey key) {
-    return ((Number) values.get(key)).longValue();
+    return ((Number) value(key)).longValue();
   }
 
   private String string(ConnectKey key) {
-    return (String) values.get(key);
+    return (String) value(key);
   }
 
   private String upper(ConnectKey key) {
@@ -370,7 +380,7 @@ public final class SenderConfig {
 
   @SuppressWarnings("unchecked")
   private List<String> strings(ConnectKey key) {
-    return (List<String>) values.get(key);
+    return (List<String>) value(key);
   }
 
   @Override
@@ -388,7 +398,7 @@ public final class SenderConfig {
   /** The explicit settings, as a connect string without secrets. */
   @Override
   public String toString() {
-    return ConnectString.redacted(set);
+    return ConnectString.format(texts(Setting::toString));
   }
 
   /**
@@ -412,5 +422,25 @@ public final class SenderConfig {
           ? Credentials.bearer(resolved)
           : Credentials.basic(username, resolved);
     }
+  }
+
+  /** The values of {@code initial_connect_retry}. */
+  public enum InitialConnect {
+    /** Fail after one round over all servers. */
+    OFF,
+    /** Block and retry within the outage budget. */
+    ON,
+    /** Return at once and connect in the background. */
+    ASYNC
+  }
+
+  /** The values of {@code drain_orphans}, which selects the slots to adopt. */
+  public enum DrainOrphans {
+    /** Adopts no slots. */
+    OFF,
+    /** Slots named after this sender_id, either exactly or followed by a hyphen. */
+    OWN,
+    /** All slots in sf_dir. */
+    ALL
   }
 }

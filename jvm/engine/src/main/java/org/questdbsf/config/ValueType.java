@@ -13,8 +13,12 @@ import org.questdbsf.error.SfException;
 /**
  * The type and range of a connect-string value: checks the text and turns it into a Java value.
  * Also used for the options of the Spark sink, so that both describe values consistently.
+ *
+ * @param min the minimum of a numeric kind
+ * @param max the maximum of a numeric kind
+ * @param choices maps each accepted value of an enum to its canonical form
  */
-public final class ValueType {
+public record ValueType(Kind kind, long min, long max, Map<String, String> choices) {
   /** The kinds of values. Brackets show the Java type that {@link #parse} returns. */
   public enum Kind {
     /** on, off, true, false [Boolean]. */
@@ -48,18 +52,6 @@ public final class ValueType {
   private static final String SIZE_HELP =
       "bytes or a whole number with k, m, g or t (1024-based), for example 64m";
 
-  private final Kind kind;
-  private final long min;
-  private final long max;
-  private final Map<String, String> words;
-
-  private ValueType(Kind kind, long min, long max, Map<String, String> words) {
-    this.kind = kind;
-    this.min = min;
-    this.max = max;
-    this.words = words;
-  }
-
   public static ValueType bool() {
     return new ValueType(Kind.BOOL, 0, 0, Map.of());
   }
@@ -86,7 +78,7 @@ public final class ValueType {
   }
 
   /** Creates an enum type. Each word is {@code canonical} or {@code alias=canonical}. */
-  public static ValueType words(String... words) {
+  public static ValueType oneOf(String... words) {
     Map<String, String> map = new LinkedHashMap<>();
     for (String word : words) {
       int eq = word.indexOf('=');
@@ -99,23 +91,9 @@ public final class ValueType {
     return new ValueType(kind, Long.MIN_VALUE, Long.MAX_VALUE, Map.of());
   }
 
-  public Kind kind() {
-    return kind;
-  }
-
-  /** The minimum value of a numeric kind. */
-  public long min() {
-    return min;
-  }
-
-  /** The maximum value of a numeric kind. */
-  public long max() {
-    return max;
-  }
-
   /** Accepted words of an enum, aliases included. */
   public List<String> accepted() {
-    return List.copyOf(words.keySet());
+    return List.copyOf(choices.keySet());
   }
 
   public boolean isSecret() {
@@ -131,18 +109,15 @@ public final class ValueType {
    */
   public Object parse(String name, String text) {
     if (text.isEmpty()) {
-      throw invalid(name, text, "is empty; give " + describe() + " or leave the key out");
+      throw invalid(name, text, "is empty; use " + describe() + " or remove the key");
     }
     return switch (kind) {
       case BOOL -> bool(name, text);
-      case INT -> (int) number(name, text, Long::parseLong, "a whole number");
-      case MILLIS -> number(name, text, Long::parseLong, "a whole number of milliseconds");
-      case SIZE -> number(name, text, ValueType::sizeOf, SIZE_HELP);
-      case INT_OR_OFF -> isOff(text) ? 0 : (int) number(name, text, Long::parseLong, "a number");
-      case SIZE_OR_OFF -> isOff(text) ? 0L : number(name, text, ValueType::sizeOf, SIZE_HELP);
-      case MILLIS_OR_OFF ->
-          isOff(text) ? 0L : number(name, text, Long::parseLong, "a whole number of milliseconds");
-      case ENUM -> word(name, text);
+      case INT, INT_OR_OFF -> (int) number(name, text, Long::parseLong, "a whole number");
+      case MILLIS, MILLIS_OR_OFF ->
+          number(name, text, Long::parseLong, "a whole number of milliseconds");
+      case SIZE, SIZE_OR_OFF -> number(name, text, ValueType::sizeOf, SIZE_HELP);
+      case ENUM -> choice(name, text);
       case LIST -> list(name, text);
       case SECRET -> SecretRef.parse(name, text);
       case STRING -> text;
@@ -160,7 +135,7 @@ public final class ValueType {
       case INT_OR_OFF -> "a whole number or off";
       case SIZE_OR_OFF -> SIZE_HELP + ", or off";
       case MILLIS_OR_OFF -> "milliseconds or off";
-      case ENUM -> "one of " + String.join(", ", words.keySet());
+      case ENUM -> "one of " + String.join(", ", choices.keySet());
       case LIST -> "a comma-separated list";
       case STRING -> "text";
       case PATH -> "a path";
@@ -180,27 +155,23 @@ public final class ValueType {
   /** Refuses URLs. Paths are local, so a URL would name a directory such as "s3:". */
   private static String path(String name, String text) {
     if (URL.matcher(text).matches()) {
-      throw invalid(name, text, "is a URL; give a path on a local disk, such as /data/sf");
+      throw invalid(name, text, "is a URL; use a path on a local disk, such as /data/sf");
     }
     return text;
-  }
-
-  private static boolean isOff(String text) {
-    return text.equals("off");
   }
 
   private static Boolean bool(String name, String text) {
     return switch (text) {
       case "on", "true" -> Boolean.TRUE;
       case "off", "false" -> Boolean.FALSE;
-      default -> throw invalid(name, text, "is not a switch; give on or off");
+      default -> throw invalid(name, text, "is not valid; use on or off");
     };
   }
 
-  private String word(String name, String text) {
-    String canonical = words.get(text);
+  private String choice(String name, String text) {
+    String canonical = choices.get(text);
     if (canonical == null) {
-      throw invalid(name, text, "is not known; give " + describe());
+      throw invalid(name, text, "is not valid; use " + describe());
     }
     return canonical;
   }
@@ -219,14 +190,16 @@ public final class ValueType {
   }
 
   private long number(String name, String text, Function<String, Long> reader, String what) {
+    boolean mayBeOff =
+        kind == Kind.INT_OR_OFF || kind == Kind.SIZE_OR_OFF || kind == Kind.MILLIS_OR_OFF;
     long value;
     try {
-      value = reader.apply(text);
+      value = mayBeOff && text.equals("off") ? 0 : reader.apply(text);
     } catch (NumberFormatException e) {
-      throw invalid(name, text, "is not valid; give " + what);
+      throw invalid(name, text, "is not valid; use " + what);
     }
     if (value < min || value > max) {
-      throw invalid(name, text, "is out of range; give " + describe());
+      throw invalid(name, text, "is out of range; use " + describe());
     }
     return value;
   }

@@ -1,10 +1,10 @@
 /**
  * Settings of a sender. Read in this order: {@link org.questdbsf.config.ConnectKey} (the table of
- * keys) with {@link org.questdbsf.config.ValueType}, {@link org.questdbsf.config.ConnectString}
- * (the grammar), {@link org.questdbsf.config.SenderConfig} (checked and typed, by {@code
- * ConfigRules}). {@link org.questdbsf.config.Policy} says how to handle a refused frame, {@link
- * org.questdbsf.config.SecretRef} is a secret or a reference to one, {@link
- * org.questdbsf.config.ClearCredentials} warns of credentials without TLS.
+ * keys) with {@link org.questdbsf.config.ValueType} and {@code Setting} (a parsed value), {@link
+ * org.questdbsf.config.ConnectString} (the grammar), {@link org.questdbsf.config.SenderConfig}
+ * (checked and typed, by {@code ConfigRules}). {@link org.questdbsf.config.Policy} says how to
+ * handle a refused frame, {@link org.questdbsf.config.SecretRef} is a secret or a reference to one,
+ * {@link org.questdbsf.config.ClearCredentials} warns of credentials without TLS.
  *
  * <p>May depend on: {@code error}, {@code runtime} (for warnings), the limits of {@code qwp}, and
  * the settings of {@code net} and {@code slot.log}. Must not depend on: anything that acts on

@@ -7,7 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import org.questdbsf.config.InitialConnect;
+import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
@@ -17,7 +18,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostTracker;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
@@ -186,7 +186,7 @@ final class Connector {
     } else {
       hosts.recordTransportError(next);
     }
-    if (kind == Kind.AUTH && context.defaults() == PolicyDefaults.ENGINE) {
+    if (kind == Kind.AUTH && context.defaults() == ConfigPreset.ENGINE) {
       throw authFailed(cause, failure);
     }
   }

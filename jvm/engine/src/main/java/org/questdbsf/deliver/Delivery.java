@@ -5,8 +5,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.questdbsf.config.InitialConnect;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.SenderError;

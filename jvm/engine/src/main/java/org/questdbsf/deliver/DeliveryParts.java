@@ -5,7 +5,6 @@ import java.util.Objects;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.SegmentBudget;
@@ -26,7 +25,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   protected SenderErrorHandler errorHandler;
   protected Slot slot;
   protected DeadLetterSink deadLetters;
-  PolicyDefaults policyDefaults;
+  ConfigPreset policyDefaults;
   SegmentBudget budget;
   private SegmentKeeper keeper;
   String name;
@@ -36,8 +35,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
 
   protected DeliveryParts(SenderConfig config) {
     this.config = Objects.requireNonNull(config, "config");
-    this.policyDefaults =
-        config.preset() == ConfigPreset.SINK ? PolicyDefaults.SINK : PolicyDefaults.ENGINE;
+    this.policyDefaults = config.preset();
   }
 
   /** Returns this builder as its concrete type. */
@@ -62,7 +60,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   }
 
   /** Sets the policies for unset keys; default: those of the settings' preset. */
-  public B policyDefaults(PolicyDefaults policyDefaults) {
+  public B policyDefaults(ConfigPreset policyDefaults) {
     this.policyDefaults = Objects.requireNonNull(policyDefaults, "policyDefaults");
     return self();
   }

@@ -3,12 +3,12 @@ package org.questdbsf.deliver;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.PoisonDetector;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.Refusal.Hope;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
@@ -93,7 +93,7 @@ final class RefusalRetry {
     if (info.code() == ROLE_CHANGE) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, text);
     }
-    if (context.defaults() == PolicyDefaults.ENGINE && TERMINAL.contains(info.code())) {
+    if (context.defaults() == ConfigPreset.ENGINE && TERMINAL.contains(info.code())) {
       throw context.failure(
           ErrorCode.PROTOCOL_VIOLATION, Category.PROTOCOL_VIOLATION, text, host, info.cause());
     }
@@ -181,7 +181,7 @@ final class RefusalRetry {
     }
     // If no sender's rows reach the table, the table or server is at fault and may recover.
     return hope != Hope.UNCLEAR
-        || context.defaults() == PolicyDefaults.ENGINE
+        || context.defaults() == ConfigPreset.ENGINE
         || activity.acceptedSince(table, poison.firstStrike());
   }
 

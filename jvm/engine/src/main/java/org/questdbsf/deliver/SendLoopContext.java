@@ -2,12 +2,12 @@ package org.questdbsf.deliver;
 
 import java.util.Map;
 import java.util.function.Consumer;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
@@ -44,7 +44,7 @@ public record SendLoopContext(
     SymbolEpochs symbols,
     ReplayPlan plan,
     SenderConfig config,
-    PolicyDefaults defaults,
+    ConfigPreset defaults,
     AdmissionCheck admission,
     DeadLetterSink deadLetters,
     SenderCounters counters,

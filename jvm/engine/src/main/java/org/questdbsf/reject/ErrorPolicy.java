@@ -3,6 +3,7 @@ package org.questdbsf.reject;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
@@ -23,7 +24,7 @@ public final class ErrorPolicy {
           Category.INTERNAL_ERROR, ConnectKey.ON_INTERNAL_ERROR,
           Category.UNKNOWN, ConnectKey.ON_UNKNOWN_ERROR);
 
-  private final PolicyDefaults defaults;
+  private final ConfigPreset defaults;
   private final boolean canKeep;
   private final Map<Category, Policy> configured = new EnumMap<>(Category.class);
 
@@ -32,7 +33,7 @@ public final class ErrorPolicy {
    * @param defaults the policies for unset keys
    * @param canKeep whether a dead-letter sink exists; if not, nothing is dropped by default
    */
-  public ErrorPolicy(SenderConfig config, PolicyDefaults defaults, boolean canKeep) {
+  public ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean canKeep) {
     this.defaults = defaults;
     this.canKeep = canKeep;
     for (Category category : Category.values()) {
@@ -55,7 +56,7 @@ public final class ErrorPolicy {
   private Policy byDefault(Category category, Hope hope) {
     return switch (category) {
       case NOT_WRITABLE -> Policy.RETRY_OTHER;
-      case UNKNOWN -> defaults == PolicyDefaults.ENGINE ? Policy.HALT : Policy.RETRY;
+      case UNKNOWN -> defaults == ConfigPreset.ENGINE ? Policy.HALT : Policy.RETRY;
       case SCHEMA_MISMATCH, WRITE_ERROR, LOCAL_FAILURE ->
           hope == Hope.NONE ? aside() : Policy.RETRY;
       default -> hope == Hope.NONE ? Policy.HALT : Policy.RETRY;
@@ -64,6 +65,6 @@ public final class ErrorPolicy {
 
   /** The default policy if only the frame's own rows are at fault, so later frames can succeed. */
   private Policy aside() {
-    return defaults == PolicyDefaults.ENGINE && canKeep ? Policy.DROP : Policy.HALT;
+    return defaults == ConfigPreset.ENGINE && canKeep ? Policy.DROP : Policy.HALT;
   }
 }

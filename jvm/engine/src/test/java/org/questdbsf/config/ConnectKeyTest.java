@@ -82,8 +82,8 @@ class ConnectKeyTest {
       assertTrue(seen.add(key.key()), key.key());
       key.aliases().forEach(alias -> assertTrue(seen.add(alias), alias));
     }
-    UnsupportedKeys.ignored().forEach(key -> assertTrue(seen.add(key), key));
-    UnsupportedKeys.removed().forEach(key -> assertTrue(seen.add(key), key));
+    ConnectString.IGNORED.forEach(key -> assertTrue(seen.add(key), key));
+    ConnectString.REMOVED.keySet().forEach(key -> assertTrue(seen.add(key), key));
   }
 
   @Test
@@ -171,7 +171,8 @@ class ConnectKeyTest {
     SfException e = assertThrows(SfException.class, () -> key.type().parse(key.key(), value));
     assertEquals(ErrorCode.CONFIG_INVALID_VALUE, e.code());
     assertTrue(e.getMessage().contains(key.key()), e.getMessage());
-    assertTrue(e.getMessage().contains("give") || e.getMessage().contains("remove"), e.toString());
+    assertTrue(
+        e.getMessage().contains("; use ") || e.getMessage().contains("remove"), e.toString());
     if (!key.isSecret() && !value.isEmpty()) {
       assertTrue(e.getMessage().contains(value), e.getMessage());
     }

@@ -85,33 +85,33 @@ class ConnectStringTest {
       delimiter = '|',
       textBlock =
           """
-          addr=h                      | no scheme | write ws::addr
+          addr=h                      | no scheme | use ws::addr
           http::addr=h                | 'http' | only ws and wss
           tcp::addr=h                 | 'tcp' | only ws and wss
           udp::addr=h                 | 'udp' | only ws and wss
           WS::addr=h                  | 'WS' | only ws and wss
-          ws::addr                    | position 4 | write ws::addr
-          ws::addr=h;token            | position 11 | write ws::addr
-          ws::=h                      | empty key | write ws::addr
+          ws::addr                    | position 4 | use ws::addr
+          ws::addr=h;token            | position 11 | use ws::addr
+          ws::=h                      | empty key | use ws::addr
           ws::Addr=h                  | 'Addr' | lower-case
           ws::addr=h;pass word=x      | 'pass word' | lower-case
           ws::addr=h;;token=x         | addr entry 'h…' | host:port
-          ws::addr=;                  | addr is empty | leave the key out
-          ws::addr=h;token=;          | token is empty | leave the key out
+          ws::addr=;                  | addr is empty | remove the key
+          ws::addr=h;token=;          | token is empty | remove the key
           ws::addr=h;tls=on           | tls=on | scheme
           ws::addr=h;sf_dir=a;sf_dir=b | sf_dir | twice
           ws::addr=h;user=a;username=b | username | set twice
           ws::addr=h;reconect_max_duration_millis=1 | 'reconect_max_duration_millis' | did you mean reconnect_max_duration_millis
           ws::addr=h;sf_dri=/x        | 'sf_dri' | did you mean sf_dir
           ws::addr=h;tokne=x          | 'tokne' | did you mean token
-          ws::addr=h;completely_other=x | 'completely_other' | page Options
+          ws::addr=h;completely_other=x | 'completely_other' | Options page
           ws::addr=h;max_in_flight=4  | 'max_in_flight' | sf_max_total_bytes
           ws::addr=h;sf_fsync=on      | 'sf_fsync' | sf_durability=flush
           ws::addr=h;sf_fsync_every=on | 'sf_fsync_every' | sf_durability=flush
           ws::addr=h;store_and_forward=on | 'store_and_forward' | sf_dir
-          ws::addr=h;catchup_cap_gap_min_escalation_window_millis=1 | catchup_cap | write catch_up_cap_gap_min
+          ws::addr=h;catchup_cap_gap_min_escalation_window_millis=1 | catchup_cap | use catch_up_cap_gap_min
           ws::addr=h;transaction=on   | 'transaction' | does not write deferred
-          ws::addr=h;protocol_version=2 | 'protocol_version' | agreed at connect
+          ws::addr=h;protocol_version=2 | 'protocol_version' | negotiated
           ws::addr=h;tls_ca=x         | 'tls_ca' | tls_roots
           """)
   void refuses(String text, String what, String advice) {
@@ -161,7 +161,7 @@ class ConnectStringTest {
     assertEquals(
         List.of("zone", "in_flight_window", "max_schemas_per_connection", "failover_x"),
         string.ignored());
-    for (String key : UnsupportedKeys.ignored()) {
+    for (String key : ConnectString.IGNORED) {
       assertEquals(List.of(key), ConnectString.of("ws::addr=h;" + key + "=1", Set.of()).ignored());
     }
   }

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.config.SenderConfig.DrainOrphans;
+import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Credentials;
@@ -96,8 +98,8 @@ class SenderConfigTest {
           sf_dir=/d                                  | CONFIG_MISSING | addr is not set | addr=host:9000
           addr=h;token=hunter2;username=u;password=p | CONFIG_CONFLICT | token and username | keep
           addr=h;token=hunter2;password=p            | CONFIG_CONFLICT | token and username | keep
-          addr=h;password=hunter2                    | CONFIG_MISSING | password is set without username | give both
-          addr=h;username=u                          | CONFIG_MISSING | username is set without password | give both
+          addr=h;password=hunter2                    | CONFIG_MISSING | password is set without username | set both
+          addr=h;username=u                          | CONFIG_MISSING | username is set without password | set both
           addr=h;username=a:b;password=hunter2       | CONFIG_INVALID_VALUE | username=a:b | use another user
           addr=h;tls_verify=on                       | CONFIG_CONFLICT | tls_verify | wss
           addr=h;tls_roots=/x                        | CONFIG_CONFLICT | tls_roots | wss
@@ -105,13 +107,13 @@ class SenderConfigTest {
           addr=h;sender_id=a/b                       | CONFIG_INVALID_VALUE | sender_id=a/b | letters
           addr=h;sender_id=..                        | CONFIG_INVALID_VALUE | sender_id=.. | letters
           addr=h;sender_id=a\\b                      | CONFIG_INVALID_VALUE | sender_id=a | letters
-          addr=h;sf_max_total_bytes=4m               | CONFIG_CONFLICT | holds 1 segments of sf_max_segment_bytes=4194304 | at least 8388608 or lower the segments to at most 2097152
+          addr=h;sf_max_total_bytes=4m               | CONFIG_CONFLICT | holds 1 segments of sf_max_segment_bytes=4194304 | at least 8388608 or lower the segment size to at most 2097152
           addr=h;sf_dir=/d;sf_max_segment_bytes=1g;sf_max_total_bytes=1g | CONFIG_CONFLICT | sf_max_total_bytes=1073741824 | at least 2147483648
           addr=h;sf_dir=/d;sf_durability=append      | CONFIG_INVALID_VALUE | sf_durability=append | use flush
           addr=h;sf_durability=flush                 | CONFIG_CONFLICT | sf_durability=flush | sf_dir
           addr=h;sf_dir=/d;sf_sync_interval_millis=5 | CONFIG_CONFLICT | sf_sync_interval_millis | periodic
           addr=h;drain_orphans=on                    | CONFIG_CONFLICT | drain_orphans | directory
-          addr=h;sf_format=2                         | CONFIG_INVALID_VALUE | sf_format=2 | give 1
+          addr=h;sf_format=2                         | CONFIG_INVALID_VALUE | sf_format=2 | use 1
           addr=h;reconnect_max_backoff_millis=50     | CONFIG_CONFLICT | reconnect_max_backoff_millis=50 is below reconnect_initial_backoff_millis=100 | raise
           addr=h;init_buf_size=2m;max_buf_size=1m    | CONFIG_CONFLICT | init_buf_size=2097152 | max_buf_size
           addr=h:1,h:1                               | CONFIG_CONFLICT | h:1 twice | once

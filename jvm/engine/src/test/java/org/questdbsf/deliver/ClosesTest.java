@@ -9,6 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -18,7 +19,6 @@ import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.qwp.decode.QwpMessage;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.status.SenderState;
@@ -53,7 +53,7 @@ class ClosesTest {
             s -> s.closeWith(4001, "role change"),
             Session::reset,
             Session::finish);
-    for (PolicyDefaults defaults : PolicyDefaults.values()) {
+    for (ConfigPreset defaults : ConfigPreset.values()) {
       for (Consumer<Session> way : ways) {
         Recorder script = endingFirst(6, way);
         try (ScriptServer server = new ScriptServer(script);
@@ -70,7 +70,7 @@ class ClosesTest {
   /** A server that cannot read what it gets ends the connection without a word, each time. */
   @Test
   void endsWithoutAnAnswerAreToldAndDropNothing() throws Exception {
-    for (PolicyDefaults defaults : PolicyDefaults.values()) {
+    for (ConfigPreset defaults : ConfigPreset.values()) {
       for (Consumer<Session> way : List.<Consumer<Session>>of(Session::reset, Session::finish)) {
         Recorder script = endingFirst(12, way);
         List<SenderError> told = new CopyOnWriteArrayList<>();
@@ -137,7 +137,7 @@ class ClosesTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
             Senders.builder(server.address(), TOUCHY)
-                .policyDefaults(PolicyDefaults.SINK)
+                .policyDefaults(ConfigPreset.SINK)
                 .errorHandler(errors::add)
                 .build()) {
       Senders.publish(sender, "t", 0, 1);

@@ -23,7 +23,6 @@ import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
@@ -127,7 +126,7 @@ class ConnectingTest {
             ConfigPreset.SINK);
     assertEquals(0, config.reconnectMaxDurationMillis());
     DeliveryParts<?> parts = Sender.builder(config);
-    assertEquals(PolicyDefaults.SINK, parts.policyDefaults);
+    assertEquals(ConfigPreset.SINK, parts.policyDefaults);
   }
 
   @Test
@@ -155,7 +154,7 @@ class ConnectingTest {
         ScriptServer second = new ScriptServer(script)) {
       Sender sender =
           Senders.builder(first.address() + "," + second.address(), "")
-              .policyDefaults(PolicyDefaults.SINK)
+              .policyDefaults(ConfigPreset.SINK)
               .errorHandler(error -> {})
               .build();
       assertEquals(
@@ -177,7 +176,7 @@ class ConnectingTest {
         ScriptServer second = new ScriptServer(late);
         Sender sender =
             Senders.builder(first.address() + "," + second.address(), "")
-                .policyDefaults(PolicyDefaults.SINK)
+                .policyDefaults(ConfigPreset.SINK)
                 .build()) {
       Senders.publish(sender, "t", 0, 1);
       sender.awaitAcked(0);

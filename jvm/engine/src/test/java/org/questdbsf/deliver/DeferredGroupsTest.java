@@ -11,6 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
@@ -19,7 +20,6 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
@@ -82,7 +82,7 @@ class DeferredGroupsTest {
             new SymbolEpochs(true, new SymbolDictionary(), List.of()),
             ReplayPlan.read(ring, "foreign", null),
             builder.config,
-            PolicyDefaults.ENGINE,
+            ConfigPreset.ENGINE,
             AdmissionCheck.ADMIT_ALL,
             (slot, fsn, frame, error) -> {
               buried.add(fsn);

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.ws.TableTxn;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
@@ -37,7 +37,7 @@ class KnownRefusalsTest {
 
   private final List<SenderError> errors = new CopyOnWriteArrayList<>();
 
-  private SenderBuilder builder(ScriptServer server, String keys, PolicyDefaults defaults) {
+  private SenderBuilder builder(ScriptServer server, String keys, ConfigPreset defaults) {
     return Senders.builder(server.address(), keys)
         .policyDefaults(defaults)
         .errorHandler(errors::add);
@@ -78,7 +78,7 @@ class KnownRefusalsTest {
   void whatCannotPassEndsTheQueryAtOnce(int status, String text, String advice) throws Exception {
     Recorder script = refusing(Integer.MAX_VALUE, status, text);
     try (ScriptServer server = new ScriptServer(script)) {
-      Sender sender = builder(server, "", PolicyDefaults.SINK).build();
+      Sender sender = builder(server, "", ConfigPreset.SINK).build();
       Senders.publish(sender, "t", 0, 1);
       SfException end = thrown(sender);
       assertEquals(ErrorCode.SERVER_REJECTED, end.code());
@@ -94,7 +94,7 @@ class KnownRefusalsTest {
   /** Asked to retry it, a sender does so for as long as a poison frame, and no longer. */
   @ParameterizedTest
   @CsvSource({"ENGINE,retry", "SINK,retry", "ENGINE,retriable_other", "SINK,retriable_other"})
-  void whatCannotPassIsNotRetriedForEver(PolicyDefaults defaults, String policy) throws Exception {
+  void whatCannotPassIsNotRetriedForEver(ConfigPreset defaults, String policy) throws Exception {
     Recorder script = refusing(Integer.MAX_VALUE, 6, NO_TABLE);
     try (ScriptServer server = new ScriptServer(script)) {
       String keys = "on_internal_error=" + policy + ";max_frame_rejections=3;";
@@ -110,8 +110,8 @@ class KnownRefusalsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(PolicyDefaults.class)
-  void aStaleConnectionIsReplacedWhateverThePolicy(PolicyDefaults defaults) throws Exception {
+  @EnumSource(ConfigPreset.class)
+  void aStaleConnectionIsReplacedWhateverThePolicy(ConfigPreset defaults) throws Exception {
     for (String policy : List.of("halt", "drop", "retry", "auto")) {
       Recorder script = refusing(1, 6, RENAMED);
       try (ScriptServer server = new ScriptServer(script);
@@ -126,8 +126,8 @@ class KnownRefusalsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(PolicyDefaults.class)
-  void aFullDiskIsWaitedFor(PolicyDefaults defaults) throws Exception {
+  @EnumSource(ConfigPreset.class)
+  void aFullDiskIsWaitedFor(ConfigPreset defaults) throws Exception {
     Recorder script = refusing(20, 6, FULL);
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, QUICK_POISON, defaults).build()) {
@@ -155,8 +155,8 @@ class KnownRefusalsTest {
               }
             });
     try (ScriptServer server = new ScriptServer(script);
-        Sender stuck = builder(server, QUICK_POISON, PolicyDefaults.SINK).build();
-        Sender other = builder(server, "", PolicyDefaults.SINK).build()) {
+        Sender stuck = builder(server, QUICK_POISON, ConfigPreset.SINK).build();
+        Sender other = builder(server, "", ConfigPreset.SINK).build()) {
       Senders.publish(stuck, "t", 1000, 1001);
       assertTrueEventually(() -> refusals.get() > 1, "refused");
       other.awaitAcked(Senders.publish(other, "t", 0, 1));
@@ -170,8 +170,7 @@ class KnownRefusalsTest {
     Recorder script = refusing(Integer.MAX_VALUE, status, FULL);
     try (ScriptServer server = new ScriptServer(script)) {
       Sender sender =
-          builder(server, keys + "reconnect_max_duration_millis=200;", PolicyDefaults.ENGINE)
-              .build();
+          builder(server, keys + "reconnect_max_duration_millis=200;", ConfigPreset.ENGINE).build();
       Senders.publish(sender, "t", 0, 1);
       SfException end = thrown(sender);
       assertEquals(ErrorCode.OUTAGE_BUDGET_EXHAUSTED, end.code());
@@ -188,7 +187,7 @@ class KnownRefusalsTest {
   void withoutAPlaceToKeepThemRowsAreNotDropped(int status, String text) throws Exception {
     Recorder script = refusing(Integer.MAX_VALUE, status, text);
     try (ScriptServer server = new ScriptServer(script)) {
-      Sender sender = builder(server, "", PolicyDefaults.ENGINE).build();
+      Sender sender = builder(server, "", ConfigPreset.ENGINE).build();
       Senders.publish(sender, "t", 0, 3);
       assertEquals(ErrorCode.SERVER_REJECTED, thrown(sender).code());
       assertEquals(0, sender.counters().rowsDropped());
@@ -202,7 +201,7 @@ class KnownRefusalsTest {
     List<Long> kept = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
-            builder(server, "", PolicyDefaults.ENGINE)
+            builder(server, "", ConfigPreset.ENGINE)
                 .deadLetters(
                     (slot, fsn, frame, error) -> {
                       kept.add(fsn);
@@ -230,10 +229,10 @@ class KnownRefusalsTest {
               }
             });
     try (ScriptServer server = new ScriptServer(script)) {
-      Sender stuck = builder(server, QUICK_POISON, PolicyDefaults.SINK).build();
+      Sender stuck = builder(server, QUICK_POISON, ConfigPreset.SINK).build();
       Senders.publish(stuck, "TRADES", 1000, 1001);
       assertTrueEventually(() -> stuck.counters().serverErrors() > 2, "refused");
-      try (Sender other = builder(server, "", PolicyDefaults.SINK).build()) {
+      try (Sender other = builder(server, "", ConfigPreset.SINK).build()) {
         other.awaitAcked(Senders.publish(other, "trades", 0, 1));
       }
       assertEquals(ErrorCode.POISON_FRAME, thrown(stuck).code());

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.ack.InFlight;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Senders;
@@ -27,7 +28,6 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.PoisonDetector;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.Refusal.Hope;
 import org.questdbsf.reject.UnansweredEnds;
 import org.questdbsf.replay.FramePeek;
@@ -38,7 +38,7 @@ import org.questdbsf.status.SenderCounters;
 class PureRulesTest {
   private final SplittableRandom random = new SplittableRandom(7);
 
-  private static Policy byDefault(PolicyDefaults defaults, boolean canKeep, Category c, Hope hope) {
+  private static Policy byDefault(ConfigPreset defaults, boolean canKeep, Category c, Hope hope) {
     return new ErrorPolicy(SenderConfig.parse("ws::addr=h;"), defaults, canKeep).of(c, hope);
   }
 
@@ -61,9 +61,9 @@ class PureRulesTest {
   })
   void policiesByDefault(
       Category category, Hope hope, Policy withPlace, Policy withoutPlace, Policy sink) {
-    assertEquals(withPlace, byDefault(PolicyDefaults.ENGINE, true, category, hope));
-    assertEquals(withoutPlace, byDefault(PolicyDefaults.ENGINE, false, category, hope));
-    assertEquals(sink, byDefault(PolicyDefaults.SINK, true, category, hope));
+    assertEquals(withPlace, byDefault(ConfigPreset.ENGINE, true, category, hope));
+    assertEquals(withoutPlace, byDefault(ConfigPreset.ENGINE, false, category, hope));
+    assertEquals(sink, byDefault(ConfigPreset.SINK, true, category, hope));
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
@@ -18,7 +19,6 @@ import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.ws.TableTxn;
 import org.questdbsf.qwp.decode.QwpMessage;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 
@@ -192,7 +192,7 @@ class RandomScriptTest {
                       + "on_unknown_error=retry;on_server_error=retriable_other;"
                       + "close_flush_timeout_millis=0;frame_bytes=1024;reconnect_max_duration_millis=0;"
                       + "sf_max_segment_bytes=4k;poison_min_escalation_window_millis=600000;")
-              .policyDefaults(PolicyDefaults.SINK)
+              .policyDefaults(ConfigPreset.SINK)
               .deadLetters(
                   (slot, fsn, frame, error) -> {
                     run.buried.add(fsn);

@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -24,7 +25,6 @@ import org.questdbsf.qwp.decode.ConnectionSymbols;
 import org.questdbsf.qwp.decode.MessageDecoder;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
@@ -314,7 +314,7 @@ class RejectionsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
             builder(server, "poison_min_escalation_window_millis=0;max_frame_rejections=1;")
-                .policyDefaults(PolicyDefaults.SINK)
+                .policyDefaults(ConfigPreset.SINK)
                 .build()) {
       publish(sender, 3);
       assertTrueEventually(() -> sender.state().kind() == SenderState.Kind.REJECTING, "rejecting");
@@ -342,12 +342,12 @@ class RejectionsTest {
     try (ScriptServer server = new ScriptServer(script)) {
       Sender stuck =
           builder(server, "poison_min_escalation_window_millis=100;")
-              .policyDefaults(PolicyDefaults.SINK)
+              .policyDefaults(ConfigPreset.SINK)
               .build();
       Senders.publish(stuck, "t", 1000, 1001);
       assertTrueEventually(() -> stuck.counters().serverErrors() >= 10, "refused often");
       assertFalse(stuck.terminalError().isPresent(), "nobody else's rows went through yet");
-      try (Sender other = builder(server, "").policyDefaults(PolicyDefaults.SINK).build()) {
+      try (Sender other = builder(server, "").policyDefaults(ConfigPreset.SINK).build()) {
         Senders.publish(other, "t", 0, 1);
         other.awaitAcked(0);
       }
@@ -367,7 +367,7 @@ class RejectionsTest {
         ScriptServer second = new ScriptServer(database.acceptAll());
         Sender sender =
             Senders.builder(first.address() + "," + second.address(), "max_frame_rejections=1;")
-                .policyDefaults(PolicyDefaults.SINK)
+                .policyDefaults(ConfigPreset.SINK)
                 .errorHandler(errors::add)
                 .build()) {
       publish(sender, 3);

@@ -95,8 +95,7 @@ class PolicyKeysTest {
     try (ScriptServer server = new ScriptServer(self[0])) {
       SenderBuilder builder =
           Senders.builder(server.address(), one.key.key() + "=" + one.value + ";")
-              .policyDefaults(
-                  one.preset == ConfigPreset.SINK ? PolicyDefaults.SINK : PolicyDefaults.ENGINE)
+              .policyDefaults(one.preset)
               .errorHandler(told::add);
       try (Sender sender = builder.build()) {
         Senders.publish(sender, "t", 0, 1);
@@ -123,7 +122,7 @@ class PolicyKeysTest {
     SenderConfig config =
         SenderConfig.parse(
             "ws::addr=h;on_unknown_error=drop;on_server_error=retry;on_parse_error=auto;");
-    ErrorPolicy policies = new ErrorPolicy(config, PolicyDefaults.ENGINE, false);
+    ErrorPolicy policies = new ErrorPolicy(config, ConfigPreset.ENGINE, false);
     assertEquals(Policy.DROP, policies.of(Category.UNKNOWN, Refusal.Hope.UNCLEAR));
     assertEquals(Policy.RETRY, policies.of(Category.SCHEMA_MISMATCH, Refusal.Hope.NONE));
     assertEquals(Policy.RETRY, policies.of(Category.PARSE_ERROR, Refusal.Hope.NONE));

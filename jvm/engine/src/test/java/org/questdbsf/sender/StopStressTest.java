@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -25,7 +26,6 @@ import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
@@ -239,7 +239,7 @@ class StopStressTest {
       SenderBuilder builder = Senders.builder("127.0.0.1:" + port, keys);
       builder.keeper(keeper).budget(budget).errorHandler(error -> {});
       if (random.nextBoolean()) {
-        builder.policyDefaults(PolicyDefaults.SINK);
+        builder.policyDefaults(ConfigPreset.SINK);
       }
       if (random.nextBoolean()) {
         builder.admission(check());

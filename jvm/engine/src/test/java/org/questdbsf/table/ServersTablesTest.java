@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 
@@ -48,10 +48,7 @@ class ServersTablesTest extends WithTestServer {
     for (String name : tables) {
       check.require(leftToServer(name));
     }
-    return Senders.builder(address, "")
-        .admission(check)
-        .policyDefaults(PolicyDefaults.SINK)
-        .build();
+    return Senders.builder(address, "").admission(check).policyDefaults(ConfigPreset.SINK).build();
   }
 
   private void create() {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -26,7 +27,6 @@ import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
@@ -70,7 +70,7 @@ class TableReplacedTest extends WithTestServer {
     check.require(spec);
     return builder
         .admission(check)
-        .policyDefaults(PolicyDefaults.SINK)
+        .policyDefaults(ConfigPreset.SINK)
         .errorHandler(told::add)
         .build();
   }

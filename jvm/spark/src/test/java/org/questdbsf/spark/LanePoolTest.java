@@ -37,13 +37,13 @@ import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.LaneReport;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.OnMissingTable;
-import org.questdbsf.table.RetentionFloor;
 
 /** Pools without Spark; their server is away for good. */
 @Timeout(300)
@@ -88,15 +88,7 @@ class LanePoolTest {
     }
     SfOptions options = SfOptions.of(map);
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
-    return new LaneSettings(
-        options,
-        plan,
-        streaming,
-        "query",
-        "pooled",
-        OnMissingTable.FAIL,
-        RetentionFloor.NONE,
-        false);
+    return Planned.settings(options, plan, streaming, "query", "pooled", OnMissingTable.FAIL);
   }
 
   private static void await(BooleanSupplier holds) throws InterruptedException {

@@ -23,10 +23,10 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.table.OnMissingTable;
-import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.testserver.CutRule;
 
 /**
@@ -68,15 +68,8 @@ class LaneStressTest {
     }
     SfOptions options = SfOptions.of(map);
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
-    return new LaneSettings(
-        options,
-        plan,
-        true,
-        "stress" + query,
-        "stress" + query,
-        OnMissingTable.CREATE,
-        RetentionFloor.NONE,
-        false);
+    return Planned.settings(
+        options, plan, true, "stress" + query, "stress" + query, OnMissingTable.CREATE);
   }
 
   private static List<String> lanes() {

@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.table.OnMissingTable;
-import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.TestServer;
 
@@ -44,8 +44,7 @@ class LeakTest {
                 "reconnect_max_backoff_millis", "5",
                 "max_lanes", "2"));
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
-    return new LaneSettings(
-        options, plan, true, "leak", "leak", OnMissingTable.FAIL, RetentionFloor.NONE, false);
+    return Planned.settings(options, plan, true, "leak", "leak", OnMissingTable.FAIL);
   }
 
   private static void write(SfDataWriter writer, long id) throws Exception {

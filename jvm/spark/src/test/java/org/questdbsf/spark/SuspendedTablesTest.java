@@ -17,12 +17,12 @@ import org.questdbsf.spark.lane.LanePool;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.OnMissingTable;
-import org.questdbsf.table.RetentionFloor;
 
 /** How lanes and executors that see suspended tables are counted. */
 @Timeout(300)
@@ -42,8 +42,7 @@ class SuspendedTablesTest {
                 "max_lanes",
                 "2"));
     RowPlan plan = SchemaCheck.plan(options, StructType.fromDDL("id long, ts timestamp"), null);
-    return new LaneSettings(
-        options, plan, true, table, table, OnMissingTable.FAIL, RetentionFloor.NONE, false);
+    return Planned.settings(options, plan, true, table, table, OnMissingTable.FAIL);
   }
 
   private static void publish(Lane lane, String table) throws InterruptedException {

@@ -6,7 +6,6 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.table.TableTruncation;
 
 /** The first half of {@code mode("overwrite")}: the table is emptied before a task writes. */
@@ -19,7 +18,7 @@ public final class Overwrite {
    * @throws SfException if the server refuses; the table is then unchanged
    */
   public static void empty(LaneSettings settings) {
-    SenderConfig config = settings.senderConfig(TaskSlots.lanes(settings.options()));
+    SenderConfig config = settings.config();
     try {
       TableTruncation.run(
           new SqlOverHttp(config.connectSettings()), config.endpoints(), settings.plan().table());

@@ -4,8 +4,8 @@ import java.util.Map;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.report.JsonObject;
 
 /**

@@ -110,7 +110,7 @@ public final class StartCheck {
           plan.numbersAsTimes());
     }
     return new LaneSettings(
-        options, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros, false);
+        options, config, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros, false);
   }
 
   /**

@@ -4,7 +4,8 @@ import java.util.Arrays;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.util.ArrayData;
 import org.questdbsf.qwp.encode.ColumnBuffer;
-import org.questdbsf.spark.plan.ColumnPlan;
+import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
 /** Writes nested arrays of numbers, which must be rectangular and hold no null. */
@@ -29,14 +30,14 @@ final class ArrayWriter implements FieldWriter {
     shape = new int[dimensions];
     Arrays.fill(shape, -1);
     count = 0;
-    gather(row.getArray(ordinal), 0);
+    flatten(row.getArray(ordinal), 0);
     for (int i = 0; i < dimensions; i++) {
       shape[i] = Math.max(0, shape[i]); // dimensions below an empty array are still -1
     }
     out.putDoubleArray(Arrays.copyOf(elements, count), shape);
   }
 
-  private void gather(ArrayData array, int level) {
+  private void flatten(ArrayData array, int level) {
     int length = array.numElements();
     if (shape[level] < 0) {
       shape[level] = length;
@@ -57,7 +58,7 @@ final class ArrayWriter implements FieldWriter {
       if (last) {
         add(array, i);
       } else {
-        gather(array.getArray(i), level + 1);
+        flatten(array.getArray(i), level + 1);
       }
     }
   }
@@ -72,15 +73,15 @@ final class ArrayWriter implements FieldWriter {
     switch (leaf) {
       case DOUBLE -> elements[count++] = array.getDouble(i);
       case FLOAT -> elements[count++] = array.getFloat(i);
-      case BYTE -> addWhole(array.getByte(i));
-      case SHORT -> addWhole(array.getShort(i));
-      case INT -> addWhole(array.getInt(i));
-      case LONG -> addWhole(array.getLong(i));
-      default -> throw new IllegalStateException("no array of " + leaf);
+      case BYTE -> addInteger(array.getByte(i));
+      case SHORT -> addInteger(array.getShort(i));
+      case INT -> addInteger(array.getInt(i));
+      case LONG -> addInteger(array.getLong(i));
+      default -> throw new IllegalStateException("unsupported array element type " + leaf);
     }
   }
 
-  private void addWhole(long value) {
+  private void addInteger(long value) {
     if (Math.abs(value) > EXACT_DOUBLE || value == Long.MIN_VALUE) {
       throw FieldWriters.invalid("element " + value + " has more digits than DOUBLE holds");
     }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.encode;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
@@ -14,13 +15,12 @@ import org.questdbsf.table.RetentionFloor;
  */
 public final class DesignatedRange {
   private static final long NANOS_IN_MICRO = 1000;
-  private static final long MICROS_IN_SECOND = 1_000_000;
 
   /** The number of rows between checks of the clock and other lanes' rows. */
   private static final int REFRESH_ROWS = 1024;
 
   /** A margin for estimating the floor, because months differ in length. */
-  private static final long UNEVEN_MICROS = TimeUnit.DAYS.toMicros(4);
+  private static final long MARGIN_MICROS = TimeUnit.DAYS.toMicros(4);
 
   private final long unitsInMicro;
   private final long latest;
@@ -28,8 +28,8 @@ public final class DesignatedRange {
   private long newest = Long.MIN_VALUE;
   private final long floorAtStart;
   private long floor;
-  private boolean known;
-  private long newestOfFloor;
+  private boolean ttlKnown;
+  private long newestAtRefresh;
   private int untilRefresh;
 
   /**
@@ -42,11 +42,9 @@ public final class DesignatedRange {
   public DesignatedRange(QwpType type, RetentionFloor ttl, long floorAtStart) {
     this.floor = floorAtStart;
     this.floorAtStart = floorAtStart;
-    this.unitsInMicro = type == QwpType.TIMESTAMP_NANOS ? NANOS_IN_MICRO : 1;
-    this.latest =
-        type == QwpType.TIMESTAMP_NANOS
-            ? QwpLimits.MAX_DESIGNATED_NANOS
-            : QwpLimits.MAX_DESIGNATED_MICROS;
+    boolean nanos = type == QwpType.TIMESTAMP_NANOS;
+    this.unitsInMicro = nanos ? NANOS_IN_MICRO : 1;
+    this.latest = nanos ? QwpLimits.MAX_DESIGNATED_NANOS : QwpLimits.MAX_DESIGNATED_MICROS;
     this.ttl = ttl;
   }
 
@@ -58,48 +56,45 @@ public final class DesignatedRange {
   void check(long time) {
     if (time < 0) {
       throw FieldWriters.invalid(
-          "designated timestamp " + shown(time) + " is before 1970, which QuestDB refuses");
+          "designated timestamp " + instant(time) + " is before 1970, which QuestDB refuses");
     }
     long micros = time / unitsInMicro;
     if (time > latest) {
       throw FieldWriters.invalid(
-          "designated timestamp %s is after %s, the last that QuestDB can store in this column"
-              .formatted(shown(time), shown(latest)));
+          "designated timestamp %s is after %s, the latest that QuestDB can store in this column"
+              .formatted(instant(time), instant(latest)));
     }
     newest = Math.max(newest, micros);
     // The TTL is unknown until the table is checked, possibly long after the lane opened.
-    if (--untilRefresh <= 0 || known != ttl.isSet() || floorMayReach(micros)) {
+    if (--untilRefresh <= 0 || ttlKnown != ttl.isSet() || floorMayReach(micros)) {
       refresh();
     }
     if (micros < floor) {
       throw FieldWriters.invalid(
-          ("designated timestamp %s is older than the table's TTL keeps (%s): the server would"
+          ("designated timestamp %s is older than the table's TTL allows (%s): the server would"
                   + " acknowledge the row and discard it. Filter such rows, or raise the TTL")
-              .formatted(shown(time), shown(floor * unitsInMicro)));
+              .formatted(instant(time), instant(floor * unitsInMicro)));
     }
   }
 
   /** Whether the rows since the last check may have raised the floor above this one. */
   private boolean floorMayReach(long micros) {
-    return known
-        && newest > newestOfFloor
+    return ttlKnown
+        && newest > newestAtRefresh
         && micros < newest
-        && micros < floor + (newest - newestOfFloor) + UNEVEN_MICROS;
+        && micros < floor + (newest - newestAtRefresh) + MARGIN_MICROS;
   }
 
   private void refresh() {
     untilRefresh = REFRESH_ROWS;
-    newestOfFloor = newest;
+    newestAtRefresh = newest;
     ttl.observe(newest);
     long now = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
-    known = ttl.isSet();
-    floor = known ? ttl.micros(now) : floorAtStart;
+    ttlKnown = ttl.isSet();
+    floor = ttlKnown ? ttl.micros(now) : floorAtStart;
   }
 
-  private Instant shown(long time) {
-    long micros = time / unitsInMicro;
-    return Instant.ofEpochSecond(
-        Math.floorDiv(micros, MICROS_IN_SECOND),
-        Math.floorMod(micros, MICROS_IN_SECOND) * NANOS_IN_MICRO);
+  private Instant instant(long time) {
+    return Instant.EPOCH.plus(time / unitsInMicro, ChronoUnit.MICROS);
   }
 }

@@ -14,8 +14,8 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.QuestDbType;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
 /** Creates the {@link FieldWriter} for a column. Implements the numeric and binary writers. */
@@ -46,38 +46,25 @@ public final class FieldWriters {
     if (kind.fitsJson() && target == QwpType.VARCHAR) {
       return new JsonText(column.source());
     }
+    if (column.target().isTime()) {
+      return TimeWriters.of(column, options);
+    }
     return switch (kind) {
       case BOOLEAN -> (row, i, out) -> out.putBoolean(row.getBoolean(i));
       case BYTE -> integer((row, i) -> row.getByte(i), column.target(), sentinelIsNull);
       case SHORT -> integer((row, i) -> row.getShort(i), column.target(), sentinelIsNull);
       case INT -> integer((row, i) -> row.getInt(i), column.target(), sentinelIsNull);
-      case LONG ->
-          isTime(target)
-              ? TimeWriters.of(column, options)
-              : integer((row, i) -> row.getLong(i), column.target(), sentinelIsNull);
+      case LONG -> integer((row, i) -> row.getLong(i), column.target(), sentinelIsNull);
       case FLOAT -> floating((row, i) -> row.getFloat(i), target, sentinelIsNull);
       case DOUBLE -> floating((row, i) -> row.getDouble(i), target, sentinelIsNull);
       case DECIMAL -> decimal((DecimalType) column.source(), target);
       case STRING -> TextWriters.of(column.target(), sentinelIsNull);
       case BINARY -> binary(target);
-      case TIMESTAMP,
-          TIMESTAMP_NTZ,
-          TIMESTAMP_LTZ_NANOS,
-          TIMESTAMP_NTZ_NANOS,
-          DATE,
-          TIME,
-          DAY_TIME_INTERVAL ->
-          TimeWriters.of(column, options);
+      case TIME, DAY_TIME_INTERVAL -> TimeWriters.of(column, options);
       case DOUBLE_ARRAY, LONG_ARRAY -> new ArrayWriter(column);
       default ->
           throw new IllegalStateException("no writer for " + kind + " to " + column.target());
     };
-  }
-
-  private static boolean isTime(QwpType target) {
-    return target == QwpType.TIMESTAMP
-        || target == QwpType.TIMESTAMP_NANOS
-        || target == QwpType.DATE;
   }
 
   private static FieldWriter integer(
@@ -87,12 +74,12 @@ public final class FieldWriters {
       case LONG -> ranged(reader, Long.MIN_VALUE, Long.MAX_VALUE, "LONG", sentinelIsNull);
       case FLOAT -> (row, i, out) -> putExactFloat(reader.read(row, i), out);
       case DOUBLE -> (row, i, out) -> putExactDouble(reader.read(row, i), out);
-      case DECIMAL64, DECIMAL128, DECIMAL256 -> wholeDecimal(reader, target);
+      case DECIMAL64, DECIMAL128, DECIMAL256 -> integerAsDecimal(reader, target);
       default -> (row, i, out) -> out.putLong(reader.read(row, i)); // putLong checks BYTE, SHORT
     };
   }
 
-  private static FieldWriter wholeDecimal(LongReader reader, QuestDbType target) {
+  private static FieldWriter integerAsDecimal(LongReader reader, QuestDbType target) {
     int digits = target.precision() - target.scale();
     if (digits > MAX_LONG_DIGITS) {
       return (row, i, out) -> out.putDecimal(reader.read(row, i), 0);
@@ -112,9 +99,7 @@ public final class FieldWriters {
       double value = reader.read(row, i);
       if (Double.isInfinite(value)) {
         if (!sentinelIsNull) {
-          throw invalid(
-              "value %s is read by QuestDB as a null %s; set sentinel_values=null to write null"
-                  .formatted(value, target));
+          throw sentinel(value, target.name());
         }
       } else if (target == QwpType.DOUBLE) {
         out.putDouble(value);
@@ -141,7 +126,7 @@ public final class FieldWriters {
   /** The error for a value that QuestDB would read back as null. */
   static SfException sentinel(Object value, String type) {
     return invalid(
-        "value %s is how QuestDB stores a null %s; set sentinel_values=null to write null"
+        "value %s is read by QuestDB as a null %s; set sentinel_values=null to write null"
             .formatted(value, type));
   }
 
@@ -198,7 +183,7 @@ public final class FieldWriters {
     try {
       return value.setScale(scale, RoundingMode.UNNECESSARY);
     } catch (ArithmeticException e) {
-      throw invalid("decimal " + value + " has more than " + scale + " digits behind its point");
+      throw invalid("decimal " + value + " has more than " + scale + " decimal places");
     }
   }
 
@@ -230,8 +215,23 @@ public final class FieldWriters {
 
   private static ByteBuffer sized(byte[] bytes, int size, String type) {
     if (bytes.length != size) {
-      throw invalid(bytes.length + " bytes are not " + type + ", which has " + size + " bytes");
+      throw invalid(
+          "%s needs %s bytes, but the value has %s bytes".formatted(type, size, bytes.length));
     }
     return ByteBuffer.wrap(bytes);
+  }
+
+  /**
+   * Writes one non-null field to its column. Created once per column and task, so an instance may
+   * keep scratch space. Not thread-safe.
+   */
+  @FunctionalInterface
+  interface FieldWriter {
+    /**
+     * Sets the column's value of the current row, or leaves it unset for null.
+     *
+     * @throws org.questdbsf.error.SfException VALUE_INVALID, if QuestDB cannot hold the value
+     */
+    void write(SpecializedGetters row, int ordinal, ColumnBuffer out);
   }
 }

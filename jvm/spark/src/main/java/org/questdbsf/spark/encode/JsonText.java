@@ -19,6 +19,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
@@ -144,7 +145,7 @@ public final class JsonText implements FieldWriter {
       to.append("{\"not_utf8_base64\":\"");
       to.append(Base64.getEncoder().encodeToString(value.getBytes())).append("\"}");
     } else {
-      throw FieldWriters.invalid("the text '" + text + "' in it is not UTF-8");
+      throw FieldWriters.invalid("nested text '" + text + "' is not UTF-8");
     }
   }
 

@@ -17,7 +17,7 @@ import org.questdbsf.spark.plan.SparkType;
  */
 final class NanosTimestamps {
   private static final String VALUE = "org.apache.spark.unsafe.types.TimestampNanosVal";
-  private static final Handles SPARKS = find();
+  private static final Handles HANDLES = find();
 
   private NanosTimestamps() {}
 
@@ -61,19 +61,20 @@ final class NanosTimestamps {
    * @throws SfException SPARK_UNSUPPORTED, if this Spark represents them differently
    */
   static Getter getter(SparkType kind) {
-    if (SPARKS == null) {
+    if (HANDLES == null) {
       throw new SfException(
           ErrorCode.SPARK_UNSUPPORTED,
-          "this Spark does not keep timestamps with nanoseconds as Spark 4.3 does; cast them to"
+          "this Spark version stores nanosecond timestamps differently from Spark 4.3; cast them to"
               + " TIMESTAMP or TIMESTAMP_NTZ.");
     }
-    return kind == SparkType.TIMESTAMP_NTZ_NANOS ? NanosTimestamps::ntz : NanosTimestamps::ltz;
+    boolean ntz = kind == SparkType.TIMESTAMP_NTZ_NANOS;
+    return ntz ? (row, i) -> get(HANDLES.ntz, row, i) : (row, i) -> get(HANDLES.ltz, row, i);
   }
 
   /** Microseconds since 1970, rounded down. */
   static long micros(Object time) {
     try {
-      return (long) SPARKS.micros.invokeExact(time);
+      return (long) HANDLES.micros.invokeExact(time);
     } catch (Throwable e) {
       throw unexpected(e);
     }
@@ -82,7 +83,7 @@ final class NanosTimestamps {
   /** Nanoseconds after {@link #micros}, 0 to 999. */
   static int nanosInMicro(Object time) {
     try {
-      return (int) SPARKS.nanosInMicro.invokeExact(time);
+      return (int) HANDLES.nanosInMicro.invokeExact(time);
     } catch (Throwable e) {
       throw unexpected(e);
     }
@@ -93,9 +94,9 @@ final class NanosTimestamps {
    *
    * @throws SfException VALUE_INVALID, if the time has a sub-microsecond part
    */
-  static long wholeMicros(Object time) {
+  static long exactMicros(Object time) {
     if (nanosInMicro(time) != 0) {
-      throw FieldWriters.invalid("time " + instant(time) + " has more digits than microseconds");
+      throw FieldWriters.invalid("time " + instant(time) + " would lose precision in microseconds");
     }
     return micros(time);
   }
@@ -105,17 +106,9 @@ final class NanosTimestamps {
     return Instant.EPOCH.plus(micros(time), ChronoUnit.MICROS).plusNanos(nanosInMicro(time));
   }
 
-  private static Object ltz(SpecializedGetters row, int ordinal) {
+  private static Object get(MethodHandle getter, SpecializedGetters row, int ordinal) {
     try {
-      return (Object) SPARKS.ltz.invokeExact(row, ordinal);
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
-  }
-
-  private static Object ntz(SpecializedGetters row, int ordinal) {
-    try {
-      return (Object) SPARKS.ntz.invokeExact(row, ordinal);
+      return (Object) getter.invokeExact(row, ordinal);
     } catch (Throwable e) {
       throw unexpected(e);
     }

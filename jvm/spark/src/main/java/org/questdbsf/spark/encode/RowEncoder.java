@@ -6,10 +6,11 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.ColumnPlan;
 import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 
 /**
  * Writes rows into a {@link TableBlock}: one small function per column, created once per task from
@@ -50,24 +51,8 @@ public final class RowEncoder {
   }
 
   /** The columns of one block, in the order of the plan. */
-  public static final class Binding {
-    private final TableBlock block;
-    private final ColumnBuffer[] columns;
-    private final ColumnBuffer designated;
-    private final DesignatedRange range;
-
-    private Binding(
-        TableBlock block, ColumnBuffer[] columns, ColumnBuffer designated, DesignatedRange range) {
-      this.block = block;
-      this.columns = columns;
-      this.designated = designated;
-      this.range = range;
-    }
-
-    public TableBlock block() {
-      return block;
-    }
-  }
+  public record Binding(
+      TableBlock block, ColumnBuffer[] columns, ColumnBuffer designated, DesignatedRange range) {}
 
   /** Adds the plan's columns to a block, which may then be filled by {@link #fill}. */
   public Binding bind(TableBlock block, DesignatedRange range) {
@@ -121,7 +106,7 @@ public final class RowEncoder {
 
   private static SfException nullRefused(QwpType type) {
     return FieldWriters.invalid(
-        "the value is null, and %s has none; set nulls_%s=zero to write zero"
+        "the value is null, which %s cannot store; set nulls_%s=zero to write zero"
             .formatted(type, type.name().toLowerCase(java.util.Locale.ROOT)));
   }
 

@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.function.LongUnaryOperator;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.ColumnPlan;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
@@ -19,6 +20,7 @@ import org.questdbsf.spark.plan.SparkType;
  */
 final class TimeWriters {
   private static final long NANOS_IN_MICRO = 1000;
+  private static final long NANOS_IN_MILLI = 1_000_000;
   private static final long MICROS_IN_MILLI = 1000;
   private static final long MICROS_IN_DAY = 86_400_000_000L;
   private static final long MICROS_IN_SECOND = 1_000_000;
@@ -36,7 +38,7 @@ final class TimeWriters {
     if (column.target().type() == QwpType.LONG) {
       // Spark keeps a Time in nanoseconds, a DayTimeInterval in microseconds.
       return kind == SparkType.TIME
-          ? (row, i, out) -> out.putLong(whole(row.getLong(i), NANOS_IN_MICRO, "microseconds"))
+          ? (row, i, out) -> out.putLong(divided(row.getLong(i), NANOS_IN_MICRO, "microseconds"))
           : (row, i, out) -> out.putLong(notSentinel(row.getLong(i)));
     }
     TimeReader reader = reader(column, options);
@@ -57,11 +59,8 @@ final class TimeWriters {
     if (kind == SparkType.LONG && options.is(SfOption.TIMESTAMP_UNIT, "ns")) {
       return switch (target) {
         case TIMESTAMP_NANOS -> (row, i) -> notSentinel(row.getLong(i));
-        case DATE ->
-            (row, i) ->
-                whole(row.getLong(i), NANOS_IN_MICRO * MICROS_IN_MILLI, "milliseconds of DATE");
-        default ->
-            (row, i) -> whole(row.getLong(i), NANOS_IN_MICRO, "the microseconds of TIMESTAMP");
+        case DATE -> (row, i) -> divided(row.getLong(i), NANOS_IN_MILLI, "DATE (milliseconds)");
+        default -> (row, i) -> divided(row.getLong(i), NANOS_IN_MICRO, "TIMESTAMP (microseconds)");
       };
     }
     if (kind.isNanos() && target == QwpType.TIMESTAMP_NANOS) {
@@ -71,7 +70,7 @@ final class TimeWriters {
     return switch (target) {
       case TIMESTAMP_NANOS ->
           (row, i) -> scaled(micros.read(row, i), NANOS_IN_MICRO, "nanoseconds");
-      case DATE -> (row, i) -> whole(micros.read(row, i), MICROS_IN_MILLI, "milliseconds of DATE");
+      case DATE -> (row, i) -> divided(micros.read(row, i), MICROS_IN_MILLI, "DATE (milliseconds)");
       default -> micros;
     };
   }
@@ -86,7 +85,7 @@ final class TimeWriters {
       case TIMESTAMP_LTZ_NANOS, TIMESTAMP_NTZ_NANOS -> {
         NanosTimestamps.Getter getter = NanosTimestamps.getter(kind);
         LongUnaryOperator instant = instant(kind, options);
-        yield (row, i) -> instant.applyAsLong(NanosTimestamps.wholeMicros(getter.get(row, i)));
+        yield (row, i) -> instant.applyAsLong(NanosTimestamps.exactMicros(getter.get(row, i)));
       }
       case LONG ->
           switch (options.word(SfOption.TIMESTAMP_UNIT)) {
@@ -145,8 +144,7 @@ final class TimeWriters {
     List<ZoneOffset> offsets = zone.getRules().getValidOffsets(wall);
     if (offsets.isEmpty()) {
       throw FieldWriters.invalid(
-          "wall-clock time %s does not exist in %s, where clocks were put forward over it"
-              .formatted(wall, zone));
+          "wall-clock time %s does not exist in %s: a clock change skips it".formatted(wall, zone));
     }
     return minus(micros, offsets.get(0).getTotalSeconds() * MICROS_IN_SECOND);
   }
@@ -174,9 +172,9 @@ final class TimeWriters {
     return scaled;
   }
 
-  private static long whole(long value, long divisor, String unit) {
+  private static long divided(long value, long divisor, String unit) {
     if (value % divisor != 0) {
-      throw FieldWriters.invalid("time " + value + " has more digits than " + unit);
+      throw FieldWriters.invalid("time " + value + " would lose precision in " + unit);
     }
     return value / divisor;
   }

@@ -134,7 +134,7 @@ public final class LanePools {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;
     }
-    SenderConfig config = SenderSettings.ofAdopter(settings.options(), settings.senderId(), lanes);
+    SenderConfig config = SenderSettings.ofAdopter(settings, lanes);
     return ExecutorJvm.here()
         .adopters
         .computeIfAbsent(config.asMap().toString(), key -> new Adopter(config, deadLetters));

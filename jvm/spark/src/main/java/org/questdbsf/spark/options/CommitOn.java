@@ -3,21 +3,20 @@ package org.questdbsf.spark.options;
 /** When a task commits, and where its rows wait until the server has them. */
 public enum CommitOn {
   ACK(
-      "a task commits when the server acknowledged all its rows; until then they wait in memory and"
-          + " Spark's checkpoint is the truth",
-      "an outage of QuestDB (the batch waits), a lost task, executor or driver (Spark sends its"
-          + " rows again)",
-      "the loss of what the server acknowledged and had not yet flushed"),
+      "a task commits when the server has acknowledged all its rows; until then they are buffered"
+          + " in memory, and recovery relies on Spark's checkpoint",
+      "a QuestDB outage (the batch waits) and a lost task, executor or driver (Spark resends them)",
+      "the loss of data that the server acknowledged but had not yet flushed"),
   STORE(
-      "a task commits when its rows are in the local slot; from then on the slot is the truth",
-      "an outage of QuestDB without stopping (until sf_max_total_bytes are full), a lost task,"
+      "a task commits when its rows are in the local slot, and recovery relies on that slot",
+      "a QuestDB outage (writes continue up to sf_max_total_bytes) and a lost task,"
           + " executor process or driver",
-      "the loss of an executor's disk before its slots are sent"),
+      "the loss of an executor's disk before its slots are drained"),
   DURABLE(
-      "a task commits when the server acknowledged all its rows as durable; until then they wait in"
-          + " memory and Spark's checkpoint is the truth",
-      "an outage or the loss of a QuestDB host, a lost task, executor or driver (Spark sends its"
-          + " rows again)",
+      "a task commits when the server has acknowledged all its rows as durable; until then they are"
+          + " buffered in memory, and recovery relies on Spark's checkpoint",
+      "an outage or the loss of a QuestDB host, and a lost task, executor or driver (Spark resends"
+          + " them)",
       "the loss of the server's object store");
 
   private final String meaning;
@@ -42,15 +41,8 @@ public enum CommitOn {
 
   /** One line for the log at start. */
   public String describe() {
-    return "commit_on="
-        + word()
-        + ": "
-        + meaning
-        + ". Rows survive "
-        + survives
-        + "; not "
-        + notSurvived
-        + ".";
+    return "commit_on=%s: %s. Rows survive %s. They do not survive %s."
+        .formatted(word(), meaning, survives, notSurvived);
   }
 
   /** Whether rows wait in slots on disk. */

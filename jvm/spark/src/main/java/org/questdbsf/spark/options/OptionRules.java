@@ -3,58 +3,49 @@ package org.questdbsf.spark.options;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.ZoneId;
-import java.util.List;
+import java.util.EnumSet;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /** Rules for combinations of options. Each message names both sides and says what to do. */
 public final class OptionRules {
-  private static final List<SfOption> SERVER_POLICIES =
-      List.of(
-          SfOption.ON_SCHEMA_ERROR,
-          SfOption.ON_PARSE_ERROR,
-          SfOption.ON_SECURITY_ERROR,
-          SfOption.ON_WRITE_ERROR,
-          SfOption.ON_INTERNAL_ERROR,
-          SfOption.ON_UNKNOWN_ERROR,
-          SfOption.ON_SERVER_ERROR);
-
   private OptionRules() {}
 
   /** Checks the rules common to streams and batch writes. */
   static void check(SfOptions options) {
-    where(options);
+    if (!options.isSet(SfOption.ADDR)) {
+      throw missing("addr is not set; set it to the server, for example addr=host:9000.");
+    }
     table(options);
     slots(options);
     deadLetters(options);
     zone(options);
     for (SfOption option : SfOption.values()) {
-      checkReach(options, option);
+      checkScope(options, option);
     }
   }
 
   /** Checks the additional rules for a stream. */
   public static void checkStream(SfOptions options) {
-    checkKind(options, SfOption.Where.BATCH, "in a batch write only; drop it from the stream.");
+    refuseScope(options, SfOption.Where.BATCH, "batch writes");
     if (!options.isSet(SfOption.TIMESTAMP) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       throw missing(
-          "timestamp is not set; name the column of the designated timestamp. Without it rows that"
-              + " are sent again get another time and cannot be told from new ones: if that is"
-              + " acceptable, set server_timestamp=on.");
+          "timestamp is not set; set it to the designated timestamp column. Without it, resent rows"
+              + " get a new timestamp and cannot be deduplicated. To accept that, set"
+              + " server_timestamp=on.");
     }
   }
 
   /** Checks the additional rules for a batch write. */
   public static void checkBatch(SfOptions options) {
-    checkKind(options, SfOption.Where.STREAM, "on a stream only; drop it from the batch write.");
+    refuseScope(options, SfOption.Where.STREAM, "streams");
     boolean slots =
         options.commitOn() == CommitOn.STORE
             || options.isSet(SfOption.SF_DIR) && !options.is(SfOption.DRAIN_ORPHANS, "off");
     if (slots && !options.isSet(SfOption.SENDER_ID)) {
       throw missing(
-          "sender_id is not set; a batch write with sf_dir needs it, so that a later run finds the"
-              + " slots of an earlier one. Choose a name for all runs, for example"
-              + " sender_id=nightly_load.");
+          "sender_id is not set; a batch write with sf_dir needs it to find the slots of earlier"
+              + " runs. Use the same name for every run, for example sender_id=nightly_load.");
     }
   }
 
@@ -63,34 +54,27 @@ public final class OptionRules {
     if (!options.on(SfOption.ALLOW_TRUNCATE)) {
       throw new SfException(
           ErrorCode.SPARK_UNSUPPORTED,
-          "Cannot overwrite "
-              + options.target()
-              + ": mode(\"overwrite\") empties the table first (TRUNCATE TABLE), which needs"
-              + " allow_truncate=on; mode(\"append\") adds rows and needs nothing.");
+          ("Cannot overwrite %s: mode(\"overwrite\") empties the table first (TRUNCATE"
+                  + " TABLE). Set allow_truncate=on to allow that, or use mode(\"append\").")
+              .formatted(options.target()));
     }
     if (options.isSet(SfOption.TABLE_COLUMN)) {
       throw conflict(
-          "mode(\"overwrite\") with table_column is refused: only the rows know which tables it"
-              + " would empty. Write each table by itself, with the option table.");
+          "mode(\"overwrite\") cannot be used with table_column: the tables to empty are not known"
+              + " in advance. Write each table separately, using the table option.");
     }
     if (options.isSet(SfOption.SF_DIR)) {
       throw conflict(
-          "mode(\"overwrite\") with sf_dir is refused: rows of an earlier run that wait in a slot"
-              + " would arrive after the table was emptied. Drop sf_dir from this write.");
+          "mode(\"overwrite\") cannot be used with sf_dir: rows left in a slot by an earlier run"
+              + " could arrive after the table is emptied. Remove sf_dir from this write.");
     }
   }
 
-  private static void checkKind(SfOptions options, SfOption.Where other, String advice) {
+  private static void refuseScope(SfOptions options, SfOption.Where scope, String writes) {
     for (SfOption option : SfOption.values()) {
-      if (option.where() == other && options.isSet(option)) {
-        throw conflict(option + " has an effect " + advice);
+      if (option.where() == scope && options.isSet(option)) {
+        throw conflict(option + " applies only to " + writes + "; remove it.");
       }
-    }
-  }
-
-  private static void where(SfOptions options) {
-    if (!options.isSet(SfOption.ADDR)) {
-      throw missing("addr is not set; give the server, for example addr=host:9000.");
     }
   }
 
@@ -98,40 +82,32 @@ public final class OptionRules {
     boolean table = options.isSet(SfOption.TABLE);
     boolean column = options.isSet(SfOption.TABLE_COLUMN);
     if (!table && !column) {
-      throw missing("table is not set; name the table, or the column that does (table_column).");
+      throw missing("table is not set; set either table or table_column.");
     }
     if (table && column) {
       throw conflict("table and table_column are both set; keep one.");
     }
     if (options.isSet(SfOption.TIMESTAMP) && options.on(SfOption.SERVER_TIMESTAMP)) {
-      throw conflict(
-          "timestamp is set and server_timestamp is on; a row has one designated timestamp, keep"
-              + " one.");
+      throw conflict("timestamp and server_timestamp=on are both set; keep one.");
     }
   }
 
   private static void slots(SfOptions options) {
     boolean dir = options.isSet(SfOption.SF_DIR);
     if (dir && !Path.of(options.word(SfOption.SF_DIR)).isAbsolute()) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "sf_dir="
-              + options.word(SfOption.SF_DIR)
-              + " is no absolute path; give one: executors have working directories of their own,"
-              + " which a cluster manager deletes.");
+      throw invalid(
+          "sf_dir=%s must be an absolute path: executors' working directories are temporary."
+              .formatted(options.word(SfOption.SF_DIR)));
     }
     if (dir && !options.isSet(SfOption.COMMIT_ON)) {
       throw missing(
-          "sf_dir is set without commit_on; say which. commit_on=ack: "
-              + CommitOn.ACK.meaning()
-              + " (sf_dir then only sends what earlier runs left there). commit_on=store: "
-              + CommitOn.STORE.meaning()
-              + ".");
+          ("sf_dir is set without commit_on; choose a mode. commit_on=ack: %s (sf_dir is"
+                  + " then used only to drain the slots of earlier runs). commit_on=store: %s.")
+              .formatted(CommitOn.ACK.meaning(), CommitOn.STORE.meaning()));
     }
     if (!dir && options.commitOn() == CommitOn.STORE) {
       throw missing(
-          "commit_on=store needs sf_dir, a directory on a local disk of each executor that outlives"
-              + " it.");
+          "commit_on=store needs sf_dir, a directory on a local disk that outlives the executor.");
     }
   }
 
@@ -142,10 +118,9 @@ public final class OptionRules {
     if (options.is(SfOption.ON_ROW_ERROR, "dead_letter")) {
       throw missing("on_row_error=dead_letter needs dead_letter_dir.");
     }
-    for (SfOption policy : SERVER_POLICIES) {
+    for (SfOption policy : EnumSet.range(SfOption.ON_SCHEMA_ERROR, SfOption.ON_SERVER_ERROR)) {
       if (options.is(policy, "drop")) {
-        throw missing(
-            policy + "=drop needs dead_letter_dir: nothing is dropped that is not kept there.");
+        throw missing(policy + "=drop needs dead_letter_dir, where dropped frames are saved.");
       }
     }
   }
@@ -157,40 +132,25 @@ public final class OptionRules {
     } catch (DateTimeException e) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "ntz_zone=" + zone + " is not a zone; give a name such as Europe/Paris, or UTC.",
+          "ntz_zone=" + zone + " is not a time zone; use a name such as Europe/Paris or UTC.",
           e);
     }
   }
 
-  private static void checkReach(SfOptions options, SfOption option) {
-    if (!options.isSet(option)) {
-      return;
-    }
-    switch (option.where()) {
-      case STORE -> {
-        if (options.commitOn() != CommitOn.STORE) {
-          throw conflict(
-              option
-                  + " is set with commit_on="
-                  + options.commitOn().word()
-                  + ", where it has no effect; drop it, or choose commit_on=store.");
-        }
-      }
-      case SF_DIR -> {
-        if (!options.isSet(SfOption.SF_DIR)) {
-          throw conflict(option + " is set without sf_dir, where it has no effect; drop it.");
-        }
-      }
-      case CREATE_TABLE -> {
-        if (!options.createsTable()) {
-          throw conflict(
-              option
-                  + " is set, but tables are not created here; drop it, or set create_table=on.");
-        }
-      }
-      default -> {
-        // Valid everywhere, or checked once Spark reveals whether this is a stream.
-      }
+  private static void checkScope(SfOptions options, SfOption option) {
+    CommitOn mode = options.commitOn();
+    String problem =
+        switch (option.where()) {
+          case STORE ->
+              mode.onDisk()
+                  ? null
+                  : "with commit_on=" + mode.word() + "; remove it or set commit_on=store";
+          case SF_DIR -> options.isSet(SfOption.SF_DIR) ? null : "without sf_dir; remove it";
+          case CREATE_TABLE -> options.createsTable() ? null : "without create_table=on; remove it";
+          case ANY, STREAM, BATCH -> null; // Spark reveals only later whether this is a stream
+        };
+    if (problem != null && options.isSet(option)) {
+      throw conflict(option + " has no effect " + problem + ".");
     }
   }
 
@@ -198,9 +158,8 @@ public final class OptionRules {
   public static SfException catalog() {
     return new SfException(
         ErrorCode.SPARK_UNSUPPORTED,
-        "Cannot be a table of Spark's catalog (CREATE TABLE, saveAsTable, toTable): end a batch"
-            + " write with save() and a stream with start(), and name QuestDB's table with the"
-            + " option table.");
+        "Cannot use the sink as a table in Spark's catalog (CREATE TABLE, saveAsTable, toTable)."
+            + " Set the table option, and call save() for a batch write or start() for a stream.");
   }
 
   public static SfException missing(String message) {
@@ -209,5 +168,9 @@ public final class OptionRules {
 
   public static SfException conflict(String message) {
     return new SfException(ErrorCode.CONFIG_CONFLICT, message);
+  }
+
+  public static SfException invalid(String message) {
+    return new SfException(ErrorCode.CONFIG_INVALID_VALUE, message);
   }
 }

@@ -6,276 +6,246 @@ import static org.questdbsf.config.ValueType.Kind.STRING;
 import static org.questdbsf.config.ValueType.bool;
 import static org.questdbsf.config.ValueType.ints;
 import static org.questdbsf.config.ValueType.of;
-import static org.questdbsf.config.ValueType.words;
+import static org.questdbsf.config.ValueType.oneOf;
 
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.Setting;
 import org.questdbsf.config.ValueType;
 
 /**
  * Defines every option of the sink: name, type and range, default, scope and description. The
  * options page, the Python dataclass and the start checks derive from it. An option that the engine
- * also has is bound to its {@link ConnectKey} and has its type. The option's name is the constant's
- * name in lower case.
+ * also has is bound to its {@link ConnectKey} and by default has its type and description. The
+ * option's name is the constant's name in lower case.
  */
 public enum SfOption {
   // Server
-  CONNECT_STRING(
-      of(SECRET),
-      null,
-      "A connect string, ws::... or wss::...; may hold every other option as a key."),
+  CONNECT_STRING(of(SECRET), null, "A ws::... or wss::... string that can set any other option."),
   ADDR(
       ConnectKey.ADDR,
-      "Servers as host[:port]; port 9000 where none is given. Required, here or in"
-          + " connect_string."),
-  TLS(ConnectKey.TLS, "Whether to use TLS; the scheme wss of a connect string says so too."),
-  TLS_VERIFY(ConnectKey.TLS_VERIFY, "Whether the server's certificate and host name are checked."),
+      "Servers as host[:port]. The default port is 9000. Required, here or in connect_string."),
+  TLS(ConnectKey.TLS),
+  TLS_VERIFY(ConnectKey.TLS_VERIFY),
   TLS_ROOTS(
       ConnectKey.TLS_ROOTS,
-      "File of trusted certificates, on the driver and every executor: PEM, PKCS12 or JKS. Default:"
-          + " those of the Java installation."),
-  TLS_ROOTS_PASSWORD(ConnectKey.TLS_ROOTS_PASSWORD, "Password of the tls_roots file."),
-  USERNAME(ConnectKey.USERNAME, "User for basic authentication, with password."),
-  PASSWORD(ConnectKey.PASSWORD, "Password for basic authentication, with username."),
-  TOKEN(ConnectKey.TOKEN, "Bearer token, instead of username and password."),
+      "File of trusted certificates (PEM, PKCS12 or JKS). It must exist on the driver and on every"
+          + " executor. Default: the JVM's trust store."),
+  TLS_ROOTS_PASSWORD(ConnectKey.TLS_ROOTS_PASSWORD),
+  USERNAME(ConnectKey.USERNAME),
+  PASSWORD(ConnectKey.PASSWORD),
+  TOKEN(ConnectKey.TOKEN),
 
   // Rows and columns
-  TABLE(of(STRING), null, "Table that all rows go to. Either this or table_column is required."),
-  TABLE_COLUMN(
-      of(STRING), null, "String column that names each row's table; it is not itself written."),
+  TABLE(of(STRING), null, "Table to write to. Either this or table_column is required."),
+  TABLE_COLUMN(of(STRING), null, "String column that names each row's table. It is not written."),
   TIMESTAMP(
       of(STRING),
       null,
-      "Column of the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with"
-          + " timestamp_unit. Required on a stream."),
+      "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with"
+          + " timestamp_unit. Required for streams unless server_timestamp is on."),
   SERVER_TIMESTAMP(
       bool(),
       "off",
-      "The server sets the designated timestamp. A row that is sent twice is then two rows, which"
-          + " no keys can tell apart."),
-  TIMESTAMP_UNIT(words("s", "ms", "us", "ns"), "us", "Unit of Long columns that become times."),
-  SYMBOLS(of(LIST), null, "String columns written as SYMBOL instead of VARCHAR."),
+      "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated."),
+  TIMESTAMP_UNIT(oneOf("s", "ms", "us", "ns"), "us", "Unit of Long columns written as timestamps."),
+  SYMBOLS(of(LIST), null, "String columns to write as SYMBOL instead of VARCHAR."),
   COLUMN_TYPES(
       of(STRING),
       null,
-      "Types by column, as in \"dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)\". This comes before"
-          + " questdb.type in a column's metadata, that before the type in the live table, and that"
-          + " before the default."),
-  NULLS_BOOLEAN(words("error", "zero"), "error", nulls("BOOLEAN", "false")),
-  NULLS_BYTE(words("error", "zero"), "error", nulls("BYTE", "0")),
-  NULLS_SHORT(words("error", "zero"), "error", nulls("SHORT", "0")),
-  NULLS_CHAR(words("error", "zero"), "error", nulls("CHAR", "0")),
+      "QuestDB types by column, for example \"dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)\". Order"
+          + " of precedence: this option, questdb.type in the column's metadata, the type in the"
+          + " existing table, the default mapping."),
+  NULLS_BOOLEAN(oneOf("error", "zero"), "error", nulls("BOOLEAN", "false")),
+  NULLS_BYTE(oneOf("error", "zero"), "error", nulls("BYTE", "0")),
+  NULLS_SHORT(oneOf("error", "zero"), "error", nulls("SHORT", "0")),
+  NULLS_CHAR(oneOf("error", "zero"), "error", nulls("CHAR", "0")),
   SENTINEL_VALUES(
-      words("error", "null"),
+      oneOf("error", "null"),
       "error",
-      "The values that QuestDB reads as null (smallest Int and Long, infinities, address 0.0.0.0,"
-          + " the CHAR U+0000): refuse the row, or write null."),
+      "How to handle values that QuestDB reads as null: the minimum Int and Long, infinities, the"
+          + " address 0.0.0.0 and the CHAR U+0000. error: reject the row. null: write null."),
   UNSUPPORTED(
-      words("error", "skip", "json"),
+      oneOf("error", "skip", "json"),
       "error",
-      "Columns whose type has no counterpart (struct, map, variant, interval, other arrays):"
-          + " refuse the query, leave them out, or write JSON text."),
+      "How to handle columns that have no QuestDB type (struct, map, variant, interval, some"
+          + " arrays). error: fail the query. skip: omit them. json: write them as JSON text."),
   NTZ_ZONE(
       of(STRING),
       "UTC",
-      "Zone of TimestampNTZ wall clocks. A time that the zone skips is refused; of a time that it"
-          + " has twice, the earlier instant is taken."),
-  DECIMALS_DOUBLE(
-      of(LIST),
-      null,
-      "Decimal columns written as DOUBLE, which may lose digits. Only those named here."),
+      "Time zone of TimestampNTZ values. A time in a daylight saving gap is rejected. An ambiguous"
+          + " time resolves to the earlier instant."),
+  DECIMALS_DOUBLE(of(LIST), null, "Decimal columns to write as DOUBLE, which may lose precision."),
 
   // Tables
   CREATE_TABLE(
       bool(),
       "off",
-      "Create the table where it is not there, with partition_by, ttl and dedup_keys, before the"
-          + " first row is sent."),
+      "Create a missing table before sending any rows, using partition_by, ttl and dedup_keys."),
   PARTITION_BY(
-      words("HOUR", "DAY", "WEEK", "MONTH", "YEAR"),
+      oneOf("HOUR", "DAY", "WEEK", "MONTH", "YEAR"),
       "DAY",
       Where.CREATE_TABLE,
-      "Partitioning of a created table."),
-  TTL(of(STRING), null, Where.CREATE_TABLE, "TTL of a created table, as in \"30 DAYS\"."),
+      "Partitioning of a table that the sink creates."),
+  TTL(
+      of(STRING),
+      null,
+      Where.CREATE_TABLE,
+      "TTL of a table that the sink creates, such as 30 DAYS."),
   DEDUP_KEYS(
       of(LIST),
       null,
       Where.CREATE_TABLE,
-      "DEDUP UPSERT KEYS of a created table; the designated timestamp is added where it is"
-          + " missing."),
+      "DEDUP UPSERT KEYS of a table that the sink creates, in addition to the designated"
+          + " timestamp."),
   ON_MISSING_TABLE(
-      words("fail", "create"),
+      oneOf("fail", "create"),
       null,
-      "What to do where the table is not there, also in mid-stream, and where it was dropped under"
-          + " rows on the way (the server recreates it, without keys): fail ends the query;"
-          + " create makes it as asked for, or enables dedup_keys where the server was quicker."
-          + " Default: create with create_table=on, else fail."),
-  REQUIRE_DEDUP(bool(), "off", "Refuse a table without DEDUP UPSERT KEYS."),
+      "What to do if the table is missing at the start or is dropped while the query runs. fail:"
+          + " fail the query. create: create the table as configured; if rows in flight made the"
+          + " server recreate it without keys, enable dedup_keys on it. Default: create with"
+          + " create_table=on, otherwise fail."),
+  REQUIRE_DEDUP(bool(), "off", "Fail if the table has no DEDUP UPSERT KEYS."),
   ALLOW_TRUNCATE(
       bool(),
       "off",
       Where.BATCH,
-      "Let mode(\"overwrite\") empty the table (TRUNCATE TABLE) before its tasks write. If the"
-          + " write fails afterwards, the old rows are gone."),
+      "Allow mode(\"overwrite\") to empty the table (TRUNCATE TABLE) before writing. If the write"
+          + " then fails, the old rows are not restored."),
   UPDATE_KEYS(
       of(LIST),
       null,
       Where.STREAM,
-      "Required by outputMode(\"update\"), where it must equal the table's DEDUP UPSERT KEYS."),
+      "Required for outputMode(\"update\"). Must match the table's DEDUP UPSERT" + " KEYS."),
 
   // Delivery
   COMMIT_ON(
-      words("ack", "store", "durable"),
+      oneOf("ack", "store", "durable"),
       "ack",
-      "When a task commits. ack: the server acknowledged its rows. store: they are in a slot below"
-          + " sf_dir, forced to disk. durable: the server acknowledged them as durable. With sf_dir"
-          + " it must be said."),
+      "When a task commits. ack: once the server has acknowledged its rows. store: once they are"
+          + " synced to a slot in sf_dir. durable: once the server has confirmed that they are"
+          + " durable. Must be set explicitly if sf_dir is set."),
   SF_DIR(
       ConnectKey.SF_DIR,
-      "Directory of the slots, on a local disk of each executor. For commit_on=store, and to send"
-          + " what an earlier run left there."),
+      "Directory for slots, on each executor's local disk. Required for commit_on=store. In the"
+          + " other modes it is used only to drain the slots of earlier runs."),
   SF_DIR_IS_PERSISTENT(
       bool(),
       "off",
       Where.STORE,
-      "You vouch that sf_dir outlives the executor. commit_on=store needs it with dynamic"
-          + " allocation, on Kubernetes and on YARN."),
+      "Confirms that sf_dir outlives executors. Required with Kubernetes, YARN or dynamic"
+          + " allocation."),
   SENDER_ID(
       ConnectKey.SENDER_ID,
       of(STRING),
       null,
       Where.SF_DIR,
-      "Prefix of the slots' names: letters, digits, _ and -. Default: spark- and the query's id."
-          + " A batch write needs it, except with commit_on=ack and drain_orphans=off."),
+      "Prefix for slot names: letters, digits, _ and -. Default: spark- followed by the query ID."
+          + " Required for batch writes, except with commit_on=ack and drain_orphans=off."),
   TARGET_ID(
       ConnectKey.TARGET_ID,
       Where.SF_DIR,
-      "Identity of the database. Slots of the same target_id are sent also when the server's"
-          + " addresses have changed since."),
+      "Identifies the database, so that its slots are drained even if its addresses have changed."),
   SF_DURABILITY(
       ConnectKey.SF_DURABILITY,
-      words("memory", "periodic", "flush"),
+      oneOf("memory", "periodic", "flush"),
       "flush",
       Where.STORE,
-      "When commit_on=store forces rows to disk. flush: at each task commit. periodic: every"
-          + " sf_sync_interval_millis. memory: never; rows survive the process, not the host."),
-  SF_SYNC_INTERVAL_MILLIS(
-      ConnectKey.SF_SYNC_INTERVAL_MILLIS,
-      Where.STORE,
-      "Time between two forces with sf_durability=periodic."),
+      "When to sync rows to disk. flush: at every task commit. periodic: every"
+          + " sf_sync_interval_millis. memory: never; rows survive only a process crash."),
+  SF_SYNC_INTERVAL_MILLIS(ConnectKey.SF_SYNC_INTERVAL_MILLIS, Where.STORE),
   SF_MAX_TOTAL_BYTES(
       ConnectKey.SF_MAX_TOTAL_BYTES,
-      "Most bytes that wait for acknowledgement in one executor JVM, all lanes together. Default:"
-          + " 128m, with commit_on=store 10g."),
+      "Maximum size of unacknowledged data per executor JVM, across all lanes. Default: 128m, or"
+          + " 10g with commit_on=store."),
   SF_MAX_SEGMENT_BYTES(
       ConnectKey.SF_MAX_SEGMENT_BYTES,
       ConnectKey.SF_MAX_SEGMENT_BYTES.type(),
       null,
-      "Bytes of one segment. Default: as much as lets two segments for each lane fit half of"
-          + " sf_max_total_bytes, at most 4m."),
-  SF_MIN_FREE_BYTES(
-      ConnectKey.SF_MIN_FREE_BYTES,
-      Where.STORE,
-      "Free space on the disk below which no segment is made."),
-  SF_FORMAT(ConnectKey.SF_FORMAT, words("1"), "1", Where.STORE, "Format of the slots."),
+      "Size of a segment. Default: 4m, reduced if necessary so that two segments per lane fit in"
+          + " half of sf_max_total_bytes."),
+  SF_MIN_FREE_BYTES(ConnectKey.SF_MIN_FREE_BYTES, Where.STORE),
+  SF_FORMAT(ConnectKey.SF_FORMAT, oneOf("1"), "1", Where.STORE, "Format version of new slots."),
   DRAIN_ORPHANS(
       ConnectKey.DRAIN_ORPHANS,
-      words("off", "own", "all"),
+      oneOf("off", "own", "all"),
       "own",
       Where.SF_DIR,
-      "Slots of ended processes that this one sends. off: none. own: those of the same sender_id."
-          + " all: all in sf_dir. Only ever those for the same server."),
+      "Which slots left by stopped processes to drain. off: none. own: those with the same"
+          + " sender_id. all: every slot in sf_dir. Slots for other servers are skipped."),
   MAX_LANES(
       ints(1, 4096),
       null,
-      "Most connections of one executor for this query. Default: the number of tasks it runs at"
-          + " once."),
+      "Maximum connections per executor for this query. Default: one per concurrent" + " task."),
   DRAIN_ON_STOP_MILLIS(
       ValueType.millis(0),
       "5000",
-      "How long an ending executor goes on sending what waits in its slots; one deadline for all"
-          + " lanes."),
-  FRAME_ROWS(ConnectKey.FRAME_ROWS, "Most rows in a frame."),
+      "How long an executor keeps draining its slots at shutdown. All lanes share this deadline."),
+  FRAME_ROWS(ConnectKey.FRAME_ROWS),
   FRAME_BYTES(
       ConnectKey.FRAME_BYTES,
-      "Most bytes in a frame; never more than 90 % of what the server takes, nor than 120k until it"
-          + " has said what it takes."),
+      "Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known."),
 
   // Rejections
-  ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false, "its rows do not fit the table"),
-  ON_PARSE_ERROR(ConnectKey.ON_PARSE_ERROR, false, "it cannot be read"),
-  ON_SECURITY_ERROR(ConnectKey.ON_SECURITY_ERROR, false, "the user may not write"),
-  ON_WRITE_ERROR(ConnectKey.ON_WRITE_ERROR, true, "the table did not take the rows"),
-  ON_INTERNAL_ERROR(ConnectKey.ON_INTERNAL_ERROR, true, "of a fault inside it"),
-  ON_UNKNOWN_ERROR(ConnectKey.ON_UNKNOWN_ERROR, true, "of something that no category covers"),
+  ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false, "whose rows do not fit the table"),
+  ON_PARSE_ERROR(ConnectKey.ON_PARSE_ERROR, false, "that it cannot parse"),
+  ON_SECURITY_ERROR(ConnectKey.ON_SECURITY_ERROR, false, "because the user lacks permission"),
+  ON_WRITE_ERROR(ConnectKey.ON_WRITE_ERROR, true, "because the write to the table failed"),
+  ON_INTERNAL_ERROR(ConnectKey.ON_INTERNAL_ERROR, true, "because of an internal error"),
+  ON_UNKNOWN_ERROR(ConnectKey.ON_UNKNOWN_ERROR, true, "with an unrecognized status"),
   ON_SERVER_ERROR(
       ConnectKey.ON_SERVER_ERROR,
-      words("halt", "drop", "retry"),
+      oneOf("halt", "drop", "retry"),
       null,
-      "What to do in every category whose own option is not set."),
+      "Policy for every rejection category whose own option is not set."),
   ON_ROW_ERROR(
-      words("fail", "dead_letter"),
+      oneOf("fail", "dead_letter"),
       "fail",
-      "A row with a value that its column cannot hold. fail: fail the task. dead_letter: write the"
-          + " row to dead_letter_dir and go on."),
+      "What to do when a row has a value that its column cannot store. fail: fail the task."
+          + " dead_letter: write the row to dead_letter_dir and continue."),
   DEAD_LETTER_DIR(
       of(STRING),
       null,
-      "Directory, any Hadoop path, for what is dropped. Required by drop and dead_letter."),
+      "Directory (any Hadoop path) for dropped frames and rows. Required by drop and dead_letter."),
   MAX_DEAD_LETTER_ROWS(
       ints(1, Integer.MAX_VALUE),
       "10000",
-      "Most rows that one task may write to dead_letter_dir before it fails."),
-  MAX_FRAME_REJECTIONS(
-      ConnectKey.MAX_FRAME_REJECTIONS,
-      "How often a frame must be refused, besides poison_min_escalation_window_millis, before the"
-          + " lane gives it up as poison."),
-  POISON_MIN_ESCALATION_WINDOW_MILLIS(
-      ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS,
-      "For how long a frame must be refused, besides max_frame_rejections, before the lane gives it"
-          + " up as poison."),
+      "Maximum number of rows that a task may write to dead_letter_dir before it fails."),
+  MAX_FRAME_REJECTIONS(ConnectKey.MAX_FRAME_REJECTIONS),
+  POISON_MIN_ESCALATION_WINDOW_MILLIS(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS),
 
   // Connection
   INITIAL_CONNECT(
-      words("fail", "wait"),
+      oneOf("fail", "wait"),
       "fail",
-      "What the driver does at the start of a run if its settings fit no server: an unknown host, a"
-          + " port without QWP, TLS on one side only, a certificate that is not trusted, a file or"
-          + " variable that is not there. fail: end with an error. wait: go on as in an outage, for"
-          + " runs that start before their server or its name exists. A server that is merely down"
-          + " is always waited for, and so is everything after the first connection."),
-  CONNECT_TIMEOUT(ConnectKey.CONNECT_TIMEOUT, "Longest wait for a TCP connection."),
-  AUTH_TIMEOUT_MS(ConnectKey.AUTH_TIMEOUT_MS, "Longest wait for TLS and the WebSocket upgrade."),
-  ACK_TIMEOUT_MILLIS(
-      ConnectKey.ACK_TIMEOUT_MILLIS,
-      "Time without an acknowledgement while rows are unacknowledged, whatever else the server"
-          + " says, after which the connection is given up and another begun."),
-  RECONNECT_INITIAL_BACKOFF_MILLIS(
-      ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS, "First pause after all servers failed."),
-  RECONNECT_MAX_BACKOFF_MILLIS(
-      ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS, "Longest pause after all servers failed."),
+      "What to do if the driver's first connection attempt suggests a configuration error: an"
+          + " unknown host, a port without QWP, a TLS mismatch, an untrusted certificate, or a"
+          + " missing file or environment variable. fail: stop with an error. wait: treat it as an"
+          + " outage, for jobs that start before their server or its DNS name exists. The sink"
+          + " always waits if the server is just down, or if these errors occur after the first"
+          + " connection."),
+  CONNECT_TIMEOUT(ConnectKey.CONNECT_TIMEOUT),
+  AUTH_TIMEOUT_MS(ConnectKey.AUTH_TIMEOUT_MS),
+  ACK_TIMEOUT_MILLIS(ConnectKey.ACK_TIMEOUT_MILLIS),
+  RECONNECT_INITIAL_BACKOFF_MILLIS(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS),
+  RECONNECT_MAX_BACKOFF_MILLIS(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS),
   RECONNECT_MAX_DURATION_MILLIS(
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS,
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS.type(),
       null,
-      "Longest outage, and longest wait for a refusal to pass, before it is an error; 0: no limit."
-          + " Default: 0 on a stream, 300000 in a batch write."),
+      "How long to retry during an outage or a transient rejection before failing. 0 means no"
+          + " limit. Default: 0 for streams, 300000 for batch writes."),
   DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(
       ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS,
-      "With commit_on=durable, pause between PINGs that ask for durable acknowledgements; 0:"
-          + " none."),
-  ERROR_INBOX_CAPACITY(
-      ConnectKey.ERROR_INBOX_CAPACITY,
-      "Most errors that are kept until they are reported; the oldest go first."),
+      "With commit_on=durable, the interval between pings for acknowledgements. 0 disables them."),
+  ERROR_INBOX_CAPACITY(ConnectKey.ERROR_INBOX_CAPACITY),
   MAX_SYMBOLS_PER_SLOT(
       ConnectKey.MAX_SYMBOLS_PER_SLOT,
-      "Distinct symbol values after which a lane begins a new connection or slot."),
-  MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN, "Longest table and column name, in bytes of UTF-8.");
+      "Number of distinct symbol values after which a lane starts a new connection or slot."),
+  MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN);
 
   /** The scope of an option. Setting it outside its scope is an error. */
   public enum Where {
@@ -292,26 +262,10 @@ public enum SfOption {
     CREATE_TABLE
   }
 
-  private static final String HALT_OR_DROP =
-      " halt: fail the query with the server's words. drop: write the frame to dead_letter_dir and"
-          + " go on.";
-  private static final Map<String, SfOption> BY_KEY;
-
-  static {
-    Map<String, SfOption> map = new LinkedHashMap<>();
-    for (SfOption option : values()) {
-      map.put(option.key, option);
-      if (option.connectKey != null) {
-        option.connectKey.aliases().forEach(alias -> map.put(alias, option));
-      }
-    }
-    BY_KEY = Collections.unmodifiableMap(map);
-  }
-
   private final String key = name().toLowerCase(Locale.ROOT);
   private final ConnectKey connectKey;
   private final ValueType type;
-  private final String defaultValue;
+  private final Setting byDefault;
   private final Where where;
   private final String doc;
 
@@ -319,9 +273,17 @@ public enum SfOption {
   SfOption(ConnectKey connectKey, boolean retried, String why) {
     this(
         connectKey,
-        retried ? words("retry", "halt", "drop") : words("halt", "drop"),
+        retried ? oneOf("retry", "halt", "drop") : oneOf("halt", "drop"),
         retried ? "retry" : "halt",
         refused(retried, why));
+  }
+
+  SfOption(ConnectKey connectKey) {
+    this(connectKey, Where.ANY);
+  }
+
+  SfOption(ConnectKey connectKey, Where where) {
+    this(connectKey, where, connectKey.doc());
   }
 
   SfOption(ConnectKey connectKey, String doc) {
@@ -347,24 +309,20 @@ public enum SfOption {
   SfOption(ConnectKey connectKey, ValueType type, String defaultValue, Where where, String doc) {
     this.connectKey = connectKey;
     this.type = type;
-    this.defaultValue = defaultValue;
+    this.byDefault = defaultValue == null ? null : parse(defaultValue);
     this.where = where;
     this.doc = doc;
   }
 
   private static String nulls(String type, String zero) {
-    return "A null for a "
-        + type
-        + " column, which has none: refuse the row, or write "
-        + zero
-        + ".";
+    return "How to handle nulls, which %s cannot store. error: reject the row. zero: write %s."
+        .formatted(type, zero);
   }
 
   private static String refused(boolean retried, String why) {
-    return "The server refuses a frame because "
-        + why
-        + (retried ? ". retry: send it again, paced, while it may be taken." : ".")
-        + HALT_OR_DROP;
+    return ("What to do when the server rejects a frame %s.%s halt: fail the query with"
+            + " the server's message. drop: write the frame to dead_letter_dir and continue.")
+        .formatted(why, retried ? " retry: resend it with backoff while it may succeed." : "");
   }
 
   /** The name as users write it. */
@@ -383,7 +341,20 @@ public enum SfOption {
 
   /** The default as users would write it; null if there is no fixed one (see {@link #doc()}). */
   public String defaultValue() {
-    return defaultValue;
+    return byDefault == null ? null : byDefault.text();
+  }
+
+  public Setting byDefault() {
+    return byDefault;
+  }
+
+  /** Parses a value of this option. Booleans and enum values are case-insensitive. */
+  Setting parse(String value) {
+    String text =
+        type.kind() == ValueType.Kind.BOOL
+            ? value.toLowerCase(Locale.ROOT)
+            : type.accepted().stream().filter(value::equalsIgnoreCase).findAny().orElse(value);
+    return new Setting(text, type.parse(key, text));
   }
 
   public Where where() {
@@ -400,14 +371,10 @@ public enum SfOption {
     return doc;
   }
 
-  /** All names, aliases included, in the order of the table. */
-  public static Map<String, SfOption> byKey() {
-    return BY_KEY;
-  }
-
-  /** Finds an option by name or alias, ignoring case. */
-  public static Optional<SfOption> named(String key) {
-    return Optional.ofNullable(BY_KEY.get(key.toLowerCase(Locale.ROOT)));
+  /** Finds an option by its lower-case name or alias. */
+  static Optional<SfOption> named(String name) {
+    String key = ConnectKey.named(name).map(ConnectKey::key).orElse(name);
+    return Stream.of(values()).filter(option -> option.key.equals(key)).findAny();
   }
 
   @Override

@@ -1,19 +1,20 @@
 package org.questdbsf.spark.options;
 
 import java.io.Serializable;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SecretRef;
-import org.questdbsf.config.ValueType;
+import org.questdbsf.config.Setting;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.slf4j.Logger;
@@ -21,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parsed options of one query. Validates each value; {@link OptionRules} validates
- * combinations. Immutable and sent to the executors. {@link #toString} hides secrets. Secret
- * references are resolved only when a connection is made.
+ * combinations. Immutable. Parsed once on the driver and sent to the executors as values. {@link
+ * #toString} hides secrets. Secret references are resolved only when a connection is made.
  */
 public final class SfOptions implements Serializable {
   private static final long serialVersionUID = 1L;
@@ -51,8 +52,8 @@ public final class SfOptions implements Serializable {
           ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS,
           ConnectKey.SF_APPEND_DEADLINE_MILLIS);
 
-  private final EnumMap<SfOption, String> values = new EnumMap<>(SfOption.class);
-  private final EnumMap<ConnectKey, String> engineOnly = new EnumMap<>(ConnectKey.class);
+  private final EnumMap<SfOption, Setting> values = new EnumMap<>(SfOption.class);
+  private final EnumMap<ConnectKey, Setting> engineOnly = new EnumMap<>(ConnectKey.class);
 
   private SfOptions() {}
 
@@ -64,133 +65,87 @@ public final class SfOptions implements Serializable {
    */
   public static SfOptions of(Map<String, String> given) {
     SfOptions options = new SfOptions();
-    Map<SfOption, String> direct = new EnumMap<>(SfOption.class);
+    Map<SfOption, Setting> direct = new EnumMap<>(SfOption.class);
     given.forEach((name, value) -> readOne(name, value, direct));
-    String connectString = direct.remove(SfOption.CONNECT_STRING);
+    Setting connectString = direct.remove(SfOption.CONNECT_STRING);
     if (connectString != null) {
-      options.readConnectString(connectString);
+      options.readConnectString((SecretRef) connectString.value());
     }
     direct.forEach(options::merge);
     OptionRules.check(options);
     return options;
   }
 
-  private static void readOne(String name, String value, Map<SfOption, String> direct) {
+  private static void readOne(String name, String value, Map<SfOption, Setting> direct) {
     String lower = name.toLowerCase(Locale.ROOT);
-    SfOption option = SfOption.byKey().get(lower);
+    SfOption option = SfOption.named(lower).orElse(null);
     if (option == null) {
-      if (isOfSpark(lower)) {
+      if (lower.startsWith("_") || lower.startsWith(ASYNC_PROGRESS) || SPARK_KEYS.contains(lower)) {
         return;
       }
       if (ConnectKey.named(lower).isPresent()) {
         throw new SfException(
             ErrorCode.CONFIG_UNKNOWN_KEY,
-            "option '"
-                + lower
-                + "' is a key of the plain sender and has no effect in the sink;"
-                + " drop it.");
+            "option '" + lower + "' applies only to the plain sender, not the sink; remove it.");
       }
       if (CATALOG_KEYS.contains(lower)) {
         throw OptionRules.catalog();
       }
       throw ConnectString.unknown(lower, extraKeys());
     }
-    String canonical = canonical(option, value);
-    option.type().parse(option.key(), canonical);
-    String before = direct.put(option, canonical);
-    if (before != null && !same(option, before, canonical)) {
-      throw new SfException(
-          ErrorCode.CONFIG_CONFLICT,
-          "option "
-              + option
-              + " is set twice (here as '"
-              + name
-              + "') with different values; keep"
-              + " one.");
+    Setting setting = option.parse(value);
+    if (differs(direct.put(option, setting), setting)) {
+      throw OptionRules.conflict(
+          "option %s is set twice (also as '%s') with different values; keep one."
+              .formatted(option, name));
     }
   }
 
-  private static boolean isOfSpark(String key) {
-    return key.startsWith("_") || key.startsWith(ASYNC_PROGRESS) || SPARK_KEYS.contains(key);
+  private void readConnectString(SecretRef text) {
+    ConnectString parsed = ConnectString.of(text.resolve(), extraKeys());
+    parsed.values().forEach(this::readKey);
+    parsed.extras().forEach((name, value) -> put(SfOption.named(name).orElseThrow(), value));
   }
 
-  private void readConnectString(String text) {
-    SecretRef reference = SecretRef.parse(SfOption.CONNECT_STRING.key(), text);
-    ConnectString read = ConnectString.of(reference.resolve(), extraKeys());
-    read.values()
-        .forEach(
-            (key, value) -> {
-              SfOption option = SfOption.byKey().get(key.key());
-              if (option != null) {
-                put(option, canonical(option, value));
-              } else if (PLAIN_SENDER_ONLY.contains(key)) {
-                LOG.warn(
-                    "Key {} of connect_string is for the plain sender and has no effect in the"
-                        + " sink.",
-                    key.key());
-              } else {
-                engineOnly.put(key, value);
-              }
-            });
-    read.extras()
-        .forEach(
-            (key, value) -> {
-              SfOption option = SfOption.byKey().get(key);
-              put(option, canonical(option, value));
-            });
+  private void readKey(ConnectKey key, String value) {
+    Optional<SfOption> option = SfOption.named(key.key());
+    if (option.isPresent()) {
+      put(option.get(), value);
+    } else if (PLAIN_SENDER_ONLY.contains(key)) {
+      LOG.warn("Ignoring {} in connect_string: it applies only to the plain sender.", key.key());
+    } else {
+      engineOnly.put(key, key.parse(value));
+    }
   }
 
   private void put(SfOption option, String value) {
-    option.type().parse(option.key(), value);
-    values.put(option, value);
+    values.put(option, option.parse(value));
   }
 
-  private void merge(SfOption option, String value) {
-    String said = values.put(option, value);
-    if (said != null && !same(option, said, value)) {
-      throw new SfException(
-          ErrorCode.CONFIG_CONFLICT,
-          "option "
-              + option
-              + (option.secret() ? "" : "=" + value)
-              + " contradicts connect_string, which says "
-              + (option.secret() ? "something else" : option + "=" + said)
-              + "; keep one of them.");
+  private void merge(SfOption option, Setting setting) {
+    Setting previous = values.put(option, setting);
+    if (differs(previous, setting)) {
+      throw OptionRules.conflict(
+          option.secret()
+              ? "option %s contradicts connect_string; keep one.".formatted(option)
+              : "option %s=%s contradicts connect_string, which has %s=%s; keep one."
+                  .formatted(option, setting, option, previous));
     }
   }
 
-  /** Normalizes the case of boolean and enum values. */
-  private static String canonical(SfOption option, String value) {
-    ValueType.Kind kind = option.type().kind();
-    if (kind == ValueType.Kind.BOOL) {
-      return value.toLowerCase(Locale.ROOT);
-    }
-    if (kind == ValueType.Kind.ENUM) {
-      for (String word : option.type().accepted()) {
-        if (word.equalsIgnoreCase(value)) {
-          return word;
-        }
-      }
-    }
-    return value;
-  }
-
-  private static boolean same(SfOption option, String a, String b) {
-    return a.equals(b)
-        || (!option.secret()
-            && option.type().parse(option.key(), a).equals(option.type().parse(option.key(), b)));
+  private static boolean differs(Setting previous, Setting next) {
+    return previous != null && !previous.value().equals(next.value());
   }
 
   private static Set<String> extraKeys() {
-    Set<String> keys = new LinkedHashSet<>();
-    SfOption.byKey()
-        .forEach(
-            (key, option) -> {
-              if (option.connectKey().isEmpty() && option != SfOption.CONNECT_STRING) {
-                keys.add(key);
-              }
-            });
-    return keys;
+    return Stream.of(SfOption.values())
+        .filter(option -> option.connectKey().isEmpty() && option != SfOption.CONNECT_STRING)
+        .map(SfOption::key)
+        .collect(Collectors.toSet());
+  }
+
+  private Optional<Setting> setting(SfOption option) {
+    return Optional.ofNullable(values.getOrDefault(option, option.byDefault()));
   }
 
   /** Whether the user set it, as an option or in the connect string. */
@@ -200,7 +155,7 @@ public final class SfOptions implements Serializable {
 
   /** The value, else the default; empty if there is neither. */
   public Optional<String> text(SfOption option) {
-    return Optional.ofNullable(values.getOrDefault(option, option.defaultValue()));
+    return setting(option).map(Setting::text);
   }
 
   /** The value, else the default; throws if there is neither. */
@@ -214,25 +169,18 @@ public final class SfOptions implements Serializable {
 
   /** The value of a boolean option. */
   public boolean on(SfOption option) {
-    return (Boolean) option.type().parse(option.key(), word(option));
+    return (Boolean) setting(option).orElseThrow().value();
   }
 
   /** The value of a number, size or time; empty if it is not set and has no default. */
   public Optional<Long> number(SfOption option) {
-    return text(option).map(text -> ((Number) option.type().parse(option.key(), text)).longValue());
+    return setting(option).map(setting -> ((Number) setting.value()).longValue());
   }
 
   /** The entries of a list; empty if it is not set. */
+  @SuppressWarnings("unchecked")
   public List<String> list(SfOption option) {
-    return text(option)
-        .map(
-            text -> {
-              List<String> entries = new ArrayList<>();
-              ((List<?>) option.type().parse(option.key(), text))
-                  .forEach(entry -> entries.add((String) entry));
-              return entries;
-            })
-        .orElse(List.of());
+    return setting(option).map(setting -> (List<String>) setting.value()).orElse(List.of());
   }
 
   public CommitOn commitOn() {
@@ -243,10 +191,10 @@ public final class SfOptions implements Serializable {
     return on(SfOption.CREATE_TABLE) || is(SfOption.ON_MISSING_TABLE, "create");
   }
 
-  /** The engine keys that the user set, secrets included. */
-  public Map<ConnectKey, String> connectKeys() {
-    EnumMap<ConnectKey, String> keys = new EnumMap<>(engineOnly);
-    values.forEach((option, text) -> option.connectKey().ifPresent(key -> keys.put(key, text)));
+  /** A mutable copy of the engine keys that the user set, secrets included. */
+  public Map<ConnectKey, Setting> connectKeys() {
+    EnumMap<ConnectKey, Setting> keys = new EnumMap<>(engineOnly);
+    values.forEach((option, value) -> option.connectKey().ifPresent(key -> keys.put(key, value)));
     return keys;
   }
 
@@ -260,18 +208,18 @@ public final class SfOptions implements Serializable {
   /** The options that were set, with secrets masked. */
   @Override
   public String toString() {
-    Map<String, String> shown = new LinkedHashMap<>();
-    engineOnly.forEach((key, text) -> shown.put(key.key(), key.isSecret() ? "***" : text));
-    values.forEach((option, text) -> shown.put(option.key(), shown(option, text)));
-    return shown.toString();
-  }
-
-  private static String shown(SfOption option, String text) {
-    return option.secret() && !SecretRef.parse(option.key(), text).isReference() ? "***" : text;
+    return format(Setting::toString);
   }
 
   /** All set options, secrets included. Queries with equal identities may share connections. */
   public String identity() {
-    return engineOnly.toString() + values;
+    return format(Setting::text);
+  }
+
+  private String format(Function<Setting, String> text) {
+    Map<String, String> all = new LinkedHashMap<>();
+    engineOnly.forEach((key, setting) -> all.put(key.key(), text.apply(setting)));
+    values.forEach((option, setting) -> all.put(option.key(), text.apply(setting)));
+    return all.toString();
   }
 }

@@ -17,6 +17,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.table.TableFacts;
 
 /**
@@ -24,6 +25,9 @@ import org.questdbsf.table.TableFacts;
  * else the column's metadata, else the live table, else the default of the Spark type.
  */
 final class ColumnTypes {
+  /** Key in a column's metadata that names its QuestDB type. */
+  static final String TYPE_METADATA = "questdb.type";
+
   private final SfOptions options;
   private final Map<Integer, QuestDbType> chosen;
   private final Map<String, String> live = new HashMap<>();
@@ -46,16 +50,13 @@ final class ColumnTypes {
     if (kind == SparkType.NULL) {
       return Optional.empty();
     }
-    QuestDbType asked = asked(ordinal, field);
-    if (asked != null) {
-      return Optional.of(checked(field, kind, asked, "as asked for"));
+    QuestDbType requested = requested(ordinal, field);
+    if (requested != null) {
+      return Optional.of(checked(field, kind, requested, "as requested"));
     }
-    String there = live.get(Names.fold(field.name()));
-    if (there != null && !jsonWanted(kind)) {
-      Optional<QuestDbType> fitting = fromLive(field, kind, there);
-      if (fitting.isPresent()) {
-        return fitting;
-      }
+    String liveType = live.get(Names.fold(field.name()));
+    if (liveType != null && !writesJson(kind)) {
+      return Optional.of(fromLive(field, kind, liveType));
     }
     return byDefault(field, kind);
   }
@@ -63,40 +64,29 @@ final class ColumnTypes {
   /** The type of the designated timestamp. */
   ColumnPlan designated(int ordinal, StructField field) {
     SparkType kind = SparkType.of(field.dataType());
-    boolean time =
-        kind == SparkType.TIMESTAMP
-            || kind == SparkType.TIMESTAMP_NTZ
-            || kind == SparkType.DATE
-            || kind == SparkType.LONG
-            || kind.isNanos();
-    if (!time) {
+    if (!kind.fits(QwpType.TIMESTAMP)) {
+      throw wrongType(
+          field, "timestamp needs Timestamp, TimestampNTZ, Date, or Long with timestamp_unit");
+    }
+    QuestDbType requested = requested(ordinal, field);
+    if (requested != null
+        && requested.type() != QwpType.TIMESTAMP
+        && requested.type() != QwpType.TIMESTAMP_NANOS) {
       throw wrongType(
           field,
-          "timestamp takes a Timestamp, TimestampNTZ or Date, or a Long with timestamp_unit");
+          "the designated timestamp must be TIMESTAMP or TIMESTAMP_NS, not " + requested.ddl());
     }
-    QuestDbType asked = asked(ordinal, field);
-    if (asked != null
-        && asked.type() != QwpType.TIMESTAMP
-        && asked.type() != QwpType.TIMESTAMP_NANOS) {
-      throw wrongType(
-          field, "the designated timestamp is TIMESTAMP or TIMESTAMP_NS, not " + asked.ddl());
-    }
-    if (asked == null) {
+    if (requested == null) {
       boolean nanos =
           kind.isNanos() || kind == SparkType.LONG && options.is(SfOption.TIMESTAMP_UNIT, "ns");
-      asked = QuestDbType.of(nanos ? QwpType.TIMESTAMP_NANOS : QwpType.TIMESTAMP);
-      String there =
-          facts == null ? null : facts.designated().map(facts.columns()::get).orElse(null);
-      if (there != null) {
-        asked =
-            QuestDbType.of(
-                there.equalsIgnoreCase("TIMESTAMP_NS")
-                    ? QwpType.TIMESTAMP_NANOS
-                    : QwpType.TIMESTAMP);
+      if (facts != null) {
+        Optional<String> liveType = facts.designated().map(facts.columns()::get);
+        nanos = liveType.map("TIMESTAMP_NS"::equalsIgnoreCase).orElse(nanos);
       }
+      requested = QuestDbType.of(nanos ? QwpType.TIMESTAMP_NANOS : QwpType.TIMESTAMP);
     }
     checkName(field);
-    return new ColumnPlan(ordinal, field.name(), field.dataType(), asked);
+    return new ColumnPlan(ordinal, field.name(), field.dataType(), requested);
   }
 
   /** Refuses a timestamp column named like an ordinary table column, which would stay null. */
@@ -107,61 +97,50 @@ final class ColumnTypes {
         && live.containsKey(Names.fold(field.name()))) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          ("timestamp names '%s', which is an ordinary column of the table, whose designated"
-               + " timestamp is '%s': the times would go there, and '%s' stay null. Rename the"
-               + " rows' column to '%s', and select it under both names if both are to be filled.")
+          ("timestamp names '%s', an ordinary column of the table. The values would go to"
+                  + " the designated timestamp '%s', and '%s' would stay null. Rename the column to"
+                  + " '%s', or select it under both names to fill both.")
               .formatted(field.name(), designated, field.name(), designated));
     }
   }
 
-  private QuestDbType asked(int ordinal, StructField field) {
-    QuestDbType asked = chosen.get(ordinal);
-    if (asked == null && field.metadata().contains(SchemaCheck.TYPE_METADATA)) {
-      asked =
-          QuestDbType.parse(
-              field.metadata().getString(SchemaCheck.TYPE_METADATA),
-              "metadata " + SchemaCheck.TYPE_METADATA + " of column '" + field.name() + "'");
+  private QuestDbType requested(int ordinal, StructField field) {
+    if (chosen.containsKey(ordinal) || !field.metadata().contains(TYPE_METADATA)) {
+      return chosen.get(ordinal);
     }
-    return asked;
+    String where = "metadata %s of column '%s'".formatted(TYPE_METADATA, field.name());
+    return QuestDbType.parse(field.metadata().getString(TYPE_METADATA), where);
   }
 
-  private Optional<QuestDbType> fromLive(StructField field, SparkType kind, String there) {
+  private QuestDbType fromLive(StructField field, SparkType kind, String liveType) {
     QuestDbType target;
     try {
-      target = QuestDbType.parse(there, "column '" + field.name() + "' of the table");
+      target = QuestDbType.parse(liveType, "column '" + field.name() + "' of the table");
     } catch (SfException e) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          ofTable(field) + " is " + there + ", a type that rows cannot be written to.",
+          ofTable(field) + " is " + liveType + ", which the sink cannot write.",
           e);
     }
-    boolean byNameOnly = kind == SparkType.TIME || kind == SparkType.DAY_TIME_INTERVAL;
-    if (byNameOnly || !kind.fits(target.type()) || hasOtherDepth(field, target)) {
+    boolean explicitOnly = kind == SparkType.TIME || kind == SparkType.DAY_TIME_INTERVAL;
+    if (explicitOnly || !kind.fits(target.type()) || dimensionsDiffer(field, target)) {
+      String advice = explicitOnly ? "cast it, or set its type in column_types" : "cast it";
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          "%s is %s, and %s in the rows, which cannot be written to it unchanged; cast it%s"
+          "%s is %s, but the rows have %s, which cannot be written to it unchanged; %s."
               .formatted(
-                  ofTable(field),
-                  there,
-                  SparkType.named(field.dataType()),
-                  byNameOnly ? ", or name the type in column_types." : "."));
+                  ofTable(field), liveType, SparkType.displayName(field.dataType()), advice));
     }
-    return Optional.of(checked(field, kind, target, "as the table has it"));
+    return checked(field, kind, target, "from the table");
   }
 
   private QuestDbType checked(StructField field, SparkType kind, QuestDbType target, String why) {
     DataType source = field.dataType();
-    boolean json = target.type() == QwpType.VARCHAR && jsonWanted(kind);
+    boolean json = target.type() == QwpType.VARCHAR && writesJson(kind);
     if (!json && !kind.fits(target.type())) {
+      String advice = kind.targets().isEmpty() ? "" : "; use one of " + kind.targets();
       throw wrongType(
-          field,
-          "%s (%s) is written from other types%s"
-              .formatted(
-                  target.ddl(),
-                  why,
-                  kind.targets().isEmpty()
-                      ? ""
-                      : "; " + SparkType.named(source) + " becomes one of " + kind.targets()));
+          field, "it does not convert to %s (%s)%s".formatted(target.ddl(), why, advice));
     }
     if (kind == SparkType.DECIMAL) {
       return decimal(field, (DecimalType) source, target);
@@ -169,13 +148,13 @@ final class ColumnTypes {
     if (target.precision() == 0 && QuestDbType.digits(target.type()) > 0) {
       return new QuestDbType(target.type(), QuestDbType.digits(target.type()), 0);
     }
-    if (hasOtherDepth(field, target)) {
-      throw wrongType(field, target.ddl() + " (" + why + ") has another number of dimensions");
+    if (dimensionsDiffer(field, target)) {
+      throw wrongType(field, target.ddl() + " (" + why + ") has a different number of dimensions");
     }
     return target;
   }
 
-  private static boolean hasOtherDepth(StructField field, QuestDbType target) {
+  private static boolean dimensionsDiffer(StructField field, QuestDbType target) {
     return target.type() == QwpType.DOUBLE_ARRAY
         && SparkType.dimensions(field.dataType()) != target.precision();
   }
@@ -187,8 +166,7 @@ final class ColumnTypes {
   private QuestDbType decimal(StructField field, DecimalType source, QuestDbType target) {
     if (target.type() == QwpType.DOUBLE) {
       if (!asDouble.contains(Names.fold(field.name()))) {
-        throw wrongType(
-            field, "a decimal becomes DOUBLE, losing digits, only where decimals_double names it");
+        throw wrongType(field, "DOUBLE may lose digits; list it in decimals_double to allow that");
       }
       return target;
     }
@@ -197,7 +175,7 @@ final class ColumnTypes {
     }
     int wholeDigits = target.precision() - target.scale();
     if (source.scale() > target.scale() || source.precision() - source.scale() > wholeDigits) {
-      throw wrongType(field, "its digits do not all fit " + target.ddl());
+      throw wrongType(field, "its precision or scale does not fit " + target.ddl());
     }
     return target;
   }
@@ -215,16 +193,13 @@ final class ColumnTypes {
           case BINARY -> QwpType.BINARY;
           case TIMESTAMP, TIMESTAMP_NTZ, DATE -> QwpType.TIMESTAMP;
           case TIMESTAMP_LTZ_NANOS, TIMESTAMP_NTZ_NANOS -> QwpType.TIMESTAMP_NANOS;
+          case DECIMAL -> asDouble.contains(Names.fold(field.name())) ? QwpType.DOUBLE : null;
           default -> null;
         };
     if (plain != null) {
       return Optional.of(QuestDbType.of(plain));
     }
-    if (kind == SparkType.DECIMAL) {
-      if (asDouble.contains(Names.fold(field.name()))) {
-        return Optional.of(QuestDbType.of(QwpType.DOUBLE));
-      }
-      DecimalType decimal = (DecimalType) source;
+    if (source instanceof DecimalType decimal) {
       return Optional.of(
           new QuestDbType(
               QuestDbType.decimalFor(decimal.precision()), decimal.precision(), decimal.scale()));
@@ -240,29 +215,29 @@ final class ColumnTypes {
       return Optional.empty();
     }
     Optional<DataType> unknown = SparkType.unknownIn(field.dataType());
-    if (jsonWanted(kind) && unknown.isEmpty()) {
+    if (writesJson(kind) && unknown.isEmpty()) {
       return Optional.of(QuestDbType.of(QwpType.VARCHAR));
     }
-    List<String> ways = new ArrayList<>();
+    List<String> remedies = new ArrayList<>();
     if (!kind.targets().isEmpty()) {
-      ways.add("name one of " + kind.targets() + " for it in column_types");
+      remedies.add("choose one of " + kind.targets() + " for it in column_types");
     }
     if (kind.fitsJson() && unknown.isEmpty()) {
-      ways.add("set unsupported=json for JSON text");
+      remedies.add("set unsupported=json for JSON text");
     }
-    boolean own = unknown.isPresent() && unknown.get() instanceof UserDefinedType;
-    ways.add(own ? "make columns of its parts, by a UDF" : "cast it");
-    ways.add("drop it");
-    ways.add("set unsupported=skip to leave it out");
+    boolean udt = unknown.isPresent() && unknown.get() instanceof UserDefinedType;
+    remedies.add(udt ? "split it into columns with a UDF" : "cast it");
+    remedies.add("drop it");
+    remedies.add("set unsupported=skip to leave it out");
     String why =
         unknown
             .filter(type -> type != field.dataType())
-            .map(type -> "it holds " + SparkType.named(type) + ", which has no JSON form")
+            .map(type -> "it contains " + SparkType.displayName(type) + ", which has no JSON form")
             .orElse("QuestDB has no such type");
-    throw wrongType(field, why + "; " + String.join(", or ", ways));
+    throw wrongType(field, why + "; " + String.join(", or ", remedies));
   }
 
-  private boolean jsonWanted(SparkType kind) {
+  private boolean writesJson(SparkType kind) {
     return kind.fitsJson() && options.is(SfOption.UNSUPPORTED, "json");
   }
 
@@ -271,6 +246,6 @@ final class ColumnTypes {
     return new SfException(
         ErrorCode.TYPE_UNSUPPORTED,
         "column '%s' of type %s cannot be written: %s."
-            .formatted(field.name(), SparkType.named(field.dataType()), why));
+            .formatted(field.name(), SparkType.displayName(field.dataType()), why));
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.plan;
 
 import java.io.Serializable;
+import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.OnMissingTable;
@@ -11,6 +12,7 @@ import org.questdbsf.table.TableSpec;
  * The settings that a task needs to borrow a lane. Sent to the executors.
  *
  * @param options the options of the query
+ * @param config the engine's settings as the driver validated them; lanes use {@link #senderConfig}
  * @param plan how rows are written
  * @param streaming false for a batch write
  * @param queryId Spark's id of the query, for names and messages
@@ -22,6 +24,7 @@ import org.questdbsf.table.TableSpec;
  */
 public record LaneSettings(
     SfOptions options,
+    SenderConfig config,
     RowPlan plan,
     boolean streaming,
     String queryId,
@@ -37,26 +40,20 @@ public record LaneSettings(
    * on the table's old rows. Contains secrets; never display it.
    */
   public String identity() {
-    return streaming
-        + "|"
-        + (streaming || emptied ? queryId : options.commitOn().onDisk() ? senderId : "")
-        + "|"
-        + options.identity()
-        + "|"
-        + onMissing
-        + "|"
-        + plan;
+    String owner = streaming || emptied ? queryId : options.commitOn().onDisk() ? senderId : "";
+    return streaming + "|" + owner + "|" + options.identity() + "|" + onMissing + "|" + plan;
   }
 
   /** Returns these settings for a truncated table, whose old TTL floor no longer applies. */
   public LaneSettings forEmptied() {
     return new LaneSettings(
-        options, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE, true);
+        options, config, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE, true);
   }
 
-  /** The engine's settings for one lane, given the number of lanes. */
+  /** The engine's settings, with segments sized for this executor's number of lanes. */
   public SenderConfig senderConfig(int lanes) {
-    return SenderSettings.of(options, streaming, senderId, lanes);
+    long segment = SenderSettings.segmentBytes(options, config.totalBytes(), lanes);
+    return config.with(ConnectKey.SF_MAX_SEGMENT_BYTES, Long.toString(segment));
   }
 
   /** The requirements on a table for these rows. */

@@ -6,10 +6,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.OptionRules;
 
 /**
  * A QuestDB column type as DDL writes it, for example {@code VARCHAR}, {@code GEOHASH(6c)}, {@code
@@ -40,9 +40,14 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     }
     String name = m.group(1);
     String argument = m.group(2);
-    boolean array = !m.group(3).isEmpty();
-    if (array) {
-      return array(text, name, dimensions(m.group(3)), where);
+    int dimensions = (int) m.group(3).chars().filter(c -> c == '[').count();
+    if (dimensions > 0) {
+      QuestDbType array = new QuestDbType(QwpType.DOUBLE_ARRAY, dimensions, 0);
+      if (!name.equals("DOUBLE")) {
+        String advice = "use " + array.ddl() + ", which also holds integers up to 2^53";
+        throw invalid(text, where, "is not a QuestDB array type; " + advice);
+      }
+      return array;
     }
     return switch (name) {
       case "GEOHASH" -> geohash(text, argument, where);
@@ -51,17 +56,6 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
       case "TIMESTAMP_NS" -> of(QwpType.TIMESTAMP_NANOS);
       default -> plain(text, name, argument, where);
     };
-  }
-
-  private static QuestDbType array(String text, String element, int dimensions, String where) {
-    if (!element.equals("DOUBLE")) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          ("%s: QuestDB keeps arrays of doubles only, not '%s'; write DOUBLE%s, which takes"
-                  + " whole numbers up to 2^53 too.")
-              .formatted(where, text.strip(), "[]".repeat(dimensions)));
-    }
-    return new QuestDbType(QwpType.DOUBLE_ARRAY, dimensions, 0);
   }
 
   private static QuestDbType plain(String text, String name, String argument, String where) {
@@ -80,11 +74,7 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     int unit = size.endsWith("C") ? 5 : size.endsWith("B") ? 1 : 0;
     int bits = unit == 0 ? 0 : unit * number(size.substring(0, size.length() - 1));
     if (bits < 1 || bits > QwpLimits.MAX_GEOHASH_BITS) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          ("%s: '%s' has no size; write GEOHASH(6c) for characters (1 to 12) or GEOHASH(30b)"
-                  + " for bits (1 to 60).")
-              .formatted(where, text.strip()));
+      throw invalid(text, where, "needs a size of 1c to 12c or 1b to 60b, as in GEOHASH(6c)");
     }
     return new QuestDbType(QwpType.GEOHASH, bits, 0);
   }
@@ -94,15 +84,9 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     int precision = parts.length == 2 ? number(parts[0]) : 0;
     int scale = parts.length == 2 ? number(parts[1]) : -1;
     if (precision < 1 || precision > 76 || scale < 0 || scale > precision) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          where + ": '" + text.strip() + "' has no digits; write DECIMAL(18,3), at most 76.");
+      throw invalid(text, where, "needs a precision (1 to 76) and a scale, as in DECIMAL(18,3)");
     }
     return new QuestDbType(decimalFor(precision), precision, scale);
-  }
-
-  private static int dimensions(String brackets) {
-    return (int) brackets.chars().filter(c -> c == '[').count();
   }
 
   /** The narrowest wire decimal type for a precision. */
@@ -128,12 +112,16 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
   }
 
   private static SfException unknown(String text, String where) {
-    return new SfException(
-        ErrorCode.CONFIG_INVALID_VALUE,
-        ("%s: '%s' is not a type of QuestDB; write BOOLEAN, BYTE, SHORT, INT, LONG, FLOAT, DOUBLE,"
-             + " SYMBOL, VARCHAR, CHAR, TIMESTAMP, TIMESTAMP_NS, DATE, UUID, LONG256, IPV4, BINARY,"
-             + " GEOHASH(6c), DECIMAL(18,3) or DOUBLE[].")
-            .formatted(where, text.strip()));
+    return invalid(
+        text,
+        where,
+        "is not a QuestDB type; use BOOLEAN, BYTE, SHORT, INT, LONG, FLOAT, DOUBLE, SYMBOL,"
+            + " VARCHAR, CHAR, TIMESTAMP, TIMESTAMP_NS, DATE, UUID, LONG256, IPV4, BINARY,"
+            + " GEOHASH(6c), DECIMAL(18,3) or DOUBLE[]");
+  }
+
+  private static SfException invalid(String text, String where, String problem) {
+    return OptionRules.invalid("%s: '%s' %s.".formatted(where, text.strip(), problem));
   }
 
   /**
@@ -147,19 +135,13 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
       String stripped = entry.strip();
       int gap = columnEnd(stripped);
       if (gap < 0) {
-        throw new SfException(
-            ErrorCode.CONFIG_INVALID_VALUE,
-            "column_types: '"
-                + stripped
-                + "' is not a column and a type; write for example \"dev UUID, ip IPV4\".");
+        throw invalid(entry, "column_types", "needs a column and a type, as in \"dev UUID\"");
       }
       String column = unquoted(stripped.substring(0, gap).strip());
       QuestDbType type =
           parse(stripped.substring(gap + 1), "column_types, column '" + column + "'");
       if (types.put(column, type) != null) {
-        throw new SfException(
-            ErrorCode.CONFIG_CONFLICT,
-            "column_types names column '" + column + "' twice; keep one.");
+        throw OptionRules.conflict("column_types names column '" + column + "' twice; keep one.");
       }
     }
     return types;
@@ -176,6 +158,11 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
   private static String unquoted(String name) {
     boolean quoted = name.length() > 2 && (name.startsWith("`") || name.startsWith("\""));
     return quoted ? name.substring(1, name.length() - 1) : name;
+  }
+
+  /** Whether the column holds points in time. */
+  public boolean isTime() {
+    return type == QwpType.TIMESTAMP || type == QwpType.TIMESTAMP_NANOS || type == QwpType.DATE;
   }
 
   /** The type in DDL syntax. */

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.apache.spark.sql.types.DataType;
 
 /**
  * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by
@@ -42,17 +43,29 @@ public record RowPlan(
   /** Lists the columns and their types in one line. */
   public String describe() {
     return inOrder().stream()
-        .map(
-            column ->
-                column.name()
-                    + " "
-                    + column.target().ddl()
-                    + (column.equals(designated) ? " (designated)" : ""))
+        .map(c -> c.name() + " " + c.target().ddl() + (c.equals(designated) ? " (designated)" : ""))
         .collect(Collectors.joining(", "));
   }
 
   /** The names of Long columns that are written as times. */
   public List<String> numbersAsTimes() {
     return inOrder().stream().filter(ColumnPlan::isNumberAsTime).map(ColumnPlan::name).toList();
+  }
+
+  /**
+   * How one column of the rows is written.
+   *
+   * @param ordinal its index in the row
+   * @param name its name in QuestDB
+   * @param source its type in Spark
+   * @param target its type in QuestDB
+   */
+  public record ColumnPlan(int ordinal, String name, DataType source, QuestDbType target)
+      implements Serializable {
+
+    /** Whether a Long is written as a time, in the unit of {@code timestamp_unit}. */
+    boolean isNumberAsTime() {
+      return SparkType.of(source) == SparkType.LONG && target.isTime();
+    }
   }
 }

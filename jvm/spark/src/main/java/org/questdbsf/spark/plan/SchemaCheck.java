@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.EditDistance;
@@ -19,6 +21,7 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.table.TableFacts;
 
 /**
@@ -26,13 +29,9 @@ import org.questdbsf.table.TableFacts;
  * at the start anything that is known to fail. Runs on the driver.
  */
 public final class SchemaCheck {
-  /** Key in a column's metadata that names its QuestDB type. */
-  static final String TYPE_METADATA = "questdb.type";
-
   private final SfOptions options;
   private final StructField[] fields;
-  private final Map<String, Integer> exact = new HashMap<>();
-  private final Map<String, Integer> anyCase = new HashMap<>();
+  private final Map<String, Integer> ordinals = new HashMap<>();
   private final List<String> skipped = new ArrayList<>();
   private final ColumnTypes types;
 
@@ -40,17 +39,15 @@ public final class SchemaCheck {
     this.options = options;
     this.fields = schema.fields();
     for (int i = 0; i < fields.length; i++) {
-      exact.put(fields[i].name(), i);
-      Integer before = anyCase.put(Names.fold(fields[i].name()), i);
+      Integer before = ordinals.put(Names.fold(fields[i].name()), i);
       if (before != null) {
         throw new SfException(
             ErrorCode.NAME_INVALID,
-            ("columns '%s' and '%s' differ at most in case, which QuestDB does not tell apart;"
-                    + " rename one.")
+            "columns '%s' and '%s' have the same name in QuestDB, which ignores case; rename one."
                 .formatted(fields[before].name(), fields[i].name()));
       }
     }
-    this.types = new ColumnTypes(options, byOrdinal(columnTypes()), live);
+    this.types = new ColumnTypes(options, requestedTypes(), live);
   }
 
   /**
@@ -81,15 +78,12 @@ public final class SchemaCheck {
   }
 
   private List<Fit> columns() {
-    int table = named(SfOption.TABLE_COLUMN);
-    int timestamp = named(SfOption.TIMESTAMP);
-    List<Fit> columns = new ArrayList<>();
-    for (int i = 0; i < fields.length; i++) {
-      if (i != table) {
-        columns.add(column(i, i == timestamp));
-      }
-    }
-    return columns;
+    int table = ordinalOf(SfOption.TABLE_COLUMN);
+    int timestamp = ordinalOf(SfOption.TIMESTAMP);
+    return IntStream.range(0, fields.length)
+        .filter(i -> i != table)
+        .mapToObj(i -> column(i, i == timestamp))
+        .toList();
   }
 
   private Fit column(int ordinal, boolean designated) {
@@ -106,10 +100,10 @@ public final class SchemaCheck {
   }
 
   private RowPlan plan() {
-    int table = named(SfOption.TABLE_COLUMN);
-    int timestamp = named(SfOption.TIMESTAMP);
+    int table = ordinalOf(SfOption.TABLE_COLUMN);
+    int timestamp = ordinalOf(SfOption.TIMESTAMP);
     if (table >= 0 && SparkType.of(fields[table].dataType()) != SparkType.STRING) {
-      throw types.wrongType(fields[table], "table_column takes a string column");
+      throw types.wrongType(fields[table], "table_column needs a string column");
     }
     if (table >= 0 && table == timestamp) {
       throw OptionRules.conflict(
@@ -141,7 +135,7 @@ public final class SchemaCheck {
       StructField field = fields[ordinal];
       columns.add(new ColumnPlan(ordinal, field.name(), field.dataType(), target.get()));
     } else {
-      skipped.add(fields[ordinal].name() + " " + SparkType.named(fields[ordinal].dataType()));
+      skipped.add(fields[ordinal].name() + " " + SparkType.displayName(fields[ordinal].dataType()));
     }
   }
 
@@ -150,11 +144,11 @@ public final class SchemaCheck {
       int at = find(name, SfOption.SYMBOLS);
       if (at == timestamp || at == table) {
         throw OptionRules.conflict(
-            "symbols names '%s', which is the %s; drop it from symbols."
+            "symbols names '%s', which is the %s; remove it from symbols."
                 .formatted(fields[at].name(), at == timestamp ? "timestamp" : "table_column"));
       }
       if (SparkType.of(fields[at].dataType()) != SparkType.STRING) {
-        throw types.wrongType(fields[at], "symbols takes string columns");
+        throw types.wrongType(fields[at], "symbols needs string columns");
       }
     }
   }
@@ -163,26 +157,22 @@ public final class SchemaCheck {
     for (String name : options.list(SfOption.DECIMALS_DOUBLE)) {
       int at = find(name, SfOption.DECIMALS_DOUBLE);
       if (SparkType.of(fields[at].dataType()) != SparkType.DECIMAL) {
-        throw types.wrongType(fields[at], "decimals_double takes decimal columns");
+        throw types.wrongType(fields[at], "decimals_double needs decimal columns");
       }
     }
   }
 
-  private Map<String, QuestDbType> columnTypes() {
+  private Map<Integer, QuestDbType> requestedTypes() {
     Map<String, QuestDbType> byName =
         options.text(SfOption.COLUMN_TYPES).map(QuestDbType::parseList).orElse(Map.of());
     for (String symbol : options.list(SfOption.SYMBOLS)) {
-      QuestDbType said = byName.get(symbol);
-      if (said != null && said.type() != QwpType.SYMBOL) {
+      QuestDbType declared = byName.get(symbol);
+      if (declared != null && declared.type() != QwpType.SYMBOL) {
         throw OptionRules.conflict(
-            "column '%s' is in symbols, and column_types says %s; keep one."
-                .formatted(symbol, said.ddl()));
+            "column '%s' is in symbols, but column_types declares it as %s; keep one."
+                .formatted(symbol, declared.ddl()));
       }
     }
-    return byName;
-  }
-
-  private Map<Integer, QuestDbType> byOrdinal(Map<String, QuestDbType> byName) {
     Map<Integer, QuestDbType> chosen = new LinkedHashMap<>();
     byName.forEach((name, type) -> chosen.put(find(name, SfOption.COLUMN_TYPES), type));
     for (String name : options.list(SfOption.SYMBOLS)) {
@@ -191,36 +181,23 @@ public final class SchemaCheck {
     return chosen;
   }
 
-  private int named(SfOption option) {
+  private int ordinalOf(SfOption option) {
     return options.text(option).map(name -> find(name, option)).orElse(-1);
   }
 
   private int find(String name, SfOption option) {
-    Integer at = exact.getOrDefault(name, anyCase.get(Names.fold(name)));
-    if (at == null) {
-      throw new SfException(
-          ErrorCode.CONFIG_INVALID_VALUE,
-          "option %s names column '%s', which the rows do not have%s They have: %s."
-              .formatted(
-                  option,
-                  name,
-                  EditDistance.nearest(name, exact.keySet())
-                      .map(near -> "; did you mean '" + near + "'?")
-                      .orElse("."),
-                  String.join(", ", names())));
+    Integer at = ordinals.get(Names.fold(name));
+    if (at != null) {
+      return at;
     }
-    return at;
-  }
-
-  private List<String> names() {
-    List<String> names = new ArrayList<>();
-    for (int i = 0; i < fields.length && i < 20; i++) {
-      names.add(fields[i].name());
-    }
-    if (fields.length > names.size()) {
-      names.add("and " + (fields.length - names.size()) + " more");
-    }
-    return names;
+    List<String> names = Stream.of(fields).map(StructField::name).toList();
+    String hint =
+        EditDistance.nearest(name, names).map("; did you mean '%s'?"::formatted).orElse(".");
+    int listed = Math.min(names.size(), 20);
+    String more = listed < names.size() ? ", and " + (names.size() - listed) + " more" : "";
+    throw OptionRules.invalid(
+        "option %s names column '%s', which is not in the schema%s Columns: %s%s."
+            .formatted(option, name, hint, String.join(", ", names.subList(0, listed)), more));
   }
 
   /** Checks the column count and, with a trial block, the names. Tasks check per-row tables. */
@@ -229,7 +206,7 @@ public final class SchemaCheck {
     if (count > QwpLimits.MAX_COLUMNS) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "the rows have %s columns, and a table takes at most %s; select fewer."
+          "the rows have %s columns, but a table can have at most %s; select fewer."
               .formatted(count, QwpLimits.MAX_COLUMNS));
     }
     int maxName = options.number(SfOption.MAX_NAME_LEN).orElseThrow().intValue();

@@ -1,16 +1,18 @@
 package org.questdbsf.spark.plan;
 
-import java.util.EnumMap;
 import java.util.Map;
+import java.util.Set;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.config.Setting;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.table.OnMissingTable;
 import org.questdbsf.table.TableSpec;
 
@@ -22,6 +24,9 @@ public final class SenderSettings {
   private static final long PAGE = 4096;
   private static final long MEMORY_TOTAL = 128 * MEBI;
   private static final long STORE_TOTAL = 10 * 1024 * MEBI;
+  private static final Set<ConnectKey> SLOT_KEYS =
+      Set.of(
+          ConnectKey.SF_DIR, ConnectKey.SENDER_ID, ConnectKey.TARGET_ID, ConnectKey.DRAIN_ORPHANS);
   private static final int BATCH_OUTAGE_MILLIS = 300_000;
 
   private SenderSettings() {}
@@ -35,63 +40,50 @@ public final class SenderSettings {
    * @throws SfException CONFIG_*: among others, segments that do not fit the budget
    */
   public static SenderConfig of(SfOptions options, boolean streaming, String senderId, int lanes) {
-    Map<ConnectKey, String> keys = new EnumMap<>(options.connectKeys());
-    keys.put(ConnectKey.INITIAL_CONNECT_RETRY, "async");
-    keys.put(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, "0"); // lanes are closed when drained
-    keys.put(ConnectKey.REQUEST_DURABLE_ACK, options.commitOn() == CommitOn.DURABLE ? "on" : "off");
-    if (!streaming) {
-      keys.putIfAbsent(
-          ConnectKey.RECONNECT_MAX_DURATION_MILLIS, Integer.toString(BATCH_OUTAGE_MILLIS));
+    Map<ConnectKey, Setting> keys = options.connectKeys();
+    put(keys, ConnectKey.INITIAL_CONNECT_RETRY, "async");
+    put(keys, ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, 0); // lanes are closed when drained
+    put(
+        keys,
+        ConnectKey.REQUEST_DURABLE_ACK,
+        options.commitOn() == CommitOn.DURABLE ? "on" : "off");
+    if (!streaming && !options.isSet(SfOption.RECONNECT_MAX_DURATION_MILLIS)) {
+      put(keys, ConnectKey.RECONNECT_MAX_DURATION_MILLIS, BATCH_OUTAGE_MILLIS);
     }
-    long total = options.number(SfOption.SF_MAX_TOTAL_BYTES).orElseGet(() -> defaultTotal(options));
-    keys.put(ConnectKey.SF_MAX_TOTAL_BYTES, Long.toString(total));
-    keys.put(ConnectKey.SF_MAX_SEGMENT_BYTES, Long.toString(segmentBytes(options, total, lanes)));
-    if (options.commitOn().onDisk()) {
-      keys.put(ConnectKey.SENDER_ID, senderId);
+    boolean disk = options.commitOn().onDisk();
+    long total =
+        options.number(SfOption.SF_MAX_TOTAL_BYTES).orElse(disk ? STORE_TOTAL : MEMORY_TOTAL);
+    put(keys, ConnectKey.SF_MAX_TOTAL_BYTES, total);
+    put(keys, ConnectKey.SF_MAX_SEGMENT_BYTES, segmentBytes(options, total, lanes));
+    if (disk) {
+      put(keys, ConnectKey.SENDER_ID, senderId);
     } else {
-      forgetSlots(keys);
+      keys.keySet().removeAll(SLOT_KEYS);
     }
-    return SenderConfig.of(keys, ConfigPreset.SINK);
+    return SenderConfig.ofParsed(keys, ConfigPreset.SINK);
   }
 
-  /**
-   * Settings of the adopter, which drains slots regardless of {@code commit_on}.
-   *
-   * @param senderId the family for {@code drain_orphans=own}
-   */
-  public static SenderConfig ofAdopter(SfOptions options, String senderId, int lanes) {
-    SenderConfig lane = of(options, true, senderId, lanes);
-    Map<ConnectKey, String> keys = new EnumMap<>(lane.asMap());
-    Map<ConnectKey, String> given = options.connectKeys();
-    keys.put(ConnectKey.SF_DIR, given.get(ConnectKey.SF_DIR));
-    keys.put(ConnectKey.SENDER_ID, senderId);
-    keys.put(ConnectKey.DRAIN_ORPHANS, options.word(SfOption.DRAIN_ORPHANS));
-    keys.put(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, "0");
-    String target = given.get(ConnectKey.TARGET_ID);
-    if (target != null) {
-      keys.put(ConnectKey.TARGET_ID, target);
-    }
-    return SenderConfig.of(keys, ConfigPreset.SINK);
+  /** Settings of the adopter, which drains slots regardless of {@code commit_on}. */
+  public static SenderConfig ofAdopter(LaneSettings settings, int lanes) {
+    Map<ConnectKey, Setting> keys = settings.options().connectKeys();
+    keys.keySet().retainAll(SLOT_KEYS);
+    keys.putIfAbsent(ConnectKey.DRAIN_ORPHANS, SfOption.DRAIN_ORPHANS.byDefault());
+    put(keys, ConnectKey.SENDER_ID, settings.senderId());
+    put(keys, ConnectKey.RECONNECT_MAX_DURATION_MILLIS, 0);
+    return settings.senderConfig(lanes).with(keys);
   }
 
-  private static void forgetSlots(Map<ConnectKey, String> keys) {
-    keys.remove(ConnectKey.SF_DIR);
-    keys.remove(ConnectKey.SENDER_ID);
-    keys.remove(ConnectKey.TARGET_ID);
-    keys.remove(ConnectKey.DRAIN_ORPHANS);
+  private static void put(Map<ConnectKey, Setting> keys, ConnectKey key, Object value) {
+    keys.put(key, key.parse(value.toString()));
   }
 
-  private static long defaultTotal(SfOptions options) {
-    return options.commitOn().onDisk() ? STORE_TOTAL : MEMORY_TOTAL;
-  }
-
-  private static long segmentBytes(SfOptions options, long total, int lanes) {
+  static long segmentBytes(SfOptions options, long total, int lanes) {
     if (options.isSet(SfOption.SF_MAX_SEGMENT_BYTES)) {
       long set = options.number(SfOption.SF_MAX_SEGMENT_BYTES).orElseThrow();
       if (set > total / 2 / lanes) {
         throw OptionRules.conflict(
             ("sf_max_segment_bytes=%s times 2 segments times %s lanes (max_lanes) is %s, above"
-                 + " sf_max_total_bytes=%s; leave the segment size out, or set it to at most %s.")
+                    + " sf_max_total_bytes=%s; remove the segment size or set it to at most %s.")
                 .formatted(set, lanes, 2L * lanes * set, total, total / 2 / lanes));
       }
       return set;
@@ -99,9 +91,8 @@ public final class SenderSettings {
     long derived = Math.min(MAX_DERIVED_SEGMENT, total / 2 / (2L * lanes) / PAGE * PAGE);
     if (derived < MIN_DERIVED_SEGMENT) {
       throw OptionRules.conflict(
-          ("sf_max_total_bytes=%s is too small: half of it over 2 segments times %s lanes"
-               + " (max_lanes) is %s bytes a segment, and at least %s are needed; raise it to %s or"
-               + " lower max_lanes.")
+          ("sf_max_total_bytes=%s is too small for %s lanes: it allows %s bytes per segment, but at"
+                  + " least %s are needed; raise it to %s or lower max_lanes.")
               .formatted(
                   total, lanes, derived, MIN_DERIVED_SEGMENT, MIN_DERIVED_SEGMENT * 4 * lanes));
     }

@@ -33,16 +33,18 @@ import org.questdbsf.qwp.QwpType;
  * only if every value either arrives unchanged or is refused.
  */
 public enum SparkType {
-  BOOLEAN(QwpType.BOOLEAN),
-  BYTE(Sets.INTEGERS),
-  SHORT(Sets.INTEGERS),
-  INT(Sets.INTEGERS),
-  LONG(Sets.LONGS),
-  FLOAT(QwpType.FLOAT, QwpType.DOUBLE),
-  DOUBLE(QwpType.DOUBLE, QwpType.FLOAT),
+  BOOLEAN(BooleanType.class, QwpType.BOOLEAN),
+  BYTE(ByteType.class, Sets.INTEGERS),
+  SHORT(ShortType.class, Sets.INTEGERS),
+  INT(IntegerType.class, Sets.INTEGERS),
+  LONG(LongType.class, Sets.LONGS),
+  FLOAT(FloatType.class, QwpType.FLOAT, QwpType.DOUBLE),
+  DOUBLE(DoubleType.class, QwpType.DOUBLE, QwpType.FLOAT),
   /** DOUBLE only if {@code decimals_double} names the column. */
-  DECIMAL(QwpType.DECIMAL64, QwpType.DECIMAL128, QwpType.DECIMAL256, QwpType.DOUBLE),
+  DECIMAL(
+      DecimalType.class, QwpType.DECIMAL64, QwpType.DECIMAL128, QwpType.DECIMAL256, QwpType.DOUBLE),
   STRING(
+      StringType.class,
       QwpType.VARCHAR,
       QwpType.SYMBOL,
       QwpType.CHAR,
@@ -50,27 +52,27 @@ public enum SparkType {
       QwpType.IPV4,
       QwpType.LONG256,
       QwpType.GEOHASH),
-  BINARY(QwpType.BINARY, QwpType.UUID, QwpType.LONG256),
-  TIMESTAMP(Sets.TIMES),
-  TIMESTAMP_NTZ(Sets.TIMES),
+  BINARY(BinaryType.class, QwpType.BINARY, QwpType.UUID, QwpType.LONG256),
+  TIMESTAMP(TimestampType.class, Sets.TIMES),
+  TIMESTAMP_NTZ(TimestampNTZType.class, Sets.TIMES),
   /** TIMESTAMP_LTZ(7) to (9) of Spark 4.3 and later. */
   TIMESTAMP_LTZ_NANOS(Sets.TIMES),
   /** TIMESTAMP_NTZ(7) to (9) of Spark 4.3 and later. */
   TIMESTAMP_NTZ_NANOS(Sets.TIMES),
-  DATE(Sets.TIMES),
+  DATE(DateType.class, Sets.TIMES),
   /** Spark 4.1 and later; LONG as microseconds since midnight, only on request. */
   TIME(QwpType.LONG),
   /** LONG as microseconds, only on request. */
-  DAY_TIME_INTERVAL(QwpType.LONG),
-  YEAR_MONTH_INTERVAL(),
+  DAY_TIME_INTERVAL(DayTimeIntervalType.class, QwpType.LONG),
+  YEAR_MONTH_INTERVAL(YearMonthIntervalType.class),
   DOUBLE_ARRAY(QwpType.DOUBLE_ARRAY),
   /** Arrays of integers; DOUBLE[] only on request or if the live column has that type. */
   LONG_ARRAY(QwpType.DOUBLE_ARRAY),
   OTHER_ARRAY(),
-  STRUCT(),
-  MAP(),
+  STRUCT(StructType.class),
+  MAP(MapType.class),
   VARIANT(),
-  NULL(),
+  NULL(NullType.class),
   UNKNOWN();
 
   private static final class Sets {
@@ -86,106 +88,55 @@ public enum SparkType {
       QwpType.DECIMAL256
     };
     static final QwpType[] TIMES = {QwpType.TIMESTAMP, QwpType.TIMESTAMP_NANOS, QwpType.DATE};
-    static final QwpType[] LONGS = {
-      QwpType.BYTE,
-      QwpType.SHORT,
-      QwpType.INT,
-      QwpType.LONG,
-      QwpType.FLOAT,
-      QwpType.DOUBLE,
-      QwpType.DECIMAL64,
-      QwpType.DECIMAL128,
-      QwpType.DECIMAL256,
-      QwpType.TIMESTAMP,
-      QwpType.TIMESTAMP_NANOS,
-      QwpType.DATE
-    };
+    static final QwpType[] LONGS =
+        Stream.concat(Stream.of(INTEGERS), Stream.of(TIMES)).toArray(QwpType[]::new);
   }
 
+  private static final List<SparkType> ALL = List.of(values());
+
+  private final Class<?> sparkClass; // null if the class alone does not identify the kind
   private final Set<QwpType> targets = EnumSet.noneOf(QwpType.class);
 
   SparkType(QwpType... targets) {
+    this((Class<?>) null, targets);
+  }
+
+  SparkType(Class<?> sparkClass, QwpType... targets) {
+    this.sparkClass = sparkClass;
     this.targets.addAll(Set.of(targets));
   }
 
   /** The kind of a Spark type, or {@link #UNKNOWN}. */
   public static SparkType of(DataType type) {
-    if (type instanceof BooleanType) {
-      return BOOLEAN;
-    } else if (type instanceof ByteType) {
-      return BYTE;
-    } else if (type instanceof ShortType) {
-      return SHORT;
-    } else if (type instanceof IntegerType) {
-      return INT;
-    } else if (type instanceof LongType) {
-      return LONG;
-    } else if (type instanceof FloatType) {
-      return FLOAT;
-    } else if (type instanceof DoubleType) {
-      return DOUBLE;
-    } else if (type instanceof DecimalType) {
-      return DECIMAL;
-    } else if (type instanceof StringType || isFixedText(type)) {
-      return STRING;
-    } else if (type instanceof BinaryType) {
-      return BINARY;
+    for (int i = 0; i < ALL.size(); i++) { // no iterator: JSON columns call this for each value
+      SparkType kind = ALL.get(i);
+      if (kind.sparkClass != null && kind.sparkClass.isInstance(type)) {
+        return kind;
+      }
     }
-    return ofTime(type);
-  }
-
-  private static SparkType ofTime(DataType type) {
-    if (type instanceof TimestampType) {
-      return TIMESTAMP;
-    } else if (type instanceof TimestampNTZType) {
-      return TIMESTAMP_NTZ;
-    } else if (type instanceof DateType) {
-      return DATE;
-    } else if (type instanceof DayTimeIntervalType) {
-      return DAY_TIME_INTERVAL;
-    } else if (type instanceof YearMonthIntervalType) {
-      return YEAR_MONTH_INTERVAL;
-    }
-    return ofNested(type);
-  }
-
-  private static SparkType ofNested(DataType type) {
     if (type instanceof ArrayType) {
       return switch (of(leaf(type))) {
         case DOUBLE, FLOAT -> DOUBLE_ARRAY;
         case BYTE, SHORT, INT, LONG -> LONG_ARRAY;
         default -> OTHER_ARRAY;
       };
-    } else if (type instanceof StructType) {
-      return STRUCT;
-    } else if (type instanceof MapType) {
-      return MAP;
-    } else if (type instanceof NullType) {
-      return NULL;
     }
-    return ofNewer(type.typeName());
-  }
-
-  /** Recognizes types newer than Spark 3.5 by name, ignoring any precision. */
-  private static SparkType ofNewer(String name) {
+    // Types that not every supported Spark has are recognized by name, without the precision.
+    String name = type.typeName();
     return switch (name.split("\\(", 2)[0]) {
       case "variant" -> VARIANT;
       case "time" -> TIME;
       case "timestamp_ltz" -> TIMESTAMP_LTZ_NANOS;
       case "timestamp_ntz" -> TIMESTAMP_NTZ_NANOS;
-      default -> UNKNOWN;
+      default -> name.startsWith("varchar") || name.startsWith("char") ? STRING : UNKNOWN;
     };
   }
 
-  private static boolean isFixedText(DataType type) {
-    return type.typeName().startsWith("varchar") || type.typeName().startsWith("char");
-  }
-
   /** Names a type for messages. For a UDT, the SQL name alone is the misleading storage type. */
-  static String named(DataType type) {
-    if (type instanceof UserDefinedType<?> own) {
-      String name = own.pyUDT() == null ? own.getClass().getName() : own.pyUDT();
-      return name + " (user-defined, stored as " + own.sqlType().sql() + ")";
+  static String displayName(DataType type) {
+    if (type instanceof UserDefinedType<?> udt) {
+      String name = udt.pyUDT() == null ? udt.getClass().getName() : udt.pyUDT();
+      return name + " (user-defined, stored as " + udt.sqlType().sql() + ")";
     }
     return type.sql();
   }

@@ -17,26 +17,21 @@ public final class TaskSlots {
 
   /** The maximum number of lanes per executor: {@code max_lanes}, or its task slots. */
   public static int lanes(SfOptions options) {
-    return options.number(SfOption.MAX_LANES).map(Long::intValue).orElseGet(TaskSlots::here);
+    return options.number(SfOption.MAX_LANES).map(Long::intValue).orElseGet(TaskSlots::count);
   }
 
-  private static int here() {
+  private static int count() {
     int processors = Runtime.getRuntime().availableProcessors();
-    return SparkEnv.get() == null ? processors : of(SparkEnv.get().conf(), processors);
+    if (SparkEnv.get() == null) {
+      return processors;
+    }
+    SparkConf conf = SparkEnv.get().conf();
+    return Math.max(1, cores(conf, processors) / Math.max(1, conf.getInt("spark.task.cpus", 1)));
   }
 
-  /**
-   * Task slots of one executor; at least 1.
-   *
-   * @param processors the core count to use if an executor takes all cores of its machine
-   */
-  private static int of(SparkConf conf, int processors) {
+  /** The cores of one executor; {@code processors} if it takes all cores of its machine. */
+  private static int cores(SparkConf conf, int processors) {
     String master = conf.get("spark.master", "");
-    int perTask = Math.max(1, conf.getInt("spark.task.cpus", 1));
-    return Math.max(1, cores(conf, master, processors) / perTask);
-  }
-
-  private static int cores(SparkConf conf, String master, int processors) {
     if (master.equals("local")) {
       return 1;
     }

@@ -8,10 +8,10 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.table.OnMissingTable;
-import org.questdbsf.table.RetentionFloor;
 
 /** Pools without tasks, for tests of what they tell. */
 final class Pools {
@@ -33,15 +33,13 @@ final class Pools {
       map.put(more[i], more[i + 1]);
     }
     SfOptions options = SfOptions.of(map);
-    return new LaneSettings(
+    return Planned.settings(
         options,
         SchemaCheck.plan(options, SCHEMA, null),
         true,
         "query-" + UUID.randomUUID(),
         "pool-" + UUID.randomUUID(),
-        OnMissingTable.FAIL,
-        RetentionFloor.NONE,
-        false);
+        OnMissingTable.FAIL);
   }
 
   /** A lane of an unregistered pool: no periodic report takes its counters away from the test. */

@@ -131,8 +131,8 @@ class SfOptionsTest {
     assertEquals(List.of("a:1", "b:2"), options.list(SfOption.ADDR));
     assertEquals(List.of("x", "y"), options.list(SfOption.SYMBOLS));
     assertEquals(1L << 20, options.number(SfOption.SF_MAX_SEGMENT_BYTES).orElseThrow());
-    assertEquals("me", options.connectKeys().get(ConnectKey.CLIENT_ID));
-    assertEquals("2", options.connectKeys().get(ConnectKey.MAX_BACKGROUND_DRAINERS));
+    assertEquals("me", options.connectKeys().get(ConnectKey.CLIENT_ID).value());
+    assertEquals(2, options.connectKeys().get(ConnectKey.MAX_BACKGROUND_DRAINERS).value());
   }
 
   @Test

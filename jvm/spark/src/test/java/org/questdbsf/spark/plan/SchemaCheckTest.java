@@ -93,7 +93,7 @@ class SchemaCheckTest {
         name,
         DataTypes.StringType,
         true,
-        new MetadataBuilder().putString(SchemaCheck.TYPE_METADATA, type).build());
+        new MetadataBuilder().putString(ColumnTypes.TYPE_METADATA, type).build());
   }
 
   @Test
@@ -151,7 +151,7 @@ class SchemaCheckTest {
         () -> plan("a int, TIME timestamp", live, "timestamp", "time"),
         "'TIME'",
         "ordinary column",
-        "designated timestamp is 'ts'");
+        "designated timestamp 'ts'");
     assertEquals(
         "a INT, at TIMESTAMP (designated)",
         plan("a int, at timestamp", live, "timestamp", "at").describe());
@@ -261,7 +261,7 @@ class SchemaCheckTest {
         "a array<array<bigint>>",
         set("column_types", "a LONG[][]"),
         "LONG[][]",
-        "write DOUBLE[][]");
+        "use DOUBLE[][]");
   }
 
   @Test
