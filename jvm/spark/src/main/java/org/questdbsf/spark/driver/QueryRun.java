@@ -49,7 +49,7 @@ public final class QueryRun {
   public Map<String, String> metrics() {
     refresh();
     Map<String, String> metrics = new LinkedHashMap<>(ledger.metrics());
-    metrics.put("commit_on", options.commitOn().word());
+    metrics.put("commit_on", options.commitOn().text());
     return metrics;
   }
 
@@ -76,7 +76,7 @@ public final class QueryRun {
   /** Returns the JSON for {@link QueryRegistry#counters}. */
   String json(long[] earlier) {
     refresh();
-    return ledger.json(earlier).put("commit_on", options.commitOn().word()).toString();
+    return ledger.json(earlier).put("commit_on", options.commitOn().text()).toString();
   }
 
   /** The value of {@code sf_dir}; empty if unset. */
@@ -92,6 +92,6 @@ public final class QueryRun {
   /** The sink's description in the query's progress. */
   @Override
   public String toString() {
-    return "questdb-sf[" + options.target() + ", commit_on=" + options.commitOn().word() + "]";
+    return "questdb-sf[" + options.target() + ", commit_on=" + options.commitOn().text() + "]";
   }
 }

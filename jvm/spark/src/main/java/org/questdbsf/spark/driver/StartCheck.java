@@ -83,7 +83,7 @@ public final class StartCheck {
           waitsFor,
           streaming ? "stream" : "batch write",
           options.commitOn().onDisk()
-              ? "its rows wait in " + options.word(SfOption.SF_DIR)
+              ? "its rows wait in " + options.get(SfOption.SF_DIR)
               : "waits for the server");
     } else if (plan.table() != null) {
       plan = checkTable(connect.bounded(1), reached.get(), plan, onMissing);

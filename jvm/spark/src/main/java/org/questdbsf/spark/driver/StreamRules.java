@@ -138,7 +138,7 @@ public final class StreamRules {
               + why
               + " is refused: rows are committed when they are in sf_dir on the executor, which"
               + " Spark may take away before they are sent. Use commit_on=ack; or, if "
-              + options.word(SfOption.SF_DIR)
+              + options.get(SfOption.SF_DIR)
               + " outlives the executors and they come back to it, set sf_dir_is_persistent=on.");
     }
   }

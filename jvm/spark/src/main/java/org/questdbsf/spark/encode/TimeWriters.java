@@ -88,7 +88,7 @@ final class TimeWriters {
         yield (row, i) -> instant.applyAsLong(NanosTimestamps.exactMicros(getter.get(row, i)));
       }
       case LONG ->
-          switch (options.word(SfOption.TIMESTAMP_UNIT)) {
+          switch (options.get(SfOption.TIMESTAMP_UNIT)) {
             case "s" -> (row, i) -> scaled(row.getLong(i), MICROS_IN_SECOND, "microseconds");
             case "ms" -> (row, i) -> scaled(row.getLong(i), MICROS_IN_MILLI, "microseconds");
             default -> (row, i) -> notSentinel(row.getLong(i));
@@ -130,7 +130,7 @@ final class TimeWriters {
   }
 
   private static LongUnaryOperator wallClock(SfOptions options) {
-    ZoneId zone = ZoneId.of(options.word(SfOption.NTZ_ZONE));
+    ZoneId zone = ZoneId.of(options.get(SfOption.NTZ_ZONE));
     if (zone.getRules().isFixedOffset()) {
       long offset = zone.getRules().getOffset(Instant.EPOCH).getTotalSeconds() * MICROS_IN_SECOND;
       return wall -> minus(notSentinel(wall), offset);

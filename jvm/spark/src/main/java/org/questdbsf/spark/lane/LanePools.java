@@ -57,7 +57,7 @@ public final class LanePools {
     if (!options.commitOn().onDisk()) {
       return;
     }
-    Path dir = Path.of(options.word(SfOption.SF_DIR));
+    Path dir = Path.of(options.get(SfOption.SF_DIR));
     EngineContext engine = ExecutorJvm.ENGINE;
     try {
       Housekeeper.call(

@@ -165,7 +165,7 @@ public final class TaskRows {
     if (row.isNullAt(tableOrdinal)) {
       throw FieldWriters.invalid(
           "column '%s' (table_column) is null; it must name a table"
-              .formatted(settings.options().word(SfOption.TABLE_COLUMN)));
+              .formatted(settings.options().get(SfOption.TABLE_COLUMN)));
     }
     UTF8String name = row.getUTF8String(tableOrdinal);
     TableBuffer known = byTable.get(name);

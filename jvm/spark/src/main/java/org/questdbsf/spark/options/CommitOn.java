@@ -30,7 +30,7 @@ public enum CommitOn {
   }
 
   /** The option value as users write it. */
-  public String word() {
+  public String text() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }
 
@@ -42,7 +42,7 @@ public enum CommitOn {
   /** One line for the log at start. */
   public String describe() {
     return "commit_on=%s: %s. Rows survive %s. They do not survive %s."
-        .formatted(word(), meaning, survives, notSurvived);
+        .formatted(text(), meaning, survives, notSurvived);
   }
 
   /** Whether rows wait in slots on disk. */

@@ -94,10 +94,10 @@ public final class OptionRules {
 
   private static void slots(SfOptions options) {
     boolean dir = options.isSet(SfOption.SF_DIR);
-    if (dir && !Path.of(options.word(SfOption.SF_DIR)).isAbsolute()) {
+    if (dir && !Path.of(options.get(SfOption.SF_DIR)).isAbsolute()) {
       throw invalid(
           "sf_dir=%s must be an absolute path: executors' working directories are temporary."
-              .formatted(options.word(SfOption.SF_DIR)));
+              .formatted(options.get(SfOption.SF_DIR)));
     }
     if (dir && !options.isSet(SfOption.COMMIT_ON)) {
       throw missing(
@@ -126,7 +126,7 @@ public final class OptionRules {
   }
 
   private static void zone(SfOptions options) {
-    String zone = options.word(SfOption.NTZ_ZONE);
+    String zone = options.get(SfOption.NTZ_ZONE);
     try {
       ZoneId.of(zone);
     } catch (DateTimeException e) {
@@ -144,7 +144,7 @@ public final class OptionRules {
           case STORE ->
               mode.onDisk()
                   ? null
-                  : "with commit_on=" + mode.word() + "; remove it or set commit_on=store";
+                  : "with commit_on=" + mode.text() + "; remove it or set commit_on=store";
           case SF_DIR -> options.isSet(SfOption.SF_DIR) ? null : "without sf_dir; remove it";
           case CREATE_TABLE -> options.createsTable() ? null : "without create_table=on; remove it";
           case ANY, STREAM, BATCH -> null; // Spark reveals only later whether this is a stream

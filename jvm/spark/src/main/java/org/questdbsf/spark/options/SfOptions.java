@@ -159,12 +159,12 @@ public final class SfOptions implements Serializable {
   }
 
   /** The value, else the default; throws if there is neither. */
-  public String word(SfOption option) {
+  public String get(SfOption option) {
     return text(option).orElseThrow(() -> new IllegalStateException(option + " has no default"));
   }
 
-  public boolean is(SfOption option, String word) {
-    return text(option).map(word::equals).orElse(false);
+  public boolean is(SfOption option, String value) {
+    return text(option).map(value::equals).orElse(false);
   }
 
   /** The value of a boolean option. */
@@ -184,7 +184,7 @@ public final class SfOptions implements Serializable {
   }
 
   public CommitOn commitOn() {
-    return CommitOn.valueOf(word(SfOption.COMMIT_ON).toUpperCase(Locale.ROOT));
+    return CommitOn.valueOf(get(SfOption.COMMIT_ON).toUpperCase(Locale.ROOT));
   }
 
   public boolean createsTable() {
@@ -202,7 +202,7 @@ public final class SfOptions implements Serializable {
   public String target() {
     return text(SfOption.TABLE)
         .map(table -> "table '" + table + "'")
-        .orElseGet(() -> "tables named by column '" + word(SfOption.TABLE_COLUMN) + "'");
+        .orElseGet(() -> "tables named by column '" + get(SfOption.TABLE_COLUMN) + "'");
   }
 
   /** The options that were set, with secrets masked. */

@@ -114,7 +114,7 @@ public final class SenderSettings {
       spec.designated("timestamp", QwpType.TIMESTAMP); // the server's own name for it
     }
     if (onMissing == OnMissingTable.CREATE) {
-      spec.partitionBy(options.word(SfOption.PARTITION_BY))
+      spec.partitionBy(options.get(SfOption.PARTITION_BY))
           .ttl(options.text(SfOption.TTL).orElse(null))
           .dedupKeys(options.list(SfOption.DEDUP_KEYS));
     }

@@ -67,7 +67,7 @@ class SfOptionsTest {
   void namesAndWordsInAnyCase() {
     SfOptions options =
         SfOptions.of(Map.of("ADDR", "h:1", "Table", "t", "Commit_On", "ACK", "TLS", "FALSE"));
-    assertEquals("t", options.word(SfOption.TABLE));
+    assertEquals("t", options.get(SfOption.TABLE));
     assertEquals(CommitOn.ACK, options.commitOn());
     assertFalse(options.on(SfOption.TLS));
   }
