@@ -13,7 +13,6 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.EngineContext;
@@ -46,7 +45,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   protected SenderErrorHandler errorHandler;
   protected Slot slot;
   protected DeadLetterSink deadLetters;
-  PolicyDefaults policyDefaults;
+  ConfigPreset policyDefaults;
   private SegmentBudget budget;
   private SegmentKeeper keeper;
   private String name;
@@ -56,8 +55,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
 
   protected DeliveryParts(SenderConfig config) {
     this.config = Objects.requireNonNull(config, "config");
-    this.policyDefaults =
-        config.preset() == ConfigPreset.SINK ? PolicyDefaults.SINK : PolicyDefaults.ENGINE;
+    this.policyDefaults = config.preset();
   }
 
   /** Returns this builder as its concrete type. */
@@ -82,7 +80,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   }
 
   /** Sets the policies for unset keys; default: those of the settings' preset. */
-  public B policyDefaults(PolicyDefaults policyDefaults) {
+  public B policyDefaults(ConfigPreset policyDefaults) {
     this.policyDefaults = Objects.requireNonNull(policyDefaults, "policyDefaults");
     return self();
   }

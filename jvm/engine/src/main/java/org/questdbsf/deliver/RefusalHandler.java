@@ -15,7 +15,7 @@ import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.PoisonDetector;
-import org.questdbsf.reject.PolicyDefaults;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.reject.Refusal;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
@@ -185,7 +185,7 @@ final class RefusalHandler {
     if (info.code() == ROLE_CHANGE) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, text);
     }
-    if (context.defaults() == PolicyDefaults.ENGINE && TERMINAL.contains(info.code())) {
+    if (context.defaults() == ConfigPreset.ENGINE && TERMINAL.contains(info.code())) {
       throw context.failure(
           ErrorCode.PROTOCOL_VIOLATION, Category.PROTOCOL_VIOLATION, text, host, info.cause());
     }
@@ -248,7 +248,7 @@ final class RefusalHandler {
     }
     // If no sender's rows reach the table, the table or server is at fault and may recover.
     return retryability != Retryability.UNCLEAR
-        || context.defaults() == PolicyDefaults.ENGINE
+        || context.defaults() == ConfigPreset.ENGINE
         || activity.acceptedSince(table, poison.firstStrike());
   }
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.ack.InFlight;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Senders;
@@ -27,7 +28,6 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.PoisonDetector;
-import org.questdbsf.reject.PolicyDefaults;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.UnansweredDisconnects;
 import org.questdbsf.replay.FramePeek;
@@ -39,7 +39,7 @@ class PureRulesTest {
   private final SplittableRandom random = new SplittableRandom(7);
 
   private static Policy byDefault(
-      PolicyDefaults defaults, boolean canKeep, Category c, Retryability retryability) {
+      ConfigPreset defaults, boolean canKeep, Category c, Retryability retryability) {
     return new ErrorPolicy(SenderConfig.parse("ws::addr=h;"), defaults, canKeep)
         .of(c, retryability);
   }
@@ -67,9 +67,9 @@ class PureRulesTest {
       Policy withPlace,
       Policy withoutPlace,
       Policy sink) {
-    assertEquals(withPlace, byDefault(PolicyDefaults.ENGINE, true, category, retryability));
-    assertEquals(withoutPlace, byDefault(PolicyDefaults.ENGINE, false, category, retryability));
-    assertEquals(sink, byDefault(PolicyDefaults.SINK, true, category, retryability));
+    assertEquals(withPlace, byDefault(ConfigPreset.ENGINE, true, category, retryability));
+    assertEquals(withoutPlace, byDefault(ConfigPreset.ENGINE, false, category, retryability));
+    assertEquals(sink, byDefault(ConfigPreset.SINK, true, category, retryability));
   }
 
   @Test

@@ -37,12 +37,12 @@ import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.TaskReport.LaneReport;
-import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Tests lane pools without Spark, against a server that is permanently down. */
@@ -88,15 +88,7 @@ class LanePoolTest {
     }
     SfOptions options = SfOptions.of(map);
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
-    return new LaneSettings(
-        options,
-        plan,
-        streaming,
-        "query",
-        "pooled",
-        OnMissingTable.FAIL,
-        RetentionFloor.NONE,
-        false);
+    return Planned.settings(options, plan, streaming, "query", "pooled", OnMissingTable.FAIL);
   }
 
   private static void await(BooleanSupplier holds) throws InterruptedException {

@@ -101,7 +101,7 @@ public final class BatchRun {
    */
   public void truncate(LaneSettings settings) {
     try {
-      SenderConfig config = settings.senderConfig(TaskSlots.lanes(settings.options()));
+      SenderConfig config = settings.config();
       TableTruncation.run(
           new SqlOverHttp(config.connectSettings()), config.endpoints(), settings.plan().table());
     } catch (InterruptedException e) {

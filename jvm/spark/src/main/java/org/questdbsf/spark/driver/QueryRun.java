@@ -47,7 +47,7 @@ public final class QueryRun {
   public Map<String, String> metrics() {
     refresh();
     Map<String, String> metrics = ledger.metrics();
-    metrics.put("commit_on", options.commitOn().word());
+    metrics.put("commit_on", options.commitOn().text());
     return metrics;
   }
 
@@ -68,12 +68,12 @@ public final class QueryRun {
   /** Returns the JSON for {@link QueryRegistry#counters}. */
   String json(long[] earlier) {
     refresh();
-    return ledger.json(earlier).put("commit_on", options.commitOn().word()).toString();
+    return ledger.json(earlier).put("commit_on", options.commitOn().text()).toString();
   }
 
   /** The sink's description in the query's progress. */
   @Override
   public String toString() {
-    return "questdb-sf[" + options.target() + ", commit_on=" + options.commitOn().word() + "]";
+    return "questdb-sf[" + options.target() + ", commit_on=" + options.commitOn().text() + "]";
   }
 }

@@ -138,7 +138,7 @@ public final class SparkRules {
               + why
               + " is refused: rows are committed when they are in sf_dir on the executor, which"
               + " Spark may remove before they are sent. Use commit_on=ack; or, if "
-              + options.word(SfOption.SF_DIR)
+              + options.get(SfOption.SF_DIR)
               + " outlives the executors and new executors reuse it, set sf_dir_is_persistent=on.");
     }
   }

@@ -83,7 +83,7 @@ public final class StartCheck {
           connectFailure,
           streaming ? "stream" : "batch write",
           options.commitOn().onDisk()
-              ? "its rows wait in " + options.word(SfOption.SF_DIR)
+              ? "its rows wait in " + options.get(SfOption.SF_DIR)
               : "waits for the server");
     } else if (plan.table() != null) {
       plan = checkTable(connect.bounded(1), reached.get(), plan, onMissing);
@@ -110,7 +110,7 @@ public final class StartCheck {
           plan.numbersAsTimes());
     }
     return new LaneSettings(
-        options, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros, false);
+        options, config, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros, false);
   }
 
   /**

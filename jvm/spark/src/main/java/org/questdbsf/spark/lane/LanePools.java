@@ -57,7 +57,7 @@ public final class LanePools {
     if (!options.commitOn().onDisk()) {
       return;
     }
-    Path dir = Path.of(options.word(SfOption.SF_DIR));
+    Path dir = Path.of(options.get(SfOption.SF_DIR));
     EngineContext engine = ExecutorJvm.ENGINE;
     try {
       Housekeeper.call(
@@ -129,7 +129,7 @@ public final class LanePools {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;
     }
-    SenderConfig config = SenderSettings.ofAdopter(settings.options(), settings.senderId(), lanes);
+    SenderConfig config = SenderSettings.ofAdopter(settings, lanes);
     return ExecutorJvm.here()
         .adopters
         .computeIfAbsent(config.asMap().toString(), key -> new Adopter(config, deadLetters));

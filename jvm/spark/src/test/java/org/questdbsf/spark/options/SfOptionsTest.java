@@ -67,7 +67,7 @@ class SfOptionsTest {
   void namesAndWordsInAnyCase() {
     SfOptions options =
         SfOptions.of(Map.of("ADDR", "h:1", "Table", "t", "Commit_On", "ACK", "TLS", "FALSE"));
-    assertEquals("t", options.word(SfOption.TABLE));
+    assertEquals("t", options.get(SfOption.TABLE));
     assertEquals(CommitOn.ACK, options.commitOn());
     assertFalse(options.on(SfOption.TLS));
   }
@@ -131,8 +131,8 @@ class SfOptionsTest {
     assertEquals(List.of("a:1", "b:2"), options.list(SfOption.ADDR));
     assertEquals(List.of("x", "y"), options.list(SfOption.SYMBOLS));
     assertEquals(1L << 20, options.number(SfOption.SF_MAX_SEGMENT_BYTES).orElseThrow());
-    assertEquals("me", options.connectKeys().get(ConnectKey.CLIENT_ID));
-    assertEquals("2", options.connectKeys().get(ConnectKey.MAX_BACKGROUND_DRAINERS));
+    assertEquals("me", options.connectKeys().get(ConnectKey.CLIENT_ID).value());
+    assertEquals(2, options.connectKeys().get(ConnectKey.MAX_BACKGROUND_DRAINERS).value());
   }
 
   @Test
