@@ -1,7 +1,7 @@
 package org.questdbsf.sender;
 
 import org.questdbsf.config.ConfigPreset;
-import org.questdbsf.config.InitialConnect;
+import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.SenderConfig.DrainOrphans;
 import org.questdbsf.deliver.Delivery;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.OnMissingTable;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Settings reach the executors as parsed values, with secret references unresolved. */
 class LaneSettingsTest {

@@ -2,7 +2,7 @@ package org.questdbsf.spark.plan;
 
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.OnMissingTable;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
 
 /** Builds the settings that a driver with one task slot would send, without asking a server. */
