@@ -282,7 +282,7 @@ def register(
     if queue < 1:
         raise ConfigError(
             ErrorCode.CONFIG_INVALID_VALUE,
-            f"{function}: a queue of {queue} events is too short; give at least 1",
+            f"{function}: queue must be at least 1, but is {queue}",
         )
     context = context_of(spark, function)
     handlers = connector(context, "driver.SfHandlers")

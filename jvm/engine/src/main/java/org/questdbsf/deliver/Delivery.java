@@ -2,7 +2,6 @@ package org.questdbsf.deliver;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.slot.log.SegmentRing;

@@ -1,9 +1,9 @@
 package org.questdbsf.sender;
 
 import org.questdbsf.config.ConfigPreset;
-import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.SenderConfig.DrainOrphans;
+import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.DeliveryParts;
 import org.questdbsf.net.sql.SqlOverHttp;

@@ -13,7 +13,6 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;

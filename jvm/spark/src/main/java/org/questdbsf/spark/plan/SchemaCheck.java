@@ -165,18 +165,23 @@ public final class SchemaCheck {
   private Map<Integer, QuestDbType> requestedTypes() {
     Map<String, QuestDbType> byName =
         options.text(SfOption.COLUMN_TYPES).map(QuestDbType::parseList).orElse(Map.of());
-    for (String symbol : options.list(SfOption.SYMBOLS)) {
-      QuestDbType declared = byName.get(symbol);
+    Map<Integer, QuestDbType> chosen = new LinkedHashMap<>();
+    byName.forEach(
+        (name, type) -> {
+          if (chosen.put(find(name, SfOption.COLUMN_TYPES), type) != null) {
+            throw OptionRules.conflict(
+                "column_types names '%s' twice, because names ignore case; keep one."
+                    .formatted(name));
+          }
+        });
+    for (String name : options.list(SfOption.SYMBOLS)) {
+      QuestDbType declared =
+          chosen.put(find(name, SfOption.SYMBOLS), QuestDbType.of(QwpType.SYMBOL));
       if (declared != null && declared.type() != QwpType.SYMBOL) {
         throw OptionRules.conflict(
             "column '%s' is in symbols, but column_types declares it as %s; keep one."
-                .formatted(symbol, declared.ddl()));
+                .formatted(name, declared.ddl()));
       }
-    }
-    Map<Integer, QuestDbType> chosen = new LinkedHashMap<>();
-    byName.forEach((name, type) -> chosen.put(find(name, SfOption.COLUMN_TYPES), type));
-    for (String name : options.list(SfOption.SYMBOLS)) {
-      chosen.put(find(name, SfOption.SYMBOLS), QuestDbType.of(QwpType.SYMBOL));
     }
     return chosen;
   }

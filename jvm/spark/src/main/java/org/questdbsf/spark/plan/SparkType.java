@@ -128,7 +128,8 @@ public enum SparkType {
       case "time" -> TIME;
       case "timestamp_ltz" -> TIMESTAMP_LTZ_NANOS;
       case "timestamp_ntz" -> TIMESTAMP_NTZ_NANOS;
-      default -> name.startsWith("varchar") || name.startsWith("char") ? STRING : UNKNOWN;
+      case "char", "varchar" -> STRING;
+      default -> UNKNOWN;
     };
   }
 

@@ -2,8 +2,8 @@ package org.questdbsf.spark.plan;
 
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Builds the settings that a driver with one task slot would send, without asking a server. */
 public final class Planned {

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
@@ -81,6 +82,32 @@ class SchemaCheckTest {
         SchemaCheck.plan(
             options, schema, live("a", "IPv4", "B", "VARCHAR", "C", "LONG256", "ts", "TIMESTAMP"));
     assertEquals("a UUID, b SYMBOL, c LONG256, d VARCHAR", plan.describe());
+  }
+
+  @Test
+  void twoTypesForOneColumnConflictInAnyCase() {
+    String[] both = set("symbols", "A", "column_types", "a UUID");
+    refused(ErrorCode.CONFIG_CONFLICT, "a string", both, "'A'", "UUID");
+    refused(ErrorCode.CONFIG_CONFLICT, "a string", set("column_types", "a UUID, A IPv4"), "twice");
+  }
+
+  @Test
+  void onlyCharAndVarcharAreStringsByName() {
+    assertEquals(SparkType.STRING, SparkType.of(DataType.fromDDL("char(3)")));
+    assertEquals(SparkType.STRING, SparkType.of(DataType.fromDDL("varchar(3)")));
+    assertEquals(SparkType.UNKNOWN, SparkType.of(new ChartType()));
+  }
+
+  private static final class ChartType extends DataType {
+    @Override
+    public int defaultSize() {
+      return 1;
+    }
+
+    @Override
+    public DataType asNullable() {
+      return this;
+    }
   }
 
   private static StructField field(String name) {
