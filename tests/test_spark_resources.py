@@ -109,7 +109,7 @@ def test_two_hundred_micro_batches(
 
     def done(batches: int) -> bool:
         assert query.isActive, query.exception()
-        return (last_progress(query) or {"batchId": -1})["batchId"] >= batches
+        return int((last_progress(query) or {"batchId": -1})["batchId"]) >= batches
 
     eventually("a warm start", lambda: done(WARM))
     before = Counted(pid)

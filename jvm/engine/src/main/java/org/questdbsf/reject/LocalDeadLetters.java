@@ -86,6 +86,6 @@ public final class LocalDeadLetters implements DeadLetterSink {
 
   private void write(Path file, byte[] bytes) throws IOException {
     io.delete(Path.of(file + DiskIo.TEMPORARY_SUFFIX)); // a leftover may have other permissions
-    io.replace(file, bytes, true);
+    DiskIo.replace(io, file, bytes, true);
   }
 }

@@ -267,7 +267,7 @@ public final class Slot implements AutoCloseable {
         io.delete(directory.resolve(MetadataFile.OUTAGE));
       } else {
         byte[] text = MetadataFile.encode(outage).getBytes(StandardCharsets.UTF_8);
-        io.replace(directory.resolve(MetadataFile.OUTAGE), text, false);
+        DiskIo.replace(io, directory.resolve(MetadataFile.OUTAGE), text, false);
       }
     }
   }

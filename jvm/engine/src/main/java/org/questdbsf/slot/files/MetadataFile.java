@@ -31,7 +31,7 @@ public final class MetadataFile {
 
   /** Replaces a file atomically and durably by renaming a temporary file. */
   public static void write(Path directory, String name, String text, DiskIo io) throws IOException {
-    io.replace(directory.resolve(name), text.getBytes(StandardCharsets.UTF_8), true);
+    DiskIo.replace(io, directory.resolve(name), text.getBytes(StandardCharsets.UTF_8), true);
     io.forceDirectory(directory);
   }
 

@@ -89,13 +89,13 @@ public interface DiskIo {
   void rename(Path from, Path to) throws IOException;
 
   /** Writes a file atomically. For durability, set {@code force} and then force the directory. */
-  default void replace(Path file, byte[] bytes, boolean force) throws IOException {
+  static void replace(DiskIo io, Path file, byte[] bytes, boolean force) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
-    rewrite(temporary, bytes);
+    io.rewrite(temporary, bytes);
     if (force) {
-      force(temporary);
+      io.force(temporary);
     }
-    rename(temporary, file);
+    io.rename(temporary, file);
   }
 
   /** Deletes a file if it exists. */
