@@ -121,6 +121,9 @@ public enum SparkType {
         default -> OTHER_ARRAY;
       };
     }
+    if (type instanceof UserDefinedType) {
+      return UNKNOWN; // Spark names a TimeUDT "time"
+    }
     // Types that not every supported Spark has are recognized by name, without the precision.
     String name = type.typeName();
     return switch (name.split("\\(", 2)[0]) {

@@ -13,6 +13,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.types.UserDefinedType;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.qwp.QwpType;
@@ -95,18 +96,31 @@ class SchemaCheckTest {
   void onlyCharAndVarcharAreStringsByName() {
     assertEquals(SparkType.STRING, SparkType.of(DataType.fromDDL("char(3)")));
     assertEquals(SparkType.STRING, SparkType.of(DataType.fromDDL("varchar(3)")));
-    assertEquals(SparkType.UNKNOWN, SparkType.of(new ChartType()));
+    assertEquals(SparkType.UNKNOWN, SparkType.of(new CharType()));
   }
 
-  private static final class ChartType extends DataType {
+  /** Spark names this type "char". */
+  private static final class CharType extends UserDefinedType<Integer> {
+    private static final long serialVersionUID = 1;
+
     @Override
-    public int defaultSize() {
-      return 1;
+    public DataType sqlType() {
+      return DataTypes.IntegerType;
     }
 
     @Override
-    public DataType asNullable() {
-      return this;
+    public Object serialize(Integer value) {
+      return value;
+    }
+
+    @Override
+    public Integer deserialize(Object stored) {
+      return (Integer) stored;
+    }
+
+    @Override
+    public Class<Integer> userClass() {
+      return Integer.class;
     }
   }
 
