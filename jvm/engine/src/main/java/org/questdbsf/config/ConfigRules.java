@@ -12,6 +12,7 @@ final class ConfigRules {
 
   static void check(SenderConfig c) {
     authentication(c);
+    clientId(c);
     tls(c);
     slot(c);
     budget(c);
@@ -38,6 +39,16 @@ final class ConfigRules {
       throw invalid(
           "username=%s contains a colon, which basic auth forbids; use another user or a token."
               .formatted(name));
+    }
+  }
+
+  /** Netty would refuse such a header at every connect, which would look like an outage. */
+  private static void clientId(SenderConfig c) {
+    String id = (String) c.value(ConnectKey.CLIENT_ID);
+    if (!id.matches("[!-~][ -~]*")) {
+      throw invalid(
+          "client_id='%s' is not a valid HTTP header value; use printable ASCII without a leading space."
+              .formatted(id));
     }
   }
 
@@ -93,7 +104,7 @@ final class ConfigRules {
     String durability = (String) c.value(ConnectKey.SF_DURABILITY);
     if (durability.equals("append")) {
       throw invalid(
-          "sf_durability=append is not supported; use flush, which syncs before each commit.");
+          "sf_durability=append is not supported; use flush, which syncs at each flush or commit.");
     }
     boolean syncs = c.isSet(ConnectKey.SF_DURABILITY) && !durability.equals("memory");
     if (syncs && c.sfDir().isEmpty()) {

@@ -105,6 +105,7 @@ class SenderConfigTest {
           addr=h;tls_roots=/x                        | CONFIG_CONFLICT | tls_roots | wss
           addr=h;tls_roots_password=hunter2          | CONFIG_CONFLICT | tls_roots_password | wss
           addr=h;sender_id=a/b                       | CONFIG_INVALID_VALUE | sender_id=a/b | letters
+          addr=h;client_id= app                      | CONFIG_INVALID_VALUE | client_id | ASCII
           addr=h;sender_id=..                        | CONFIG_INVALID_VALUE | sender_id=.. | letters
           addr=h;sender_id=a\\b                      | CONFIG_INVALID_VALUE | sender_id=a | letters
           addr=h;sf_max_total_bytes=4m               | CONFIG_CONFLICT | holds 1 segments of sf_max_segment_bytes=4194304 | at least 8388608 or lower the segment size to at most 2097152
