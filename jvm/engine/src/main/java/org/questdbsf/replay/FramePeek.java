@@ -23,6 +23,7 @@ public final class FramePeek {
   private static final Symbols IGNORE = (id, bytes, offset, length) -> {};
 
   private byte[] bytes;
+  private int start;
   private int end;
   private int at;
   private boolean broken;
@@ -65,6 +66,7 @@ public final class FramePeek {
 
   private void read(byte[] message, int offset, int length, Symbols symbols) {
     bytes = message;
+    start = offset;
     end = offset + length;
     at = offset + MessageHeader.SIZE;
     deltaStart = 0;
@@ -131,20 +133,20 @@ public final class FramePeek {
   }
 
   /**
-   * Returns the frame that {@link #of} read, with every symbol that it may refer to.
+   * Returns a copy of the message, with every symbol that it may refer to.
    *
    * @param dictionary the connection's dictionary
    */
   public byte[] selfContained(SymbolDictionary dictionary) {
     if (broken || deltaStart == 0) {
-      return bytes;
+      return Arrays.copyOfRange(bytes, start, end);
     }
     MessageEncoder symbols = new MessageEncoder();
     symbols.encodeDictionary(dictionary, 0, deltaEnd());
     int lengthAt = MessageHeader.SIZE - Integer.BYTES;
     byte[] whole = Arrays.copyOf(symbols.array(), symbols.length() + end - bodyAt);
     System.arraycopy(bytes, bodyAt, whole, symbols.length(), end - bodyAt);
-    System.arraycopy(bytes, 0, whole, 0, lengthAt);
+    System.arraycopy(bytes, start, whole, 0, lengthAt);
     LittleEndian.putInt(whole, lengthAt, whole.length - MessageHeader.SIZE);
     return whole;
   }

@@ -29,13 +29,22 @@ final class DeadLetterFile implements AutoCloseable {
 
   /** Creates the directory if needed. The first write creates the file. */
   DeadLetterFile(String dir, String name) throws IOException {
+    this(prepare(dir), dir, name);
+  }
+
+  private DeadLetterFile(FileSystem files, String dir, String name) {
+    this.files = files;
+    this.name = name.replaceAll("[^A-Za-z0-9._-]", "_");
+    this.path = new Path(dir, "." + this.name + ".tmp");
+  }
+
+  private static FileSystem prepare(String dir) throws IOException {
     SparkEnv env = SparkEnv.get();
     Configuration conf =
         env == null ? new Configuration() : SparkHadoopUtil.get().newConfiguration(env.conf());
-    this.name = name.replaceAll("[^A-Za-z0-9._-]", "_");
-    this.path = new Path(dir, "." + this.name + ".tmp");
-    this.files = path.getFileSystem(conf);
-    files.mkdirs(path.getParent(), OWNERS_DIRECTORY);
+    FileSystem files = new Path(dir).getFileSystem(conf);
+    files.mkdirs(new Path(dir), OWNERS_DIRECTORY);
+    return files;
   }
 
   /**
@@ -46,13 +55,15 @@ final class DeadLetterFile implements AutoCloseable {
     return (slot, fsn, frame, error) -> {
       String name =
           "%s-%s-%s-%x".formatted(queryId, slot, fsn, ExecutorJvm.ENGINE.clock().nanoTime());
-      save(dir, name + ".txt", error.describe().getBytes(StandardCharsets.UTF_8));
-      return save(dir, name + ".qwp", frame);
+      FileSystem files = prepare(dir);
+      byte[] reason = error.describe().getBytes(StandardCharsets.UTF_8);
+      new DeadLetterFile(files, dir, name + ".txt").save(reason);
+      return new DeadLetterFile(files, dir, name + ".qwp").save(frame);
     };
   }
 
-  private static String save(String dir, String name, byte[] bytes) throws IOException {
-    try (DeadLetterFile file = new DeadLetterFile(dir, name)) {
+  private String save(byte[] bytes) throws IOException {
+    try (DeadLetterFile file = this) {
       file.write(bytes);
       return file.commit("");
     }
