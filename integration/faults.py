@@ -166,14 +166,14 @@ FAULTS = (
         (JUnit(("org.questdbsf.slot.dir.DiskFaultTest",)),),
     ),
     Fault(
-        "an OK settles whatever it numbers",
+        "no audit: every OK settles its frames",
         f"{ENGINE}/deliver/AckTracker.java",
         "OkAudit.Verdict verdict = audit.judge(ok.sequence(), tables, now);",
         "OkAudit.Verdict verdict = OkAudit.Verdict.PROVEN;",
         (TABLES_DROPPED, JUnit(("org.questdbsf.deliver.AckAuditTest",))),
     ),
     Fault(
-        "what an OK does not account for counts all the same",
+        "a rejected OK still releases its frames",
         f"{ENGINE}/deliver/AckTracker.java",
         "    context.counters().acksRejected.increment();\n",
         "    context.counters().acksRejected.increment();\n    context.ring().acknowledge(last);\n",
@@ -187,7 +187,7 @@ FAULTS = (
         (JUnit(("org.questdbsf.deliver.AckAuditTest", "org.questdbsf.ack.OkAuditTest")),),
     ),
     Fault(
-        "an OK that may be of another table counts without a look",
+        "an OK that may be for another table counts without a lookup",
         f"{ENGINE}/deliver/AckTracker.java",
         "if (context.admission().identifiesTables(admitted.endpoint())) {",
         "if (durable) {",

@@ -121,7 +121,7 @@ def test_rows_need_no_pyarrow(server: ServerProcess) -> None:
         """,
         f"ws::addr={server.addr};",
     )
-    assert out.startswith("True\nPACKAGE_MISSING: the Python package pyarrow is needed")
+    assert out.startswith("True\nPACKAGE_MISSING: the Python package pyarrow is required")
     assert "questdb-sf[arrow]" in out
 
 

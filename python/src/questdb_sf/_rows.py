@@ -69,7 +69,7 @@ def check_columns(table: str, symbols: Any, columns: Any) -> None:
     if duplicate is not None:
         raise DataError(
             ErrorCode.NAME_INVALID,
-            f"table '{table}': column '{duplicate[1]}' is given twice; names differ by more than case",
+            f"table '{table}': column '{duplicate[1]}' is given twice; names must differ by more than case",
         )
 
 

@@ -262,7 +262,7 @@ def _waiting(slot: Path, report: slots.SlotReport, waiting: int) -> Finding:
     if error := _side_files.read_text(slot / ".last_error"):
         what += f"; last error: {error}"
     if outage := _properties(slot / ".outage"):
-        what += f"; last recorded outage: {_describe_outage(outage)}"
+        what += f"; at the last record, frames were pending, {_describe_outage(outage)}"
     level = ACTION if minutes >= _MINUTES_UNADOPTED else WARNING
     todo = f"start a query with this sf_dir, sender_id and server on this host, or {drain}"
     return Finding(level, report.slot, what, todo)

@@ -61,13 +61,13 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("Every class of the engine is in a room that the list has, and no room is empty")
+  @DisplayName("Every engine class is in a listed room, and no room is empty")
   void roomsAreThoseOfTheList() {
     RULES.roomsAreThoseOfTheList();
   }
 
   @Test
-  @DisplayName("A room knows the rooms that the list says, all of them below it, and no other")
+  @DisplayName("A room depends only on its listed lower rooms")
   void roomsKnowWhatTheListSays() {
     RULES.roomsKnowWhatTheListSays();
   }
@@ -79,44 +79,43 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("Nothing of Spark or Scala comes into the engine")
+  @DisplayName("The engine does not depend on Spark or Scala")
   void noSpark() {
     RULES.noSpark();
   }
 
   @Test
-  @DisplayName("Netty is in net and its rooms")
+  @DisplayName("Only net and its rooms use Netty")
   void netty() {
     RULES.netty();
   }
 
   @Test
-  @DisplayName("Of Netty the loop in deliver holds buffers only")
+  @DisplayName("As an exception, deliver may use Netty's buffers")
   void nettyInDeliver() {
     RULES.nettyInDeliver();
   }
 
   @Test
-  @DisplayName("JNA is in slot.io")
+  @DisplayName("Only slot.io uses JNA")
   void jna() {
     RULES.jna();
   }
 
   @Test
-  @DisplayName("Files of a slot are touched by slot.io; FlockOwners reads /proc")
+  @DisplayName("Only slot.io accesses a slot's files; FlockOwners reads /proc")
   void files() {
     RULES.files();
   }
 
   @Test
-  @DisplayName(
-      "The system is asked for the time by runtime: everybody else asks the clock of a context")
+  @DisplayName("Only runtime reads the system clock")
   void clock() {
     RULES.clock();
   }
 
   @Test
-  @DisplayName("A static field is final and holds a constant: what changes is held by a context")
+  @DisplayName("Static fields are constants; mutable state belongs to a context")
   void constants() {
     RULES.constants();
   }

@@ -41,7 +41,7 @@ public final class ReconnectPacer {
   /** Records the start of an attempt. */
   void attempt(boolean firstOfRound, long now) {
     attempts[made % limit] = now;
-    // Wrap to avoid overflow, but keep made >= most once the array is full.
+    // Wrap to avoid overflow, but keep made >= limit once the array is full.
     made = made + 1 == 2 * limit ? limit : made + 1;
     if (firstOfRound) {
       lastRound = now;

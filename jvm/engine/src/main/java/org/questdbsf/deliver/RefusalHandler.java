@@ -68,8 +68,8 @@ final class RefusalHandler {
   }
 
   /**
-   * Handles an error frame. It says nothing about earlier frames, so its policy applies only to the
-   * head frame. Otherwise frames are resent one at a time until the refused one succeeds or becomes
+   * Handles an error frame. It says nothing about earlier frames, so only the head frame is ever
+   * dropped. Otherwise frames are resent one at a time until the refused one succeeds or becomes
    * the head.
    *
    * @param dropThrough advances the watermark past dropped frames

@@ -132,7 +132,11 @@ final class OrphanScanner {
 
   private void warnOnce(SlotInfo slot, String why, String advice) {
     if (warned.add(slot.name())) {
-      LOG.warn("Slot {} is not adopted: {}. {}", slot.directory(), why, advice);
+      LOG.warn(
+          "Slot {} is not adopted, so its frames are not sent: {}. {}",
+          slot.directory(),
+          why,
+          advice);
     }
   }
 }

@@ -247,8 +247,8 @@ final class FramePublisher {
     return new SfException(
         ErrorCode.FRAME_TOO_LARGE,
         ("%s for table '%s' takes %s bytes with its symbols, most of them in %s; the frame limit is"
-                + " %s %s. Make the value smaller, or raise the server's http.recv.buffer.size and"
-                + " sf_max_segment_bytes")
+                + " %s %s. Make the value smaller, or raise sf_max_segment_bytes and the server's"
+                + " http.recv.buffer.size")
             .formatted(label, block.table(), bytes, largest, sizeLimit.limit(), basis));
   }
 

@@ -220,7 +220,7 @@ class PlainTablesTest extends WithTestServer {
     assertTrue(out.toString().contains("TABLE_MISMATCH"), out::toString);
   }
 
-  /** A server without SQL says nothing of its tables: what spoils one is refused all the same. */
+  /** Rows that would corrupt a table are refused even if the server offers no SQL. */
   @Test
   void withoutSqlRowsAreSentUnlessTheyCouldSpoilATable() throws Exception {
     Database database = new Database();

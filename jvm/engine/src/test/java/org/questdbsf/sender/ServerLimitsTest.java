@@ -82,7 +82,7 @@ class ServerLimitsTest {
     }
     SfException e = assertThrows(SfException.class, () -> dictionary.idOf("one more"));
     assertEquals(ErrorCode.SYMBOLS_EXHAUSTED, e.code());
-    assertTrue(e.getMessage().contains("1000000 texts"), e.getMessage());
+    assertTrue(e.getMessage().contains("1000000 symbols"), e.getMessage());
     assertEquals(7, dictionary.idOf("s7"));
   }
 

@@ -36,7 +36,7 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("A room of the sink knows the rooms that the list says, all of them below it")
+  @DisplayName("A room of the sink depends only on its listed lower rooms")
   void roomsKnowWhatTheListSays() {
     RULES.roomsKnowWhatTheListSays();
   }
@@ -48,13 +48,13 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("At the top of the sink are only classes that Spark asks for by its own interfaces")
+  @DisplayName("The sink's top package only implements Spark's interfaces")
   void onlySparksInterfacesAtTheTop() {
     RULES.onlySparksInterfacesAtTheTop();
   }
 
   @Test
-  @DisplayName("Options are the same wherever they are read: no class of Spark comes into them")
+  @DisplayName("Options do not depend on Spark")
   void optionsKnowNoSpark() {
     RULES.optionsKnowNoSpark();
   }
@@ -66,13 +66,13 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("The system is asked for the time by runtime: the sink asks the clock of a context")
+  @DisplayName("The sink does not read the system clock")
   void clock() {
     RULES.clock();
   }
 
   @Test
-  @DisplayName("A static field is final and holds a constant: what changes is held by a context")
+  @DisplayName("Static fields are constants; mutable state belongs to a context")
   void constants() {
     RULES.constants();
   }

@@ -124,7 +124,7 @@ public final class LanePools {
     return new LanePool(settings, config, lanes, budget, adopter, deadLetters);
   }
 
-  /** Started once for each directory, family and target, and never stopped. */
+  /** Started once for each configuration, and never stopped. */
   private static Adopter adopter(LaneSettings settings, int lanes, DeadLetterSink deadLetters) {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;

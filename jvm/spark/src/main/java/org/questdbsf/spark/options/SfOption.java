@@ -119,7 +119,7 @@ public enum SfOption {
       of(LIST),
       null,
       Where.STREAM,
-      "Required for outputMode(\"update\"). Must match the table's DEDUP UPSERT" + " KEYS."),
+      "Required for outputMode(\"update\"). Must match the table's DEDUP UPSERT KEYS."),
 
   // Delivery
   COMMIT_ON(
@@ -179,7 +179,7 @@ public enum SfOption {
   MAX_LANES(
       ints(1, 4096),
       null,
-      "Maximum connections per executor for this query. Default: one per concurrent" + " task."),
+      "Maximum connections per executor for this query. Default: one per concurrent task."),
   DRAIN_ON_STOP_MILLIS(
       ValueType.millis(0),
       "5000",
