@@ -36,6 +36,8 @@ PACKAGE = REPOSITORY / "python/src/questdb_sf"
 WORK = REPOSITORY / "build/selftest"
 KILL_PATIENCE, DEMO_PATIENCE, SCENARIO_PATIENCE, JUNIT_PATIENCE = 120, 240, 400, 180
 DROPS_PATIENCE = 360
+EVENT_SECONDS = 15
+"""How long a JUnit test waits for an event. With a fault, some events never come."""
 END_SECONDS = 60
 """How long a timed-out proof may take to clean up."""
 
@@ -232,6 +234,7 @@ def junit(proof: JUnit, java: dict[str, Any], classes: Path | None) -> str | Non
     status, output = bounded(
         [
             java["java"], *java["jvm"], "-Xmx1g", f"-Djava.io.tmpdir={temporary}",
+            f"-Dquestdbsf.test.waitSeconds={EVENT_SECONDS}",
             f"-Dorg.slf4j.simpleLogger.logFile={WORK / 'junit-log.txt'}", "-cp", path,
             "org.junit.platform.console.ConsoleLauncher", "execute", "--disable-banner",
             "--disable-ansi-colors", "--details=summary", "--fail-if-no-tests",
