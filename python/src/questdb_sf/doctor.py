@@ -227,7 +227,7 @@ def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
     if not outage:
         return Finding(OK, report.slot, use)
     server = outage.get("host", "?")
-    todo = f"bring {server} back (questdb-sf check {server}); the rows stay in the slot until then"
+    todo = f"verify the address and start the server (questdb-sf check {server}); the rows stay in the slot until then"
     return Finding(ACTION, report.slot, f"{use}, {_describe_outage(outage)}", todo)
 
 
