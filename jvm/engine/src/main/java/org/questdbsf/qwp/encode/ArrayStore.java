@@ -33,12 +33,14 @@ final class ArrayStore extends SpanStore {
     oneDimension[0] = length;
     int at = begin(oneDimension, length, cell);
     elements.get(from << 3, data, at, length << 3);
-    int infinite = ReservedValues.firstInfinite(data, at, length);
-    if (infinite >= 0) {
-      throw cell.infinite(
-          Double.longBitsToDouble(LittleEndian.getLong(data, at + (infinite << 3))));
+    int end = at + (length << 3);
+    for (; at < end; at += 8) {
+      long bits = LittleEndian.getLong(data, at);
+      if (ReservedValues.isInfinite(bits)) {
+        throw cell.infinite(Double.longBitsToDouble(bits));
+      }
     }
-    finish(slot, oneDimension, at + (length << 3));
+    finish(slot, oneDimension, end);
   }
 
   /** Writes the array header and returns the offset of the elements. */

@@ -2,7 +2,6 @@ package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
 import java.util.function.IntUnaryOperator;
-import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Utf8;
 
@@ -17,6 +16,7 @@ import org.questdbsf.qwp.Utf8;
  * Producer thread only.
  */
 public final class BulkColumn {
+  private final ColumnBuffer column;
   private final QwpType type;
   private final IntegerRange range;
   private final ColumnRows rows;
@@ -24,6 +24,7 @@ public final class BulkColumn {
   private final SymbolDictionary dictionary;
 
   public BulkColumn(ColumnBuffer column) {
+    this.column = column;
     this.type = column.type();
     this.range = column.range;
     this.rows = column.rows;
@@ -107,7 +108,8 @@ public final class BulkColumn {
     end(source);
   }
 
-  private static long integer(ByteBuffer in, int index, int width, boolean signed) {
+  /** Reads an element from an array of integers of 1, 2, 4 or 8 bytes. */
+  static long integer(ByteBuffer in, int index, int width, boolean signed) {
     return switch (width) {
       case 1 -> signed ? in.get(index) : in.get(index) & 0xFF;
       case 2 -> signed ? in.getShort(index << 1) : in.getShort(index << 1) & 0xFFFF;
@@ -127,9 +129,7 @@ public final class BulkColumn {
 
   /** Appends UUIDs of 16 bytes each, most significant byte first. */
   public void putUuids(SourceRows source, ByteBuffer values) {
-    if (type != QwpType.UUID) {
-      throw cell.typeConflict("a UUID");
-    }
+    column.require(QwpType.UUID, "a UUID");
     FixedStore store = (FixedStore) rows.store();
     ByteBuffer in = SourceRows.littleEndian(values);
     int slot = begin(source);
@@ -148,9 +148,7 @@ public final class BulkColumn {
    * @param width bytes per number: 4, 8, 16 or 32
    */
   public void putDecimals(SourceRows source, ByteBuffer numbers, int width, int scale) {
-    if (!(rows.store() instanceof DecimalStore store)) {
-      throw cell.typeConflict("a decimal");
-    }
+    DecimalStore store = column.decimals();
     ByteBuffer in = SourceRows.littleEndian(numbers);
     store.put(begin(source), source, in, width, scale, cell);
     end(source);
@@ -211,7 +209,7 @@ public final class BulkColumn {
         byte[] bytes = spans.bytes(starts[i], starts[i + 1]);
         int bad = type == QwpType.VARCHAR ? Utf8.invalidAt(bytes, 0, length) : Utf8.VALID;
         if (bad != Utf8.VALID) {
-          throw notUtf8(source, i, bad);
+          throw cell.atSourceRow(source.number(i)).notUtf8(bad);
         }
         store.put(slot + i, bytes, 0, length);
       }
@@ -233,20 +231,14 @@ public final class BulkColumn {
     for (int i = 0; i < source.rows() && !good; i++) {
       int bad = Utf8.invalidAt(bytes, starts[i] + shift, starts[i + 1] - starts[i]);
       if (bad != Utf8.VALID) {
-        throw notUtf8(source, i, bad - starts[i] - shift);
+        throw cell.atSourceRow(source.number(i)).notUtf8(bad - starts[i] - shift);
       }
     }
   }
 
-  private SfException notUtf8(SourceRows source, int row, int at) {
-    return cell.atSourceRow(source.number(row)).invalid("the text is not UTF-8 at byte " + at);
-  }
-
   /** Appends dictionary-encoded symbols. */
   public void putSymbols(SourceRows source, SourceSymbols symbols) {
-    if (type != QwpType.SYMBOL) {
-      throw cell.typeConflict("a symbol");
-    }
+    column.require(QwpType.SYMBOL, "a symbol");
     IntUnaryOperator ids = i -> symbols.id(source.from() + i, dictionary, cell);
     ((SymbolStore) rows.store()).put(begin(source), source, ids, cell);
     end(source);
@@ -258,9 +250,7 @@ public final class BulkColumn {
    * @param elements the validity of the elements, indexed like the offsets
    */
   public void putDoubleArrays(SourceRows source, SourceSpans spans, SourceRows elements) {
-    if (type != QwpType.DOUBLE_ARRAY) {
-      throw cell.typeConflict("an array of doubles");
-    }
+    column.require(QwpType.DOUBLE_ARRAY, "an array of doubles");
     ArrayStore store = (ArrayStore) rows.store();
     int slot = begin(source);
     int[] starts = spans.starts(source, cell);

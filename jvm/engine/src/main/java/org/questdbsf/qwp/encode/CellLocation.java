@@ -47,6 +47,10 @@ final class CellLocation {
         String.format("U+%04X is half of a surrogate pair, not a character", (int) value));
   }
 
+  SfException notUtf8(int at) {
+    return invalid("the text is not UTF-8 at byte " + at);
+  }
+
   SfException typeConflict(String given) {
     return error(ErrorCode.TYPE_CONFLICT, given + " was given; convert it, or use another column");
   }

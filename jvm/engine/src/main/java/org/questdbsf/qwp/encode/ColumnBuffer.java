@@ -55,7 +55,6 @@ public final class ColumnBuffer {
     return name;
   }
 
-  /** The column's type. */
   public QwpType type() {
     return type;
   }
@@ -157,7 +156,7 @@ public final class ColumnBuffer {
     if (rows.open()) {
       int bad = Utf8.invalidAt(utf8, off, len);
       if (bad != Utf8.VALID) {
-        throw cell.invalid("the text is not UTF-8 at byte " + (bad - off));
+        throw cell.notUtf8(bad - off);
       }
       spans().put(rows.slot(), utf8, off, len);
       block.addRowBytes(len);
@@ -289,14 +288,14 @@ public final class ColumnBuffer {
     return (SpanStore) rows.store();
   }
 
-  private DecimalStore decimals() {
+  DecimalStore decimals() {
     if (fixed instanceof DecimalStore decimals) {
       return decimals;
     }
     throw cell.typeConflict("a decimal");
   }
 
-  private void require(QwpType expected, String given) {
+  void require(QwpType expected, String given) {
     if (type != expected) {
       throw cell.typeConflict(given);
     }

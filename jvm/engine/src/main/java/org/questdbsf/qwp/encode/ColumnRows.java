@@ -30,18 +30,14 @@ final class ColumnRows {
 
   /** Fills skipped rows with nulls and returns whether the current row still needs a value. */
   boolean open() {
-    int row = block.rows();
-    if (filled == row) {
+    if (filled == block.rows()) {
       return true;
     }
-    if (filled > row) {
-      if (filled == DETACHED) {
-        throw detached();
-      }
-      return false;
+    if (filled == DETACHED) {
+      throw detached();
     }
-    fillNulls(row);
-    return true;
+    padWithNulls();
+    return filled == block.rows();
   }
 
   /** The slot of the current row. */

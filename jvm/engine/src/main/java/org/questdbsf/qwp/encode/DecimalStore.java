@@ -37,9 +37,7 @@ final class DecimalStore extends FixedStore {
       put(slot, BigDecimal.valueOf(unscaled, valueScale), cell);
       return;
     }
-    int at = reserve(slot);
-    LittleEndian.putLong(data, at, unscaled);
-    extend(at + 8, at + width, unscaled);
+    putExtended(reserve(slot), unscaled);
     scale = valueScale;
     values++;
   }
@@ -49,9 +47,7 @@ final class DecimalStore extends FixedStore {
     BigInteger unscaled = rescale(value, target, cell);
     int at = reserve(slot);
     if (unscaled.bitLength() < 64) {
-      long low = unscaled.longValue();
-      LittleEndian.putLong(data, at, low);
-      extend(at + 8, at + width, low);
+      putExtended(at, unscaled.longValue());
     } else {
       for (int i = 0; i < width; i += 8) {
         LittleEndian.putLong(data, at + i, unscaled.shiftRight(8 * i).longValue());
@@ -88,9 +84,7 @@ final class DecimalStore extends FixedStore {
 
   private void copy(int at, ByteBuffer numbers, int from, int srcWidth) {
     if (srcWidth == 4) {
-      int low = numbers.getInt(from);
-      LittleEndian.putLong(data, at, low);
-      extend(at + 8, at + width, low);
+      putExtended(at, numbers.getInt(from));
       return;
     }
     int common = Math.min(srcWidth, width);
@@ -104,14 +98,11 @@ final class DecimalStore extends FixedStore {
 
   /** Whether a source number fits the type's precision. */
   private boolean fits(ByteBuffer numbers, int from, int srcWidth) {
-    if (srcWidth == 4) {
+    int top = width - 8;
+    if (srcWidth == 4 || srcWidth <= top) {
       return true;
     }
     // Fast path: the highest limb decides, unless it is within one unit of the bound.
-    int top = width - 8;
-    if (srcWidth <= top) {
-      return true;
-    }
     boolean extended = true;
     long highest = numbers.getLong(from + top);
     for (int i = width; i < srcWidth; i += 8) {
@@ -125,6 +116,11 @@ final class DecimalStore extends FixedStore {
       number[i] = numbers.get(from + srcWidth - 1 - i);
     }
     return new BigInteger(number).abs().compareTo(bound) < 0;
+  }
+
+  private void putExtended(int at, long value) {
+    LittleEndian.putLong(data, at, value);
+    extend(at + 8, at + width, value);
   }
 
   private void extend(int from, int to, long sign) {

@@ -26,11 +26,7 @@ public final class MessageEncoder {
     this(16 * 1024);
   }
 
-  /**
-   * Creates an encoder with a presized buffer.
-   *
-   * @param initialBytes the largest message that fits without growing the buffer
-   */
+  /** Creates an encoder whose buffer holds a message of {@code initialBytes} without growing. */
   public MessageEncoder(int initialBytes) {
     out = new WireBuffer(initialBytes);
   }
@@ -99,7 +95,7 @@ public final class MessageEncoder {
 
   private void begin(SymbolDictionary dictionary, int deltaStart, int deltaEnd) {
     Objects.checkFromToIndex(deltaStart, deltaEnd, Integer.MAX_VALUE);
-    out.clear();
+    out.truncate(0);
     out.claim(MessageHeader.SIZE);
     dictionary.writeDelta(out, deltaStart, deltaEnd);
   }

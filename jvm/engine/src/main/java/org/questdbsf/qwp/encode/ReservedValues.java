@@ -49,7 +49,7 @@ record ReservedValues(FixedStore store, int slot, SourceRows source, CellLocatio
       case DOUBLE -> {
         for (int i = 0, at = slot << 3; i < count; i++, at += 8) {
           long bits = LittleEndian.getLong(data, at);
-          if ((bits & Long.MAX_VALUE) == INFINITY && !source.isNull(i)) {
+          if (isInfinite(bits) && !source.isNull(i)) {
             throw cell.atSourceRow(source.number(i)).infinite(Double.longBitsToDouble(bits));
           }
         }
@@ -60,14 +60,8 @@ record ReservedValues(FixedStore store, int slot, SourceRows source, CellLocatio
     }
   }
 
-  /** Index of the first infinity among {@code count} doubles, or −1. */
-  static int firstInfinite(byte[] data, int at, int count) {
-    for (int i = 0; i < count; i++) {
-      if ((LittleEndian.getLong(data, at + (i << 3)) & Long.MAX_VALUE) == INFINITY) {
-        return i;
-      }
-    }
-    return -1;
+  static boolean isInfinite(long doubleBits) {
+    return (doubleBits & Long.MAX_VALUE) == INFINITY;
   }
 
   private void checkRange(IntegerRange range, byte[] data) {
@@ -101,16 +95,14 @@ record ReservedValues(FixedStore store, int slot, SourceRows source, CellLocatio
   private void checkLimbs(byte[] data, int limbs) {
     int at = slot * limbs << 3;
     for (int i = 0; i < source.rows(); i++, at += limbs << 3) {
-      if (LittleEndian.getLong(data, at) == Long.MIN_VALUE
-          && allLowest(data, at, limbs)
-          && !source.isNull(i)) {
+      if (allLowest(data, at, limbs) && !source.isNull(i)) {
         throw refused("the lowest value", i);
       }
     }
   }
 
   private static boolean allLowest(byte[] data, int at, int limbs) {
-    for (int limb = 1; limb < limbs; limb++) {
+    for (int limb = 0; limb < limbs; limb++) {
       if (LittleEndian.getLong(data, at + (limb << 3)) != Long.MIN_VALUE) {
         return false;
       }

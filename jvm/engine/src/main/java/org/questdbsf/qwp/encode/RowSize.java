@@ -16,14 +16,12 @@ public final class RowSize {
    */
   public long messageBytes(TableBlock block, int row) {
     own.rollbackTo(0);
-    long bytes = Varint.size(block.tableUtf8().length) + block.tableUtf8().length;
-    bytes += Varint.size(1);
+    long bytes = WireBuffer.stringBytes(block.tableUtf8) + Varint.size(1);
     int written = 0;
     for (int i = 0; i < block.columnCount(); i++) {
       ColumnBuffer column = block.columnAt(i);
       if (!column.rows.omittedAlone(row)) {
-        int name = column.nameUtf8.length;
-        bytes += Varint.size(name) + name + 1 + column.rows.bytesAlone(row, own);
+        bytes += WireBuffer.stringBytes(column.nameUtf8) + 1 + column.rows.bytesAlone(row, own);
         written++;
       }
     }

@@ -69,16 +69,15 @@ public final class SourceSpans {
 
   private void check(SourceRows rows, CellLocation cell) {
     int last = rows.rows();
+    int limit = data.limit() / elementBytes;
     // Combine the sign bits of all offsets and differences: the JIT optimizes a branch-free loop.
     int signs = starts[0];
     for (int i = 0; i < last; i++) {
       signs |= starts[i + 1] | starts[i + 1] - starts[i];
     }
-    if (signs < 0 || starts[last] > data.limit() / elementBytes) {
+    if (signs < 0 || starts[last] > limit) {
       for (int i = 0; i < last; i++) {
-        if (starts[i] < 0
-            || starts[i + 1] < starts[i]
-            || starts[i + 1] > data.limit() / elementBytes) {
+        if (starts[i] < 0 || starts[i + 1] < starts[i] || starts[i + 1] > limit) {
           throw cell.atSourceRow(rows.number(i))
               .invalid("its offsets are outside the column's data; the source is damaged");
         }

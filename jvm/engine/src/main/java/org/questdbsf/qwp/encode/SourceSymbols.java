@@ -16,7 +16,7 @@ public final class SourceSymbols {
   private final SourceSpans texts;
   private final SourceRows entries;
   private final int[] ids;
-  private SymbolDictionary known;
+  private SymbolDictionary known; // the dictionary that ids refers to; null before the first row
 
   /**
    * @param indexes one per row, of 1, 2, 4 or 8 bytes
@@ -33,18 +33,11 @@ public final class SourceSymbols {
     this.texts = Objects.requireNonNull(texts);
     this.entries = entries;
     this.ids = new int[entries.rows()];
-    Arrays.fill(ids, UNKNOWN);
   }
 
   /** Returns the symbol id for the source row at {@code at}. */
   int id(int at, SymbolDictionary dictionary, CellLocation cell) {
-    long index =
-        switch (width) {
-          case 1 -> indexes.get(at) & 0xFF;
-          case 2 -> indexes.getShort(at << 1) & 0xFFFF;
-          case 4 -> indexes.getInt(at << 2);
-          default -> indexes.getLong(at << 3);
-        };
+    long index = BulkColumn.integer(indexes, at, width, /* signed= */ width >= 4);
     if (index < 0 || index >= ids.length) {
       throw cell.invalid(
           "index " + index + " is outside a dictionary of " + ids.length + " entries");

@@ -19,13 +19,14 @@ import org.questdbsf.qwp.Varint;
  */
 public final class SymbolDictionary {
   /** Replaced as a whole when either array grows, so a reader always sees a matching pair. */
-  private static final class Texts {
-    final byte[] encoded;
-    final int[] starts;
-
-    Texts(byte[] encoded, int[] starts) {
-      this.encoded = encoded;
-      this.starts = starts;
+  private record Texts(byte[] encoded, int[] starts) {
+    /** Offset of an id's text. It ends where the next id starts. */
+    int textStart(int id) {
+      int at = starts[id];
+      while (encoded[at++] < 0) {
+        // Skip the length prefix.
+      }
+      return at;
     }
   }
 
@@ -171,20 +172,13 @@ public final class SymbolDictionary {
   /** A copy of the text of an id. */
   public byte[] utf8(int id) {
     Texts known = texts;
-    int at = known.starts[id];
-    while (known.encoded[at++] < 0) {
-      // Skip the length prefix; the next start offset gives the end.
-    }
-    return Arrays.copyOfRange(known.encoded, at, known.starts[id + 1]);
+    return Arrays.copyOfRange(known.encoded, known.textStart(id), known.starts[id + 1]);
   }
 
   /** Finds or adds another dictionary's symbol and returns its id here. Producer thread only. */
   int idOf(SymbolDictionary other, int otherId) {
     Texts theirs = other.texts;
-    int at = theirs.starts[otherId];
-    while (theirs.encoded[at++] < 0) {
-      // As in utf8().
-    }
+    int at = theirs.textStart(otherId);
     return idOf(theirs.encoded, at, theirs.starts[otherId + 1] - at, null);
   }
 

@@ -32,8 +32,8 @@ public final class TableBlock {
   /** Bytes for the counts that precede the columns. Each count takes at most five. */
   private static final int MESSAGE_OVERHEAD = 32;
 
+  final byte[] tableUtf8;
   private final String table;
-  private final byte[] tableUtf8;
   private final int maxNameBytes;
   private final List<ColumnBuffer> columns = new ArrayList<>();
   private final Map<String, ColumnBuffer> bySpelling = new HashMap<>();
@@ -64,7 +64,6 @@ public final class TableBlock {
     this.maxNameBytes = maxNameBytes;
   }
 
-  /** The table's name. */
   public String table() {
     return table;
   }
@@ -288,14 +287,12 @@ public final class TableBlock {
    */
   public long encodedBytes(int fromRow, int toRow) {
     Objects.checkFromToIndex(fromRow, toRow, rows);
-    long bytes = Varint.size(tableUtf8.length) + tableUtf8.length;
-    bytes += Varint.size(toRow - fromRow);
+    long bytes = WireBuffer.stringBytes(tableUtf8) + Varint.size(toRow - fromRow);
     int written = 0;
     for (int i = 0; i < columnCount(); i++) {
       ColumnBuffer column = columnAt(i);
       if (!column.rows.omitted(fromRow, toRow)) {
-        int name = column.nameUtf8.length;
-        bytes += Varint.size(name) + name + 1 + column.rows.bytes(fromRow, toRow);
+        bytes += WireBuffer.stringBytes(column.nameUtf8) + 1 + column.rows.bytes(fromRow, toRow);
         written++;
       }
     }
@@ -374,10 +371,6 @@ public final class TableBlock {
         data.write(out, from, to);
       }
     }
-  }
-
-  byte[] tableUtf8() {
-    return tableUtf8;
   }
 
   int columnCount() {

@@ -12,11 +12,8 @@ final class WireBuffer {
   private byte[] bytes;
   private int length;
 
-  /**
-   * @param capacity the initial capacity in bytes
-   */
-  WireBuffer(int capacity) {
-    bytes = new byte[capacity];
+  WireBuffer(int initialBytes) {
+    bytes = new byte[initialBytes];
   }
 
   byte[] array() {
@@ -25,10 +22,6 @@ final class WireBuffer {
 
   int length() {
     return length;
-  }
-
-  void clear() {
-    length = 0;
   }
 
   /** Reserves {@code count} bytes, adds them to the length and returns their offset. */
@@ -70,6 +63,11 @@ final class WireBuffer {
   void putBytes(byte[] source, int off, int len) {
     int at = claim(len);
     System.arraycopy(source, off, bytes, at, len);
+  }
+
+  /** The number of bytes that {@link #putString} writes. */
+  static int stringBytes(byte[] utf8) {
+    return Varint.size(utf8.length) + utf8.length;
   }
 
   /** Writes a varint byte length followed by the bytes. */
