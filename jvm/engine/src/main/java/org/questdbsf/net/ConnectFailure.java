@@ -50,7 +50,6 @@ public final class ConnectFailure extends Exception {
     return new ConnectFailure(Kind.MISCONFIGURED, endpoint, 0, message, cause);
   }
 
-  /** The class of failure. */
   public Kind kind() {
     return kind;
   }

@@ -14,8 +14,9 @@ public final class JsonString {
   /** Appends a quoted, escaped string. Lone surrogates are escaped too. */
   public static void quote(StringBuilder to, String text) {
     to.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
+    for (int i = 0; i < text.length(); ) {
+      int c = text.codePointAt(i);
+      i += Character.charCount(c);
       switch (c) {
         case '"' -> to.append("\\\"");
         case '\\' -> to.append("\\\\");
@@ -23,20 +24,14 @@ public final class JsonString {
         case '\r' -> to.append("\\r");
         case '\t' -> to.append("\\t");
         default -> {
-          if (c < 0x20 || Character.isSurrogate(c) && !paired(text, i)) {
-            to.append(String.format("\\u%04x", (int) c));
+          if (c < 0x20 || (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
+            to.append(String.format("\\u%04x", c));
           } else {
-            to.append(c);
+            to.appendCodePoint(c);
           }
         }
       }
     }
     to.append('"');
-  }
-
-  private static boolean paired(String text, int i) {
-    return Character.isHighSurrogate(text.charAt(i))
-        ? i + 1 < text.length() && Character.isLowSurrogate(text.charAt(i + 1))
-        : i > 0 && Character.isHighSurrogate(text.charAt(i - 1));
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.net.sql;
 
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,8 +60,7 @@ public final class JsonReader {
   private Map<String, Object> readObject() throws MalformedJsonException {
     enter();
     Map<String, Object> object = new LinkedHashMap<>();
-    boolean more = !skip('}');
-    while (more) {
+    for (boolean more = !skip('}'); more; more = continues('}')) {
       if (peek() != '"') {
         throw malformed("expected a name");
       }
@@ -74,7 +74,6 @@ public final class JsonReader {
         throw malformed("duplicate name " + name);
       }
       object.put(name, readValue());
-      more = continues('}');
     }
     depth--;
     return object;
@@ -83,10 +82,8 @@ public final class JsonReader {
   private List<Object> readArray() throws MalformedJsonException {
     enter();
     List<Object> array = new ArrayList<>();
-    boolean more = !skip(']');
-    while (more) {
+    for (boolean more = !skip(']'); more; more = continues(']')) {
       array.add(readValue());
-      more = continues(']');
     }
     depth--;
     return array;
@@ -152,13 +149,10 @@ public final class JsonReader {
   private char readUnit() throws MalformedJsonException {
     int unit = 0;
     for (int i = 0; i < 4; i++) {
-      char digit = next();
-      int value = digit < 128 ? Character.digit(digit, 16) : -1;
-      if (value < 0) {
-        at--;
+      if (!HexFormat.isHexDigit(peek())) {
         throw malformed("expected four hexadecimal digits");
       }
-      unit = unit << 4 | value;
+      unit = unit << 4 | HexFormat.fromHexDigit(next());
     }
     return (char) unit;
   }

@@ -1,7 +1,7 @@
 package org.questdbsf.net.sql;
 
 import io.netty.channel.Channel;
-import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.questdbsf.net.ConnectFailure;
@@ -60,7 +60,7 @@ public final class SqlOverHttp {
    * @throws SqlFailure when the secret cannot be resolved
    */
   public Object connectionKey(Endpoint endpoint) throws SqlFailure {
-    return new ConnectionKey(
+    return Arrays.<Object>asList(
         endpoint,
         settings.tls(),
         settings.tlsSettings().verify(),
@@ -69,15 +69,6 @@ public final class SqlOverHttp {
         settings.connectTimeoutMillis(),
         settings.authTimeoutMillis());
   }
-
-  private record ConnectionKey(
-      Endpoint endpoint,
-      boolean tls,
-      boolean verify,
-      Path roots,
-      String authorization,
-      int connectTimeoutMillis,
-      int authTimeoutMillis) {}
 
   private String authorization(Endpoint endpoint) throws SqlFailure {
     try {

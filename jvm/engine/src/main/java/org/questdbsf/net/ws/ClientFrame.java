@@ -39,14 +39,8 @@ final class ClientFrame {
     message.setByte(begin, FINAL_BINARY);
     switch (bytesOfLength) {
       case 0 -> message.setByte(begin + 1, MASKED | length);
-      case 2 -> {
-        message.setByte(begin + 1, MASKED | LENGTH_OF_TWO);
-        message.setShort(begin + 2, length);
-      }
-      default -> {
-        message.setByte(begin + 1, MASKED | LENGTH_OF_EIGHT);
-        message.setLong(begin + 2, length);
-      }
+      case 2 -> message.setByte(begin + 1, MASKED | LENGTH_OF_TWO).setShort(begin + 2, length);
+      default -> message.setByte(begin + 1, MASKED | LENGTH_OF_EIGHT).setLong(begin + 2, length);
     }
     message.setInt(payload - 4, mask);
     mask(message.array(), message.arrayOffset() + payload, length, mask);

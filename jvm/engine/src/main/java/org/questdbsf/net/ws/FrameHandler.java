@@ -60,10 +60,8 @@ final class FrameHandler extends ChannelDuplexHandler {
       if (ended) {
         return;
       }
-      if (message instanceof BinaryWebSocketFrame frame) {
-        if (failure == null) {
-          onBinary(frame);
-        }
+      if (message instanceof BinaryWebSocketFrame frame && failure == null) {
+        onBinary(frame);
       } else if (message instanceof PingWebSocketFrame frame) {
         onPing(frame);
       } else if (message instanceof CloseWebSocketFrame frame) {
@@ -71,20 +69,16 @@ final class FrameHandler extends ChannelDuplexHandler {
       } else if (message instanceof TextWebSocketFrame) {
         closeWithError(1003, new MalformedReplyException("unexpected text frame"));
       }
+    } catch (MalformedReplyException e) {
+      closeWithError(1002, e);
     } finally {
       ReferenceCountUtil.release(message);
     }
   }
 
-  private void onBinary(BinaryWebSocketFrame frame) {
+  private void onBinary(BinaryWebSocketFrame frame) throws MalformedReplyException {
     int bytes = frame.content().readableBytes();
-    ServerReply reply;
-    try {
-      reply = validate(ReplyDecoder.decode(frame.content()));
-    } catch (MalformedReplyException e) {
-      closeWithError(1002, e);
-      return;
-    }
+    ServerReply reply = validate(ReplyDecoder.decode(frame.content()));
     connection.replyReceived(bytes);
     events.onReply(reply, bytes);
   }
@@ -136,7 +130,7 @@ final class FrameHandler extends ChannelDuplexHandler {
     failure = cause;
     connection.closing();
     if (closeSent) {
-      Channels.reset(context.channel());
+      reset();
     } else {
       sendCloseFrame(new CloseWebSocketFrame(closeCode, ""));
     }
@@ -160,15 +154,16 @@ final class FrameHandler extends ChannelDuplexHandler {
     resetIn(waitMillis);
   }
 
+  private void reset() {
+    Channels.reset(context.channel());
+  }
+
   private void resetIn(long millis) {
     cancelReset();
     if (millis <= 0) {
-      Channels.reset(context.channel());
+      reset();
     } else {
-      resetTimer =
-          context
-              .executor()
-              .schedule(() -> Channels.reset(context.channel()), millis, TimeUnit.MILLISECONDS);
+      resetTimer = context.executor().schedule(this::reset, millis, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -201,7 +196,7 @@ final class FrameHandler extends ChannelDuplexHandler {
     Throwable cause = written.cause();
     if (cause != null && failure == null && !(cause instanceof ClosedChannelException)) {
       failure = cause;
-      Channels.reset(context.channel());
+      reset();
     }
   }
 
@@ -217,7 +212,7 @@ final class FrameHandler extends ChannelDuplexHandler {
     if (failure == null) {
       failure = Channels.root(cause);
     }
-    Channels.reset(ctx.channel());
+    reset();
   }
 
   @Override

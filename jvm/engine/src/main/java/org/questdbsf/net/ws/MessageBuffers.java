@@ -33,7 +33,7 @@ final class MessageBuffers {
 
   /** Returns an array-backed buffer with at least the given capacity. */
   ByteBuf allocate(int bytes) {
-    return new PooledBuffer(this, Math.max(1, bytes)).clear();
+    return new PooledBuffer(take(Math.max(1, bytes))).clear();
   }
 
   private byte[] take(int bytes) {
@@ -45,28 +45,21 @@ final class MessageBuffers {
     return new byte[(int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP)];
   }
 
-  private void recycle(byte[] array) {
-    if (array.length <= MAX_POOLED_BYTES) {
-      arrays.offer(array);
-    }
-  }
-
-  private static final class PooledBuffer extends UnpooledHeapByteBuf {
-    private final MessageBuffers pool;
-
-    PooledBuffer(MessageBuffers pool, int bytes) {
-      super(UnpooledByteBufAllocator.DEFAULT, pool.take(bytes), Integer.MAX_VALUE);
-      this.pool = pool;
+  private final class PooledBuffer extends UnpooledHeapByteBuf {
+    PooledBuffer(byte[] array) {
+      super(UnpooledByteBufAllocator.DEFAULT, array, Integer.MAX_VALUE);
     }
 
     @Override
     protected byte[] allocateArray(int bytes) {
-      return pool.take(bytes);
+      return take(bytes);
     }
 
     @Override
     protected void freeArray(byte[] array) {
-      pool.recycle(array);
+      if (array.length <= MAX_POOLED_BYTES) {
+        arrays.offer(array);
+      }
     }
   }
 }

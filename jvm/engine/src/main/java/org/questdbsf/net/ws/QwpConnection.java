@@ -213,17 +213,6 @@ public final class QwpConnection implements AutoCloseable {
     Channels.reset(channel);
   }
 
-  /** The endpoint and the properties that the server announced. */
-  @Override
-  public String toString() {
-    return "QwpConnection[%s%s, maxBatchBytes=%s%s]"
-        .formatted(
-            endpoint,
-            role.isEmpty() ? "" : ", " + role,
-            maxBatchBytes,
-            durableAck ? ", durable acks" : "");
-  }
-
   void handledBy(FrameHandler frames) {
     handler = frames;
   }

@@ -22,7 +22,7 @@ import org.questdbsf.net.HttpExchange;
 
 /** Performs the WebSocket upgrade and interprets the response (docs/protocol.md, "Upgrade"). */
 final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
-  private static final int MAX_VERSION = 1;
+  private static final int VERSION = 1;
   private static final int MAX_BODY_BYTES = 4096;
 
   /** Fits an acknowledgement of 10,000 tables with long names, with a margin. */
@@ -48,7 +48,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
 
   @Override
   protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
-    headers.set("X-QWP-Max-Version", MAX_VERSION);
+    headers.set("X-QWP-Max-Version", VERSION);
     headers.set("X-QWP-Client-Id", settings.clientId());
     if (settings.requestDurableAck()) {
       headers.set("X-QWP-Request-Durable-Ack", "true");
@@ -100,7 +100,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
       fail(misconfigured("the 101 response is not a WebSocket upgrade: " + reason, null));
       return;
     }
-    if (!isVersionKnown(version)) {
+    if (number(version) != VERSION) {
       String what =
           "the server uses QWP version %s; this client supports only version 1"
               .formatted(sanitizer.clean(version));
@@ -111,7 +111,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
               + " QuestDB Enterprise with replication does";
       fail(failure(Kind.DURABLE_NOT_GRANTED, 101, what, null));
     } else {
-      int cap = batchBytes(headers.get("X-QWP-Max-Batch-Size", "0"));
+      int cap = number(headers.get("X-QWP-Max-Batch-Size", "0"));
       QwpConnection connection =
           new QwpConnection(ctx.channel(), buffers, endpoint, cap, durableAck, role(headers));
       FrameHandler frames = new FrameHandler(connection, events, sanitizer);
@@ -125,20 +125,12 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
     }
   }
 
-  private static boolean isVersionKnown(String version) {
-    try {
-      int v = Integer.parseInt(version.trim());
-      return v >= 1 && v <= MAX_VERSION;
-    } catch (NumberFormatException e) {
-      return false;
-    }
-  }
-
-  private static int batchBytes(String header) {
+  /** Parses a numeric header. Returns 0, meaning unknown, if it is unreadable or negative. */
+  private static int number(String header) {
     try {
       return (int) Math.max(0, Math.min(Integer.MAX_VALUE, Long.parseLong(header.trim())));
     } catch (NumberFormatException e) {
-      return 0; // an unreadable cap is an unknown cap
+      return 0;
     }
   }
 
