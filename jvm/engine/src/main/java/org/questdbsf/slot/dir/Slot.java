@@ -164,11 +164,7 @@ public final class Slot implements AutoCloseable {
       doActivate();
       return this;
     } catch (IOException | RuntimeException | Error e) {
-      try {
-        doClose();
-      } catch (IOException suppressed) {
-        e.addSuppressed(suppressed);
-      }
+      DiskIo.cleanUp(e, this::doClose);
       throw e;
     }
   }
@@ -210,7 +206,6 @@ public final class Slot implements AutoCloseable {
     return directory;
   }
 
-  /** The slot's name. */
   public String name() {
     return name;
   }

@@ -56,11 +56,7 @@ public final class SlotLock implements AutoCloseable {
       recordedPid(lock.innerFile, io);
       return lock;
     } catch (IOException | RuntimeException | Error e) {
-      try {
-        lock.close();
-      } catch (IOException suppressed) {
-        e.addSuppressed(suppressed);
-      }
+      DiskIo.cleanUp(e, lock::close);
       throw e;
     }
   }
@@ -128,10 +124,9 @@ public final class SlotLock implements AutoCloseable {
   }
 
   private static OptionalLong recordedPid(Path lockFile, DiskIo io) throws IOException {
-    Path file = pidFile(lockFile);
     byte[] bytes; // the owner may be writing or deleting the file
     try {
-      bytes = io.readHead(file, MAX_PID_BYTES);
+      bytes = io.readHead(pidFile(lockFile), MAX_PID_BYTES);
     } catch (NoSuchFileException | FileNotFoundException e) {
       return OptionalLong.empty();
     }

@@ -63,11 +63,7 @@ public final class DiskStorage implements SegmentStorage {
       if (region != null) {
         region.unmap();
       }
-      try {
-        io.delete(path);
-      } catch (IOException suppressed) {
-        e.addSuppressed(suppressed);
-      }
+      DiskIo.cleanUp(e, () -> io.delete(path));
       throw e;
     }
   }

@@ -98,6 +98,15 @@ public interface DiskIo {
     io.rename(temporary, file);
   }
 
+  /** Runs a cleanup after a failure. An I/O error in the cleanup does not hide that failure. */
+  static void cleanUp(Throwable failure, Closeable cleanup) {
+    try {
+      cleanup.close();
+    } catch (IOException suppressed) {
+      failure.addSuppressed(suppressed);
+    }
+  }
+
   /** Deletes a file if it exists. */
   void delete(Path file) throws IOException;
 

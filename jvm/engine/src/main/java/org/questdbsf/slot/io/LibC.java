@@ -60,7 +60,7 @@ public final class LibC {
       if (e.getErrorCode() == ENOENT) {
         return -1;
       }
-      throw failure("open", file, e.getErrorCode(), e);
+      throw failure("open", file, e);
     }
   }
 
@@ -69,7 +69,7 @@ public final class LibC {
     try {
       close(fd);
     } catch (LastErrorException e) {
-      throw failure("close", file, e.getErrorCode(), e);
+      throw failure("close", file, e);
     }
   }
 
@@ -84,7 +84,7 @@ public final class LibC {
           return false;
         }
         if (e.getErrorCode() != EINTR) {
-          throw failure("flock", file, e.getErrorCode(), e);
+          throw failure("flock", file, e);
         }
       }
     }
@@ -98,7 +98,7 @@ public final class LibC {
     try {
       flock(fd, LOCK_UN);
     } catch (LastErrorException e) {
-      throw failure("flock", file, e.getErrorCode(), e);
+      throw failure("flock", file, e);
     } finally {
       closeDescriptor(fd, file);
     }
@@ -138,7 +138,7 @@ public final class LibC {
     return getpid();
   }
 
-  private static IOException failure(String call, Path file, int errno, Throwable cause) {
-    return new IOException(call + " of " + file + " failed with errno " + errno, cause);
+  private static IOException failure(String call, Path file, LastErrorException e) {
+    return new IOException(call + " of " + file + " failed with errno " + e.getErrorCode(), e);
   }
 }

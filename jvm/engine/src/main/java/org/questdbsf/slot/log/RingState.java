@@ -1,7 +1,6 @@
 package org.questdbsf.slot.log;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -11,15 +10,6 @@ import org.questdbsf.error.SfException;
  * here for the keeper.
  */
 final class RingState {
-  private static final VarHandle PUBLISHED;
-
-  static {
-    try {
-      PUBLISHED = MethodHandles.lookup().findVarHandle(RingState.class, "publishedFsn", long.class);
-    } catch (ReflectiveOperationException e) {
-      throw new ExceptionInInitializerError(e);
-    }
-  }
 
   /** Why a spare cannot be created right now. */
   enum Shortage {
@@ -62,8 +52,7 @@ final class RingState {
   private final AtomicReference<SfException> spareFailure = new AtomicReference<>();
 
   /** Written by the producer; the release store that makes a frame's bytes visible. */
-  @SuppressWarnings("UnusedVariable") // read through PUBLISHED
-  private volatile long publishedFsn;
+  private final AtomicLong publishedFsn;
 
   RingState(
       String slot,
@@ -76,7 +65,7 @@ final class RingState {
     this.share = share;
     this.settings = settings;
     this.head = contents.segments().isEmpty() ? null : contents.segments().get(0);
-    this.publishedFsn = contents.publishedFsn();
+    this.publishedFsn = new AtomicLong(contents.publishedFsn());
     this.ackedFsn = contents.ackedFsn();
     this.forcedEarlier = contents.forced();
     this.forcedFsn = -1; // frames left by a crash may be in the page cache only
@@ -84,11 +73,11 @@ final class RingState {
   }
 
   void publish(long fsn) {
-    PUBLISHED.setRelease(this, fsn);
+    publishedFsn.setRelease(fsn);
   }
 
   long publishedFsn() {
-    return (long) PUBLISHED.getAcquire(this);
+    return publishedFsn.getAcquire();
   }
 
   /** Returns the ring's marks for the given acknowledged FSN. */
@@ -152,9 +141,14 @@ final class RingState {
     }
   }
 
-  synchronized void close() {
+  /** Closes the ring and wakes the producer. Returns false if it was already closed. */
+  synchronized boolean close() {
+    if (closed) {
+      return false;
+    }
     closed = true;
     notifyAll();
+    return true;
   }
 
   Shortage shortage() {

@@ -4,9 +4,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.questdbsf.runtime.Clock;
@@ -21,7 +20,6 @@ import org.questdbsf.runtime.PerContext;
  * threads are never interrupted, because an interrupt closes the file for all its users.
  */
 public final class SegmentKeeper implements AutoCloseable {
-  private static final long SLOT_THREAD_IDLE_SECONDS = 60;
 
   /** The maintenance of one ring. */
   @FunctionalInterface
@@ -76,20 +74,13 @@ public final class SegmentKeeper implements AutoCloseable {
   private final EngineContext context;
   private final List<Registration> registrations = new CopyOnWriteArrayList<>();
   private final Thread thread;
-  private final ThreadPoolExecutor slotThreads;
+  private final ExecutorService slotThreads;
   private volatile boolean closed;
 
   /** Creates a separate keeper for tests and tools. Other code uses {@link #of}. */
   public SegmentKeeper(EngineContext context) {
     this.context = context;
-    slotThreads =
-        new ThreadPoolExecutor(
-            0,
-            Integer.MAX_VALUE, // one thread per waiting caller
-            SLOT_THREAD_IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            r -> daemon(r, "questdb-sf-slots"));
+    slotThreads = Executors.newCachedThreadPool(r -> daemon(r, "questdb-sf-slots"));
     thread = daemon(this::run, "questdb-sf-keeper");
     thread.start();
   }

@@ -435,11 +435,8 @@ public final class SegmentRing implements AutoCloseable {
 
   /** Stops all access to the segments. Returns false if already detached. */
   private boolean detach() {
-    synchronized (state) {
-      if (state.closed) {
-        return false;
-      }
-      state.close();
+    if (!state.close()) {
+      return false;
     }
     registration.remove();
     return true;
