@@ -134,6 +134,10 @@ final class Adopter implements DrainListener {
     return new ArrayList<>(drained);
   }
 
+  boolean isDraining() {
+    return drainers.active() > 0;
+  }
+
   void assignTo(Object pool) {
     owner = pool;
   }

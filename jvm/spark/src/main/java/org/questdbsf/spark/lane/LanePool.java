@@ -272,13 +272,16 @@ public final class LanePool {
   }
 
   /**
-   * Closes the pool after a long idle time. The delay lets the next task claim the counters that
-   * the last one could not report.
+   * Closes the pool long after its last task and its adopter's last drain, which only a pool can
+   * report. The delay lets the next task claim the counters that the last one could not report.
    */
-  boolean closeIfUnused() {
+  boolean closeIfUnused(long nowNanos) {
     lock.lock();
     try {
-      closed = closed || empty() && clock.nanoTime() - lastUsed > UNUSED_NANOS;
+      if (telemetry.isAdopterDraining()) {
+        lastUsed = nowNanos;
+      }
+      closed = closed || empty() && nowNanos - lastUsed > UNUSED_NANOS;
       return closed;
     } finally {
       lock.unlock();

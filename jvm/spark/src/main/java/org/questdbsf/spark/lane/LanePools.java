@@ -157,11 +157,12 @@ public final class LanePools {
   }
 
   private static void evict() {
+    long now = ExecutorJvm.ENGINE.clock().nanoTime();
     pools()
         .forEach(
             (key, pool) -> {
               pool.evict();
-              if (pool.closeIfUnused() && pools().remove(key, pool)) {
+              if (pool.closeIfUnused(now) && pools().remove(key, pool)) {
                 long[] past = ExecutorJvm.here().countedByClosedPools;
                 synchronized (past) {
                   addTo(past, pool);

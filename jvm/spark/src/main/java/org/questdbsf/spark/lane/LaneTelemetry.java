@@ -89,6 +89,10 @@ public final class LaneTelemetry {
     return adopter != null;
   }
 
+  boolean isAdopterDraining() {
+    return adopter != null && adopter.isDraining();
+  }
+
   /** Keeps the counters of a lane that leaves the pool. */
   synchronized void departed(Lane lane) {
     lastDeparture = clock.nanoTime();

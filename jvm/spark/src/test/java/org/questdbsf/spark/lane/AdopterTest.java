@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -15,6 +16,7 @@ import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
@@ -45,6 +47,29 @@ class AdopterTest {
     first.usedBy("first");
     adopter.failed("slot", error, false);
     assertEquals(List.of(1L, 44L), List.of(dropped(first), dropped(second)));
+  }
+
+  @Test
+  void aPoolStaysOpenWhileItsAdopterDrains() throws Exception {
+    String sfDir = dir.toString();
+    LaneSettings noAdopter =
+        Pools.settings(
+            Pools.NOWHERE, "commit_on", "store", "sf_dir", sfDir, "drain_orphans", "off");
+    Lane orphan = Pools.borrow(noAdopter).lane();
+    Pools.publishRow(orphan);
+    orphan.end();
+    LanePool draining =
+        LanePools.create(
+            Pools.settings(
+                Pools.NOWHERE, "commit_on", "store", "sf_dir", sfDir, "drain_orphans", "all"));
+    LanePool idle =
+        LanePools.create(Pools.settings(Pools.NOWHERE, "commit_on", "store", "sf_dir", sfDir));
+    while (draining.gauges()[SfMetric.DRAINERS_ACTIVE.ordinal()] == 0) {
+      Thread.sleep(5);
+    }
+    long later = System.nanoTime() + TimeUnit.HOURS.toNanos(2);
+    assertFalse(draining.closeIfUnused(later));
+    assertTrue(idle.closeIfUnused(later), "the slot has another sender_id");
   }
 
   private static TaskReport report(LaneTelemetry pool) {
