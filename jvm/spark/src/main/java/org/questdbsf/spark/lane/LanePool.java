@@ -326,9 +326,18 @@ public final class LanePool {
     return report(TaskReport.Output.NONE);
   }
 
-  /** Builds a task's report for the driver. */
+  /**
+   * Builds a task's report for the driver. Gauges and health cover all pools of the query: a stream
+   * that restarts with other settings gets a new pool while the old one may still be sending.
+   */
   public TaskReport report(TaskReport.Output output) {
-    return locked(() -> telemetry.report(output, all(), counted(), failedSlots));
+    TaskReport own = locked(() -> telemetry.report(output, all(), counted(), failedSlots));
+    List<LanePool> pools = LanePools.ofQuery(telemetry.queryId());
+    if (pools.size() <= 1) {
+      return own;
+    }
+    List<Lane> lanes = pools.stream().flatMap(pool -> pool.locked(pool::all).stream()).toList();
+    return own.withState(LanePools.gauges(pools), LaneTelemetry.health(telemetry.worst(lanes)));
   }
 
   /** The counters summed over all lanes, by ordinal of {@code SfMetric}. */

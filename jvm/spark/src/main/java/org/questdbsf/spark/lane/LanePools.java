@@ -2,10 +2,12 @@ package org.questdbsf.spark.lane;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -83,6 +85,13 @@ public final class LanePools {
   /** Returns the pool for these settings, or null if this JVM has none. */
   public static LanePool present(LaneSettings settings) {
     return pools().get(settings.identity());
+  }
+
+  /** The pools that report to this query. */
+  static List<LanePool> ofQuery(String queryId) {
+    return pools().values().stream()
+        .filter(pool -> pool.telemetry().queryId().equals(queryId))
+        .toList();
   }
 
   /** Borrows a lane of the pool for these settings; see {@link LanePool#borrow}. */
@@ -191,9 +200,19 @@ public final class LanePools {
       pools().values().forEach(pool -> addTo(totals, pool));
       return totals[metric.ordinal()];
     }
-    MetricSum sum = new MetricSum(metric);
-    pools().values().forEach(pool -> sum.add(pool.sfDir(), pool.gauges()[metric.ordinal()]));
-    return sum.value();
+    return gauges(pools().values())[metric.ordinal()];
+  }
+
+  /** The gauges aggregated over these pools, by ordinal of {@link SfMetric}. */
+  static long[] gauges(Collection<LanePool> pools) {
+    List<MetricSum> sums = Stream.of(SfMetric.values()).map(MetricSum::new).toList();
+    for (LanePool pool : pools) {
+      long[] gauges = pool.gauges();
+      for (int i = 0; i < gauges.length; i++) {
+        sums.get(i).add(pool.sfDir(), gauges[i]);
+      }
+    }
+    return sums.stream().mapToLong(MetricSum::value).toArray();
   }
 
   private static void addTo(long[] totals, LanePool pool) {

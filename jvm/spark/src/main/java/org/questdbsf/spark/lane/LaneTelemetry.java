@@ -125,7 +125,7 @@ public final class LaneTelemetry {
         takeEvents());
   }
 
-  private static String health(SenderState state) {
+  static String health(SenderState state) {
     if (state == null || state.kind() == SenderState.Kind.OK) {
       return "ok";
     }

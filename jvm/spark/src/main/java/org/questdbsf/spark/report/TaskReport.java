@@ -65,6 +65,12 @@ public record TaskReport(
   public record Part(String slot, long incarnation, long lastFsn, long rows)
       implements Serializable {}
 
+  /** Returns this report with other gauges and health. */
+  public TaskReport withState(long[] gauges, String health) {
+    return new TaskReport(
+        executor, sequence, output, lanes, adopted, counted, gauges, health, events);
+  }
+
   @Override
   public String toString() {
     return "TaskReport[%s rows, %s, executor %s]"

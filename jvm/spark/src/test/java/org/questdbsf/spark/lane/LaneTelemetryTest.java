@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.spark.driver.DriverLedger;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -134,6 +135,28 @@ class LaneTelemetryTest {
     pool.telemetry().committed(new TaskReport.Output(List.of(), 5, 50, 2));
     assertEquals(before + 2, LanePools.value(SfMetric.ROWS_DROPPED));
     assertEquals(0, total(pool.telemetry(), SfMetric.ROWS_DROPPED), "the driver adds them itself");
+  }
+
+  @Test
+  void twoPoolsOfAQueryReportTogether() throws Exception {
+    LaneSettings settings = Pools.settings(Pools.NOWHERE);
+    LanePools.Loan old = LanePools.borrow(settings);
+    Pools.publishRow(old.lane());
+    while (old.pool().report().health().equals("ok")) {
+      Thread.sleep(5); // until the first connect fails
+    }
+    LanePool restarted = LanePools.of(Pools.settings(Pools.NOWHERE));
+    assertEquals("ok", restarted.report().health(), "a pool of another query");
+    restarted.telemetry().usedBy(settings.queryId());
+    DriverLedger ledger = new DriverLedger(false);
+    ledger.merge(old.pool().report());
+    ledger.merge(restarted.report());
+    old.pool().discard(old.lane());
+    assertEquals(1, ledger.value(SfMetric.UNACKED_FRAMES));
+    assertTrue(ledger.health().startsWith("reconnecting"), ledger::health);
+    ledger.merge(restarted.report());
+    assertEquals(0, ledger.value(SfMetric.UNACKED_FRAMES));
+    assertEquals("ok", ledger.health());
   }
 
   @Test
