@@ -10,18 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
-final class SfStreamingWrite implements StreamingWrite {
+record SfStreamingWrite(SfTable table, LaneSettings settings, StructType schema)
+    implements StreamingWrite {
   private static final Logger LOG = LoggerFactory.getLogger(SfStreamingWrite.class);
-
-  private final SfTable table;
-  private final LaneSettings settings;
-  private final StructType schema;
-
-  SfStreamingWrite(SfTable table, LaneSettings settings, StructType schema) {
-    this.table = table;
-    this.settings = settings;
-    this.schema = schema;
-  }
 
   @Override
   public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {

@@ -73,7 +73,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
 
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
-    return new SfWriteBuilder(this, info);
+    return new SfWriteBuilder(this, info, false);
   }
 
   /**

@@ -10,21 +10,13 @@ import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
  * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode
  * as an overwrite; {@link SfWrite} distinguishes the two.
  */
-final class SfWriteBuilder implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
-  private final SfTable table;
-  private final LogicalWriteInfo info;
-  private boolean overwrite;
-
-  SfWriteBuilder(SfTable table, LogicalWriteInfo info) {
-    this.table = table;
-    this.info = info;
-  }
+record SfWriteBuilder(SfTable table, LogicalWriteInfo info, boolean overwrite)
+    implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
 
   /** Called while the query is planned, also by {@code explain()}: nothing happens yet. */
   @Override
   public WriteBuilder truncate() {
-    overwrite = true;
-    return this;
+    return new SfWriteBuilder(table, info, true);
   }
 
   @Override

@@ -149,10 +149,8 @@ public final class BatchRun {
 
   /** Finds out why the job failed. Spark does not pass the reason to the sink. */
   private final class JobListener extends SparkListener {
-    private static final int NONE = -1;
-
     final CompletableFuture<String> cause = new CompletableFuture<>();
-    private int job = NONE; // the bus calls from one thread
+    private int job = -1; // none yet; the bus calls from one thread
 
     @Override
     public void onJobStart(SparkListenerJobStart start) {
@@ -163,7 +161,7 @@ public final class BatchRun {
 
     @Override
     public void onJobEnd(SparkListenerJobEnd end) {
-      if (job == NONE || end.jobId() != job) {
+      if (end.jobId() != job) {
         return;
       }
       if (end.jobResult() instanceof JobFailed failed) {

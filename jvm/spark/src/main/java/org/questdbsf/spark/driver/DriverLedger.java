@@ -40,7 +40,6 @@ public final class DriverLedger {
   private static final String OK = "ok";
 
   private final Clock clock;
-  private final long[] counters = new long[SfMetric.values().length];
   private final Map<ExecutorId, ExecutorState> executors =
       new TreeMap<>(Comparator.comparing(ExecutorId::host).thenComparing(ExecutorId::id));
 
@@ -88,8 +87,8 @@ public final class DriverLedger {
   public synchronized void merge(TaskReport report) {
     ExecutorId executor = report.executor();
     ExecutorState state = executors.computeIfAbsent(executor, key -> new ExecutorState());
-    count(counters, report);
-    count(state.counters, report);
+    Arrays.setAll(state.counters, i -> state.counters[i] + report.counted()[i]);
+    report.output().addTo(state.counters);
     if (!removedExecutors.contains(executor.id())) {
       backlog.setGauges(report);
       if (report.sequence() >= state.newestSequence) {
@@ -102,13 +101,6 @@ public final class DriverLedger {
     }
     backlog.trackRows(report);
     report.events().forEach(this::emit);
-  }
-
-  private static void count(long[] counters, TaskReport report) {
-    Arrays.setAll(counters, i -> counters[i] + report.counted()[i]);
-    counters[SfMetric.ROWS_WRITTEN.ordinal()] += report.output().rows();
-    counters[SfMetric.BYTES_WRITTEN.ordinal()] += report.output().bytes();
-    counters[SfMetric.ROWS_DROPPED.ordinal()] += report.output().rowsDropped();
   }
 
   /** Whether to ignore an "ok" from an executor that has not sent a frame yet. */
@@ -197,7 +189,8 @@ public final class DriverLedger {
             case ERROR_NOTIFICATIONS_DROPPED -> notificationsDropped.sum();
             default -> 0;
           };
-      return counters[metric.ordinal()] + onDriver;
+      return onDriver
+          + executors.values().stream().mapToLong(state -> state.counters[metric.ordinal()]).sum();
     }
     return backlog.gauge(metric);
   }

@@ -6,7 +6,6 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.options.CommitOn;
@@ -27,16 +26,14 @@ public final class SparkRules {
 
   /** Returns the error for a continuous trigger. */
   public static SfException continuous() {
-    return new SfException(
-        ErrorCode.SPARK_UNSUPPORTED,
+    return OptionRules.unsupported(
         "Cannot write with a continuous trigger: its tasks never finish, so their rows cannot be"
             + " committed. Use trigger(processingTime=...) or trigger(availableNow=True).");
   }
 
   /** Returns the error for complete mode, which would overwrite the table. */
   public static SfException complete(SfOptions options) {
-    return new SfException(
-        ErrorCode.SPARK_UNSUPPORTED,
+    return OptionRules.unsupported(
         "Cannot write with outputMode(\"complete\"), which would empty "
             + options.target()
             + " at each micro-batch: use outputMode(\"append\"), or outputMode(\"update\") with"
@@ -112,8 +109,7 @@ public final class SparkRules {
     }
     BuildInfo jar = BuildInfo.loaded();
     if (jar.place().contains(artifacts)) {
-      throw new SfException(
-          ErrorCode.SPARK_UNSUPPORTED,
+      throw OptionRules.unsupported(
           "The sink's jar was added with addArtifacts, so Spark's driver cannot read the task"
               + " reports. Start the Spark server with the jar instead: --packages"
               + " org.questdbsf:questdb-sf-bundle:"
@@ -145,8 +141,7 @@ public final class SparkRules {
 
   /** Returns the error for an attempt to read. */
   public static SfException read() {
-    return new SfException(
-        ErrorCode.SPARK_UNSUPPORTED,
+    return OptionRules.unsupported(
         "Cannot read with format(\"questdb-sf\"): it is write-only. Read from QuestDB with"
             + " format(\"jdbc\") over its PostgreSQL port.");
   }
@@ -168,13 +163,9 @@ public final class SparkRules {
   /** Whether Spark chose this provider. It asks all for their names, then the chosen one again. */
   private static boolean isOwnName() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames
-                    .dropWhile(f -> f.getClassName().startsWith("org.questdbsf."))
-                    .findFirst()
-                    .map(f -> f.getMethodName().equals("lookupDataSourceV2"))
-                    .orElse(false));
+        .walk(all -> all.dropWhile(f -> f.getClassName().startsWith("org.questdbsf.")).findFirst())
+        .map(caller -> caller.getMethodName().equals("lookupDataSourceV2"))
+        .orElse(false);
   }
 
   /**

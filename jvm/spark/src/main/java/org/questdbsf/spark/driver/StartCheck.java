@@ -120,12 +120,8 @@ public final class StartCheck {
    */
   public PlanPreview preview() throws InterruptedException {
     checkOptions();
-    SenderConfig config =
-        SenderSettings.of(
-            options,
-            streaming,
-            options.text(SfOption.SENDER_ID).orElse("preview"),
-            TaskSlots.lanes(options));
+    String senderId = options.text(SfOption.SENDER_ID).orElse("preview");
+    SenderConfig config = SenderSettings.of(options, streaming, senderId, TaskSlots.lanes(options));
     RowPlan plan = SchemaCheck.plan(options, schema, null);
     if (plan.table() == null) {
       return new PlanPreview(options, plan, PlanPreview.UNKNOWN, "rows name the tables", null);
@@ -203,18 +199,15 @@ public final class StartCheck {
       }
       check.require(SenderSettings.table(options, fitted, fitted.table(), onMissing));
       check.admit(endpoint);
-      ttlFloorMicros =
-          check
-              .retentionFloor(fitted.table())
-              .micros(TimeUnit.MILLISECONDS.toMicros(DriverJvm.ENGINE.clock().epochMillis()));
-      return fitted;
+      long nowMicros = TimeUnit.MILLISECONDS.toMicros(DriverJvm.ENGINE.clock().epochMillis());
+      ttlFloorMicros = check.retentionFloor(fitted.table()).micros(nowMicros);
     } catch (AdmissionDenied e) {
       if (e.terminal()) {
         throw e.error();
       }
       LOG.warn("{} The check is repeated before rows are sent.", e.getMessage());
-      return fitted;
     }
+    return fitted;
   }
 
   /** Reads the live table without checking requirements; empty if it does not exist. */

@@ -26,9 +26,9 @@ public final class FieldWriters {
 
   private FieldWriters() {}
 
-  /** Reads an integer of any width. */
+  /** Reads an integer of any width, or a time. */
   @FunctionalInterface
-  private interface LongReader {
+  interface LongReader {
     long read(SpecializedGetters row, int ordinal);
   }
 

@@ -69,10 +69,8 @@ public final class JsonText implements FieldWriter {
       case DOUBLE -> number(to, row.getDouble(i), Double.toString(row.getDouble(i)));
       case DECIMAL -> {
         DecimalType decimal = (DecimalType) type;
-        to.append(
-            row.getDecimal(i, decimal.precision(), decimal.scale())
-                .toJavaBigDecimal()
-                .toPlainString());
+        var value = row.getDecimal(i, decimal.precision(), decimal.scale());
+        to.append(value.toJavaBigDecimal().toPlainString());
       }
       case STRING -> text(to, row.getUTF8String(i), invalid);
       case BINARY -> JsonString.quote(to, Base64.getEncoder().encodeToString(row.getBinary(i)));

@@ -7,6 +7,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
+import org.questdbsf.spark.encode.FieldWriters.LongReader;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
@@ -22,7 +23,7 @@ public final class RowEncoder {
   private final int[] ordinals;
   private final FieldWriter[] writers;
   private final boolean[] refuseNull;
-  private final TimeWriters.TimeReader designated;
+  private final LongReader designated;
 
   public RowEncoder(RowPlan plan, SfOptions options) {
     this.plan = plan;
@@ -114,7 +115,7 @@ public final class RowEncoder {
   private RowFault located(SfException e, int at, Binding to) {
     ColumnPlan column = at < ordinals.length ? plan.columns().get(at) : plan.designated();
     String table = to.block.table();
-    String name = column == null ? "" : column.name();
+    String name = column.name();
     String message = "table '" + table + "', column '" + name + "': " + e.fault();
     return new RowFault(e.code(), table, name, message, e);
   }

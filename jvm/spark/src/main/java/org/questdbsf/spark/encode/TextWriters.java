@@ -2,6 +2,7 @@ package org.questdbsf.spark.encode;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
@@ -97,7 +98,7 @@ final class TextWriters {
     boolean ok = len == UUID_LENGTH;
     for (int i = 0; ok && i < UUID_LENGTH; i++) {
       boolean dash = i == 8 || i == 13 || i == 18 || i == 23;
-      ok = dash ? b[off + i] == '-' : digit(b[off + i]) >= 0;
+      ok = dash ? b[off + i] == '-' : HexFormat.isHexDigit(b[off + i]);
     }
     if (!ok) {
       throw malformed(b, off, len, "a UUID of 36 characters");
@@ -137,7 +138,7 @@ final class TextWriters {
     ok = ok && (b[off + 1] == 'x' || b[off + 1] == 'X');
     long[] limbs = new long[4]; // least significant first
     for (int i = 0; ok && i < digits; i++) {
-      int value = digit(b[off + len - 1 - i]);
+      int value = Character.digit(b[off + len - 1 - i] & 0xFF, 16);
       ok = value >= 0;
       limbs[i / 16] |= (long) value << 4 * (i % 16);
     }
@@ -168,17 +169,9 @@ final class TextWriters {
   private static long hex(byte[] b, int off, int from, int to) {
     long value = 0;
     for (int i = from; i < to; i++) {
-      value = value << 4 | digit(b[off + i]);
+      value = value << 4 | HexFormat.fromHexDigit(b[off + i]);
     }
     return value;
-  }
-
-  private static int digit(byte c) {
-    if (c >= '0' && c <= '9') {
-      return c - '0';
-    }
-    int lower = c | 0x20;
-    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
   }
 
   private static SfException malformed(byte[] b, int off, int len, String expected) {

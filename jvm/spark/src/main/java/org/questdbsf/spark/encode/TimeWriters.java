@@ -6,9 +6,9 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
-import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
+import org.questdbsf.spark.encode.FieldWriters.LongReader;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -27,12 +27,6 @@ final class TimeWriters {
 
   private TimeWriters() {}
 
-  /** Reads a time in the unit of the target column. */
-  @FunctionalInterface
-  interface TimeReader {
-    long read(SpecializedGetters row, int ordinal);
-  }
-
   static FieldWriter of(ColumnPlan column, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (column.target().type() == QwpType.LONG) {
@@ -41,7 +35,7 @@ final class TimeWriters {
           ? (row, i, out) -> out.putLong(divided(row.getLong(i), NANOS_IN_MICRO, "microseconds"))
           : (row, i, out) -> out.putLong(notSentinel(row.getLong(i)));
     }
-    TimeReader reader = reader(column, options);
+    LongReader reader = reader(column, options);
     if (options.is(SfOption.SENTINEL_VALUES, "null") && kind == SparkType.LONG) {
       return (row, i, out) -> {
         if (row.getLong(i) != Long.MIN_VALUE) {
@@ -53,7 +47,7 @@ final class TimeWriters {
   }
 
   /** Reads a time in the unit of the column's target: micro-, nano- or milliseconds. */
-  static TimeReader reader(ColumnPlan column, SfOptions options) {
+  static LongReader reader(ColumnPlan column, SfOptions options) {
     QwpType target = column.target().type();
     SparkType kind = SparkType.of(column.source());
     if (kind == SparkType.LONG && options.is(SfOption.TIMESTAMP_UNIT, "ns")) {
@@ -66,7 +60,7 @@ final class TimeWriters {
     if (kind.isNanos() && target == QwpType.TIMESTAMP_NANOS) {
       return nanos(kind, options);
     }
-    TimeReader micros = micros(kind, options);
+    LongReader micros = micros(kind, options);
     return switch (target) {
       case TIMESTAMP_NANOS ->
           (row, i) -> scaled(micros.read(row, i), NANOS_IN_MICRO, "nanoseconds");
@@ -75,7 +69,7 @@ final class TimeWriters {
     };
   }
 
-  private static TimeReader micros(SparkType kind, SfOptions options) {
+  private static LongReader micros(SparkType kind, SfOptions options) {
     return switch (kind) {
       case DATE -> (row, i) -> scaled(row.getInt(i), MICROS_IN_DAY, "microseconds");
       case TIMESTAMP_NTZ -> {
@@ -97,7 +91,7 @@ final class TimeWriters {
     };
   }
 
-  private static TimeReader nanos(SparkType kind, SfOptions options) {
+  private static LongReader nanos(SparkType kind, SfOptions options) {
     NanosTimestamps.Getter getter = NanosTimestamps.getter(kind);
     LongUnaryOperator instant = instant(kind, options);
     return (row, i) -> {

@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import org.apache.spark.api.plugin.PluginContext;
 import org.questdbsf.runtime.EngineContext;
@@ -30,7 +31,7 @@ final class ExecutorJvm {
   // LanePools. Keys, in order: settings; destination and size; SfMetric ordinal; adopter settings.
   final Map<String, LanePool> pools = new ConcurrentHashMap<>();
   final Map<String, SegmentBudget> budgets = new ConcurrentHashMap<>();
-  final long[] countedByClosedPools = new long[SfMetric.values().length];
+  final AtomicLongArray countedByClosedPools = new AtomicLongArray(SfMetric.values().length);
   final Map<String, Adopter> adopters = new ConcurrentHashMap<>();
   final AtomicBoolean housekeepingStarted = new AtomicBoolean();
   volatile long drainMillis;

@@ -167,17 +167,15 @@ public final class LanePools {
 
   private static void evict() {
     long now = ExecutorJvm.ENGINE.clock().nanoTime();
-    pools()
-        .forEach(
-            (key, pool) -> {
-              pool.evict();
-              if (pool.closeIfUnused(now) && pools().remove(key, pool)) {
-                long[] past = ExecutorJvm.here().countedByClosedPools;
-                synchronized (past) {
-                  addTo(past, pool);
-                }
-              }
-            });
+    for (Map.Entry<String, LanePool> entry : pools().entrySet()) {
+      LanePool pool = entry.getValue();
+      pool.evict();
+      if (pool.closeIfUnused(now) && pools().remove(entry.getKey(), pool)) {
+        for (SfMetric metric : SfMetric.values()) {
+          ExecutorJvm.here().countedByClosedPools.addAndGet(metric.ordinal(), count(pool, metric));
+        }
+      }
+    }
   }
 
   /** Reports the state of all pools to the driver, if there is a channel to it. */
@@ -191,16 +189,11 @@ public final class LanePools {
 
   /** Returns a metric aggregated over all pools of this JVM. */
   public static long value(SfMetric metric) {
-    long[] totals;
-    long[] past = ExecutorJvm.here().countedByClosedPools;
-    synchronized (past) {
-      totals = past.clone();
+    if (metric.kind() == SfMetric.Kind.GAUGE) {
+      return gauges(pools().values())[metric.ordinal()];
     }
-    if (metric.kind() == SfMetric.Kind.COUNTER) {
-      pools().values().forEach(pool -> addTo(totals, pool));
-      return totals[metric.ordinal()];
-    }
-    return gauges(pools().values())[metric.ordinal()];
+    long past = ExecutorJvm.here().countedByClosedPools.get(metric.ordinal());
+    return past + pools().values().stream().mapToLong(pool -> count(pool, metric)).sum();
   }
 
   /** The gauges aggregated over these pools, by ordinal of {@link SfMetric}. */
@@ -215,11 +208,8 @@ public final class LanePools {
     return sums.stream().mapToLong(MetricSum::value).toArray();
   }
 
-  private static void addTo(long[] totals, LanePool pool) {
-    long[] counted = pool.totals();
-    for (SfMetric metric : SfMetric.values()) {
-      totals[metric.ordinal()] += counted[metric.ordinal()] + pool.telemetry().committed(metric);
-    }
+  private static long count(LanePool pool, SfMetric metric) {
+    return pool.totals()[metric.ordinal()] + pool.telemetry().committed(metric);
   }
 
   /** Waits for unborrowed lanes under one deadline. Unsent frames stay in their slots. */

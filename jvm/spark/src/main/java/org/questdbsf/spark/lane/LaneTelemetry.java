@@ -186,9 +186,7 @@ public final class LaneTelemetry {
 
   /** Counts the output of a task that committed. */
   public synchronized void committed(TaskReport.Output output) {
-    committed[SfMetric.ROWS_WRITTEN.ordinal()] += output.rows();
-    committed[SfMetric.BYTES_WRITTEN.ordinal()] += output.bytes();
-    committed[SfMetric.ROWS_DROPPED.ordinal()] += output.rowsDropped();
+    output.addTo(committed);
   }
 
   /** The committed tasks' part of a counter, which {@link #totals} leaves out. */

@@ -21,7 +21,6 @@ import org.questdbsf.spark.report.TaskRef;
  * after the commit. Not thread-safe.
  */
 public final class RowDeadLetters {
-  private final String dir;
   private final String name;
   private final StructType schema;
   private final TaskRef task;
@@ -39,7 +38,6 @@ public final class RowDeadLetters {
    * @param attempt a unique id of the attempt, used in the file name
    */
   public RowDeadLetters(SfOptions options, TaskRef task, String attempt, StructType schema) {
-    this.dir = options.text(SfOption.DEAD_LETTER_DIR).orElseThrow();
     this.name =
         "rows-%s-%s-%s-%s".formatted(task.queryId(), task.batch(), task.partition(), attempt);
     this.schema = schema;
@@ -62,7 +60,7 @@ public final class RowDeadLetters {
           reason);
     }
     if (file == null) {
-      file = new DeadLetterFile(dir, name);
+      file = new DeadLetterFile(options.get(SfOption.DEAD_LETTER_DIR), name);
     }
     RowFault fault = reason instanceof RowFault known ? known : null;
     JsonObject line = new JsonObject().put("at", ExecutorJvm.ENGINE.clock().now().toString());

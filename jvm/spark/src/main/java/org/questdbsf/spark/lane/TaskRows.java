@@ -44,7 +44,6 @@ public final class TaskRows {
   private final int tableOrdinal;
   private final int frameRows;
   private final long frameBytes;
-  private final FrameRows rowsByFrame;
   private final TaskRef task;
   private final long firstFsn;
   private final Map<UTF8String, TableBuffer> byTable = new HashMap<>();
@@ -79,7 +78,6 @@ public final class TaskRows {
     this.settings = settings;
     this.lane = lane;
     this.sender = lane.sender();
-    this.rowsByFrame = lane.frameRows();
     this.task = task;
     this.encoder = new RowEncoder(settings.plan(), settings.options());
     this.tableOrdinal = settings.plan().tableOrdinal();
@@ -205,11 +203,11 @@ public final class TaskRows {
     }
     long bytes = buffer.block.encodedBytes();
     RowRange named = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
-    rowsByFrame.begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
+    lane.frameRows().begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
     try {
       lastFsn = sender.publish(buffer.block);
     } finally {
-      rowsByFrame.end(sender.publishedFsn());
+      lane.frameRows().end(sender.publishedFsn());
     }
     publishedBytes += bytes;
     unpublished = Math.max(0, unpublished - rows);
@@ -274,7 +272,7 @@ public final class TaskRows {
   public String failedRows() {
     return sender
         .terminalError()
-        .flatMap(error -> rowsByFrame.find(error.fromFsn()))
+        .flatMap(error -> lane.frameRows().find(error.fromFsn()))
         .map(this::describe)
         .orElse("");
   }

@@ -52,8 +52,7 @@ public final class OptionRules {
   /** Checks the additional rules for an overwrite. */
   public static void checkOverwrite(SfOptions options) {
     if (!options.on(SfOption.ALLOW_TRUNCATE)) {
-      throw new SfException(
-          ErrorCode.SPARK_UNSUPPORTED,
+      throw unsupported(
           ("Cannot overwrite %s: mode(\"overwrite\") empties the table first (TRUNCATE"
                   + " TABLE). Set allow_truncate=on to allow that, or use mode(\"append\").")
               .formatted(options.target()));
@@ -156,10 +155,13 @@ public final class OptionRules {
 
   /** Returns the error for use as a table in Spark's catalog. */
   public static SfException catalog() {
-    return new SfException(
-        ErrorCode.SPARK_UNSUPPORTED,
+    return unsupported(
         "Cannot use the sink as a table in Spark's catalog (CREATE TABLE, saveAsTable, toTable)."
             + " Set the table option, and call save() for a batch write or start() for a stream.");
+  }
+
+  public static SfException unsupported(String message) {
+    return new SfException(ErrorCode.SPARK_UNSUPPORTED, message);
   }
 
   public static SfException missing(String message) {

@@ -200,9 +200,7 @@ final class ColumnTypes {
       return Optional.of(QuestDbType.of(plain));
     }
     if (source instanceof DecimalType decimal) {
-      return Optional.of(
-          new QuestDbType(
-              QuestDbType.decimalFor(decimal.precision()), decimal.precision(), decimal.scale()));
+      return Optional.of(QuestDbType.ofDecimal(decimal.precision(), decimal.scale()));
     }
     if (kind == SparkType.DOUBLE_ARRAY) {
       return Optional.of(new QuestDbType(QwpType.DOUBLE_ARRAY, SparkType.dimensions(source), 0));

@@ -86,14 +86,13 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     if (precision < 1 || precision > 76 || scale < 0 || scale > precision) {
       throw invalid(text, where, "needs a precision (1 to 76) and a scale, as in DECIMAL(18,3)");
     }
-    return new QuestDbType(decimalFor(precision), precision, scale);
+    return ofDecimal(precision, scale);
   }
 
-  /** The narrowest wire decimal type for a precision. */
-  static QwpType decimalFor(int precision) {
-    return precision <= 18
-        ? QwpType.DECIMAL64
-        : precision <= 38 ? QwpType.DECIMAL128 : QwpType.DECIMAL256;
+  /** A decimal with the narrowest wire type for its precision. */
+  static QuestDbType ofDecimal(int precision, int scale) {
+    QwpType wide = precision <= 38 ? QwpType.DECIMAL128 : QwpType.DECIMAL256;
+    return new QuestDbType(precision <= 18 ? QwpType.DECIMAL64 : wide, precision, scale);
   }
 
   /** The maximum precision of a wire decimal type; 0 for other types. */

@@ -74,15 +74,12 @@ public final class SchemaCheck {
    * @throws SfException if the options are invalid
    */
   public static List<Fit> columns(SfOptions options, StructType schema, TableFacts live) {
-    return new SchemaCheck(options, schema, live).columns();
-  }
-
-  private List<Fit> columns() {
-    int table = ordinalOf(SfOption.TABLE_COLUMN);
-    int timestamp = ordinalOf(SfOption.TIMESTAMP);
-    return IntStream.range(0, fields.length)
+    SchemaCheck check = new SchemaCheck(options, schema, live);
+    int table = check.ordinalOf(SfOption.TABLE_COLUMN);
+    int timestamp = check.ordinalOf(SfOption.TIMESTAMP);
+    return IntStream.range(0, check.fields.length)
         .filter(i -> i != table)
-        .mapToObj(i -> column(i, i == timestamp))
+        .mapToObj(i -> check.column(i, i == timestamp))
         .toList();
   }
 

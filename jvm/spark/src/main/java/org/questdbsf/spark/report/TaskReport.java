@@ -38,6 +38,13 @@ public record TaskReport(
   public record Output(List<Part> parts, long rows, long bytes, long rowsDropped)
       implements Serializable {
     public static final Output NONE = new Output(List.of(), 0, 0, 0);
+
+    /** Adds this output to the counters, by ordinal of {@link SfMetric}. */
+    public void addTo(long[] counters) {
+      counters[SfMetric.ROWS_WRITTEN.ordinal()] += rows;
+      counters[SfMetric.BYTES_WRITTEN.ordinal()] += bytes;
+      counters[SfMetric.ROWS_DROPPED.ordinal()] += rowsDropped;
+    }
   }
 
   /**
