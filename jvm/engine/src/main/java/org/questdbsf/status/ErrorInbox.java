@@ -1,6 +1,7 @@
 package org.questdbsf.status;
 
 import java.util.ArrayDeque;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -85,12 +86,29 @@ public final class ErrorInbox {
         counters.errorNotificationsDropped.increment();
       }
       waiting.addLast(error);
-      if (dispatching) {
+    }
+    startDispatcher();
+  }
+
+  /** If no thread is available, errors stay queued until the next offer or {@link #close}. */
+  private void startDispatcher() {
+    SenderError newest;
+    synchronized (waiting) {
+      newest = waiting.peekLast();
+      if (dispatching || newest == null) {
         return;
       }
       dispatching = true;
     }
-    DISPATCHERS.in(context).execute(this::dispatch);
+    try {
+      DISPATCHERS.in(context).execute(this::dispatch);
+    } catch (RejectedExecutionException | OutOfMemoryError e) {
+      synchronized (waiting) {
+        dispatching = false;
+        waiting.notifyAll();
+      }
+      LOG.error("sender '{}': no thread for the error handler; {}", sender, newest.describe(), e);
+    }
   }
 
   private void dispatch() {
@@ -143,6 +161,7 @@ public final class ErrorInbox {
    * restores the interrupt flag and returns.
    */
   public void close() {
+    startDispatcher();
     long end = context.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);
     synchronized (waiting) {
       while (dispatching && dispatcher != Thread.currentThread()) {
