@@ -187,8 +187,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
       targetFile = new SlotTargetFile(slot, target());
       sink = sink != null ? sink : new LocalDeadLetters(slot.directory().getParent());
     }
-    SenderCounters counters = new SenderCounters();
-    counters.bytesSettled.add(-plan.bytes());
+    SenderCounters counters = SenderStatus.newCounters(plan.bytes());
     SenderStatus status = new SenderStatus(name, context.clock());
     FrameSizeLimit sizeLimit =
         new FrameSizeLimit(

@@ -24,7 +24,7 @@ public final class SenderCounters {
   public final LongAdder rowsWritten = new LongAdder();
   public final LongAdder framesWritten = new LongAdder();
   public final LongAdder bytesWritten = new LongAdder();
-  // Starts at minus the size of the recovered frames, which bytesWritten does not count.
+  // Includes recovered frames, which bytesWritten does not count.
   public final LongAdder bytesSettled = new LongAdder();
   public final LongAdder serverErrors = new LongAdder();
   final LongAdder errorNotificationsDropped = new LongAdder();
@@ -32,7 +32,15 @@ public final class SenderCounters {
 
   private final ConcurrentHistogram ackLatency = new ConcurrentHistogram(LONGEST_LATENCY_MILLIS, 2);
 
-  public SenderCounters() {}
+  private final long bytesRecovered;
+
+  public SenderCounters() {
+    this(0);
+  }
+
+  SenderCounters(long bytesRecovered) {
+    this.bytesRecovered = bytesRecovered;
+  }
 
   void recordAckLatency(long millis) {
     ackLatency.recordValue(Math.max(0, Math.min(millis, LONGEST_LATENCY_MILLIS)));
@@ -107,7 +115,7 @@ public final class SenderCounters {
   /** Bytes of frames that are neither acknowledged nor dropped, including recovered ones. */
   public long unackedBytes() {
     long settled = bytesSettled.sum(); // read first, so it cannot run ahead of bytesWritten
-    return Math.max(0, bytesWritten.sum() - settled);
+    return Math.max(0, bytesRecovered + bytesWritten.sum() - settled);
   }
 
   /** Error frames received, of any category. */

@@ -33,6 +33,13 @@ public final class SenderStatus {
     this.state = new SenderState(Kind.OK, clock.now(), null, null, 0);
   }
 
+  /**
+   * Creates counters for a ring with recovered frames. It is here to stay out of the public API.
+   */
+  public static SenderCounters newCounters(long bytesRecovered) {
+    return new SenderCounters(bytesRecovered);
+  }
+
   /** Records a connection attempt during an outage that began at {@code since}. */
   public void reconnecting(Instant since, String cause, String host, int attempts) {
     // The very first attempt is not an outage, however slow it is. Nor is the first attempt after a
