@@ -198,7 +198,7 @@ FAULTS = (
         f"{ENGINE}/deliver/FrameTransmitter.java",
         "        case REPLACED -> {\n",
         "        case REPLACED -> {\n          if (!stopSignal.stopping()) {\n            onUnchanged.run();\n"
-        "            return null;\n          }\n",
+        "            return;\n          }\n",
         (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
     ),
 )

@@ -91,12 +91,8 @@ final class AckTracker {
     return durableAcks.waiting() > 0;
   }
 
-  /**
-   * Handles an OK.
-   *
-   * @return the reason to disconnect if the OK fails the audit, otherwise null
-   */
-  Disconnect onOk(ServerReply.Ok ok) throws TerminalFailure {
+  /** Handles an OK. Disconnects if it fails the audit. */
+  void onOk(ServerReply.Ok ok) throws Disconnect, TerminalFailure {
     long now = clock.nanoTime();
     List<TableTxn> tables = audit.known(ok.tables());
     activity.accepted(tables, now);
@@ -106,9 +102,7 @@ final class AckTracker {
       verdict = reassess(ok);
     }
     switch (verdict) {
-      case UNPROVEN -> {
-        return reject(ours);
-      }
+      case UNPROVEN -> throw reject(ours);
       case UNDECIDED -> {
         if (context.admission().identifiesTables(admitted.endpoint())) {
           hold(ours, now);
@@ -125,7 +119,6 @@ final class AckTracker {
         }
       }
     }
-    return null;
   }
 
   private void hold(ServerReply.Ok ok, long now) {
@@ -178,19 +171,18 @@ final class AckTracker {
   /**
    * Records that a lookup was inconclusive because the server's SQL is busy.
    *
-   * @return the reason to disconnect if OKs have waited too long, otherwise null
+   * @throws Disconnect if OKs have waited too long
    */
-  Disconnect lookupInconclusive(long now) {
+  void lookupInconclusive(long now) throws Disconnect {
     lookupAt = now + LOOKUP_NANOS;
     lookupFailed = true;
     long timeout = context.config().ackTimeoutMillis();
     if (!undecided.isEmpty() && now - undecidedSince >= TimeUnit.MILLISECONDS.toNanos(timeout)) {
-      return Disconnect.transport(
+      throw Disconnect.transport(
           ("could not verify through SQL that acknowledged rows reached the right tables within %s"
                   + " ms (ack_timeout_millis)")
               .formatted(timeout));
     }
-    return null;
   }
 
   void onDurableAck(ServerReply.DurableAck ack) {

@@ -1,6 +1,7 @@
 package org.questdbsf.deliver;
 
-import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -9,41 +10,33 @@ import java.util.concurrent.TimeUnit;
  * long time. Loop's thread only; times are nanoseconds.
  */
 final class BatchLimitTracker {
-  private static final long NEVER = Long.MIN_VALUE;
-
-  private final long[] tooSmallSince;
+  private final Map<Integer, Long> tooSmallSince = new HashMap<>();
+  private final int hosts;
   private final long windowNanos;
 
   BatchLimitTracker(int hosts, long windowMillis) {
-    this.tooSmallSince = new long[hosts];
+    this.hosts = hosts;
     this.windowNanos = TimeUnit.MILLISECONDS.toNanos(windowMillis);
-    Arrays.fill(tooSmallSince, NEVER);
   }
 
   /** Records that the head frame exceeds a host's cap. */
   void tooSmall(int host, long now) {
-    if (tooSmallSince[host] == NEVER) {
-      tooSmallSince[host] = now;
-    }
+    tooSmallSince.putIfAbsent(host, now);
   }
 
   /** Clears a host's record because its cap is no longer known to be too small. */
   void forget(int host) {
-    tooSmallSince[host] = NEVER;
+    tooSmallSince.remove(host);
   }
 
   /** Resets the tracker because the head frame has changed. */
   void forgetAll() {
-    Arrays.fill(tooSmallSince, NEVER);
+    tooSmallSince.clear();
   }
 
   /** Whether every host's cap has been too small for the whole window. */
   boolean allTooSmall(long now) {
-    for (long since : tooSmallSince) {
-      if (since == NEVER || now - since < windowNanos) {
-        return false;
-      }
-    }
-    return true;
+    return tooSmallSince.size() == hosts
+        && tooSmallSince.values().stream().allMatch(since -> now - since >= windowNanos);
   }
 }

@@ -3,8 +3,10 @@ package org.questdbsf.deliver;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.questdbsf.config.ConfigPreset;
@@ -74,7 +76,7 @@ final class Connector {
     this.settings = context.config().connectSettings();
     this.hosts = new HostTracker(settings.endpoints());
     long initial = context.config().reconnectInitialBackoffMillis();
-    long max = Math.max(initial, context.config().reconnectMaxBackoffMillis());
+    long max = context.config().reconnectMaxBackoffMillis();
     this.backoff = new Backoff(initial, max, new SplittableRandom());
   }
 
@@ -86,8 +88,8 @@ final class Connector {
 
   /** Records a disconnect and pauses if required. Call it before the next {@link #connect}. */
   void lost(Disconnect disconnect) throws InterruptedException {
-    cause = disconnect.cause();
-    switch (disconnect.kind()) {
+    cause = disconnect.getMessage();
+    switch (disconnect.kind) {
       case TRANSPORT -> hosts.recordMidStreamFailure(host);
       case HOST_REFUSES -> hosts.recordRoleReject(host, Kind.ROLE_TOPOLOGY);
       case CAP -> {
@@ -96,11 +98,11 @@ final class Connector {
       }
       case FRAME, DICTIONARY -> {}
     }
-    planned = disconnect.kind() == Disconnect.Kind.DICTIONARY;
+    planned = disconnect.kind == Disconnect.Kind.DICTIONARY;
     attempts = 0;
     hosts.beginRound(false);
     log("sender '{}': disconnected from {}: {}", context.name(), lastHost, cause);
-    stopSignal.pause(MILLISECONDS.toNanos(disconnect.pauseMillis()));
+    stopSignal.pause(MILLISECONDS.toNanos(disconnect.pauseMillis));
   }
 
   /**
@@ -259,11 +261,11 @@ final class Connector {
 
   private void endRound(ConnectRound round) throws InterruptedException, TerminalFailure {
     long now = clock.nanoTime();
-    if (round.onlyAuth() && ++authRounds >= SINK_AUTH_ROUNDS) {
+    authRounds = round.only(Kind.AUTH) ? authRounds + 1 : 0;
+    if (authRounds >= SINK_AUTH_ROUNDS) {
       throw authFailed(round.describe(), null);
     }
-    authRounds = round.onlyAuth() ? authRounds : 0;
-    if (round.onlyDurableNotGranted()) {
+    if (round.only(Kind.DURABLE_NOT_GRANTED)) {
       throw failed(
           ErrorCode.DURABLE_ACK_UNAVAILABLE,
           "no server grants durable acknowledgements (" + round.describe() + ")");
@@ -283,7 +285,8 @@ final class Connector {
           "no server accepted a connection (%s); to retry, set initial_connect_retry=on or async"
               .formatted(round.describe()));
     }
-    long sleep = round.onlyRoles() ? backoff.roleRejectSleepMillis() : backoff.nextSleepMillis();
+    boolean onlyRoles = round.only(Kind.ROLE_TOPOLOGY, Kind.ROLE_TRANSIENT); // includes small caps
+    long sleep = onlyRoles ? backoff.roleRejectSleepMillis() : backoff.nextSleepMillis();
     stopSignal.pause(Math.min(MILLISECONDS.toNanos(sleep), remainingBudget(now, round)));
     hosts.beginRound(true);
   }
@@ -317,33 +320,16 @@ final class Connector {
   /** The failures in one round of connection attempts. */
   private static final class ConnectRound {
     private final Map<Endpoint, String> failures = new LinkedHashMap<>();
-    private int auth;
-    private int durableNotGranted;
-    private int roles;
+    private final Set<Kind> kinds = EnumSet.noneOf(Kind.class);
 
     void failed(Endpoint endpoint, Kind kind, String message) {
       failures.put(endpoint, message);
-      switch (kind) {
-        case AUTH -> auth++;
-        case DURABLE_NOT_GRANTED -> durableNotGranted++;
-        case ROLE_TOPOLOGY, ROLE_TRANSIENT -> roles++;
-        case TRANSPORT, MISCONFIGURED, VERSION -> {}
-      }
+      kinds.add(kind);
     }
 
-    /** Whether every host refused the credentials. */
-    boolean onlyAuth() {
-      return auth == failures.size();
-    }
-
-    /** Whether every host refused durable acknowledgements. */
-    boolean onlyDurableNotGranted() {
-      return durableNotGranted == failures.size();
-    }
-
-    /** Whether every host refused writes or had too small a cap. */
-    boolean onlyRoles() {
-      return roles == failures.size();
+    /** Whether every host failed in one of these ways. */
+    boolean only(Kind... expected) {
+      return Set.of(expected).containsAll(kinds);
     }
 
     /** Lists each host's failure. */

@@ -1,13 +1,9 @@
 package org.questdbsf.deliver;
 
-/**
- * The reason for a disconnect.
- *
- * @param kind determines how the host is ranked
- * @param cause a description for display
- * @param pauseMillis the delay before the next connection, in addition to pacing
- */
-record Disconnect(Kind kind, String cause, long pauseMillis) {
+/** Ends the current connection; the loop then makes another. The message is for display. */
+final class Disconnect extends Exception {
+  private static final long serialVersionUID = 1L;
+
   /** The kind of disconnect, which determines how the host is ranked. */
   enum Kind {
     /** The host or the network failed; try other hosts first. */
@@ -20,6 +16,15 @@ record Disconnect(Kind kind, String cause, long pauseMillis) {
     HOST_REFUSES,
     /** The head frame exceeds the host's cap. */
     CAP
+  }
+
+  final Kind kind;
+  final long pauseMillis; // before the next connection, in addition to pacing
+
+  Disconnect(Kind kind, String message, long pauseMillis) {
+    super(message, null, false, false); // no stack trace
+    this.kind = kind;
+    this.pauseMillis = pauseMillis;
   }
 
   static Disconnect of(Kind kind, String cause) {

@@ -1,5 +1,6 @@
 package org.questdbsf.deliver;
 
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntConsumer;
@@ -45,13 +46,10 @@ public final class FrameSizeLimit {
       return;
     }
     advertised.put(host, cap);
-    int min = remembered == 0 || advertised.size() >= hosts ? Integer.MAX_VALUE : remembered;
-    int max = 0;
-    for (int other : advertised.values()) {
-      min = Math.min(min, other);
-      max = Math.max(max, other);
-    }
-    largest = advertised.size() >= hosts ? max : 0;
+    boolean allKnown = advertised.size() >= hosts;
+    int assumed = allKnown || remembered == 0 ? Integer.MAX_VALUE : remembered;
+    int min = Math.min(assumed, Collections.min(advertised.values()));
+    largest = allKnown ? Collections.max(advertised.values()) : 0;
     if (min != smallest) {
       smallest = min;
       onChange.accept(min);

@@ -90,12 +90,12 @@ final class FrameTransmitter {
   }
 
   /**
-   * Sends frames until the connection must end.
+   * Sends frames until the loop is stopping, then closes the connection.
    *
-   * @return the reason to disconnect, or null if the loop is stopping and the connection is closed
+   * @throws Disconnect if the connection must be replaced
    * @throws TerminalFailure if the loop cannot continue; the caller closes the connection
    */
-  Disconnect serve(AdmittedConnection next) throws TerminalFailure, InterruptedException {
+  void serve(AdmittedConnection next) throws Disconnect, TerminalFailure, InterruptedException {
     admitted = next;
     admissionVersion = next.admissionVersion();
     inFlight.begin(ring.ackedFsn() + 1);
@@ -107,52 +107,35 @@ final class FrameTransmitter {
     long pingMillis = context.config().durableAckKeepaliveIntervalMillis();
     keepalive =
         new KeepaliveMonitor(context.config().ackTimeoutMillis(), pingMillis, clock.nanoTime());
-    while (true) {
-      Disconnect disconnect = readEvents();
-      if (disconnect != null) {
-        return disconnect;
-      }
-      if (stopSignal.stopping()) {
-        finish();
-        return null;
-      }
-      disconnect = sendFrames();
-      if (disconnect == null) {
-        disconnect = awaitWork();
-      }
-      if (disconnect != null) {
-        return disconnect;
-      }
+    readEvents();
+    while (!stopSignal.stopping()) {
+      sendFrames();
+      awaitWork();
+      readEvents();
     }
+    finish();
   }
 
-  private Disconnect readEvents() throws TerminalFailure, InterruptedException {
+  private void readEvents() throws Disconnect, TerminalFailure, InterruptedException {
     for (int read = 0; read < EVENTS_PER_PASS; read++) {
       Mailbox.Event event = mailbox.poll();
       if (event == null) {
-        return null;
+        return;
       }
       if (event.connection() != admitted.number()) {
         continue;
       }
       if (acks.awaitsLookup() && endsConnection(event)) {
         // Resolve the undecided OKs first, to avoid resending their frames.
-        Disconnect disconnect = checkTables(clock.nanoTime());
-        if (disconnect != null) {
-          return disconnect;
-        }
+        checkTables(clock.nanoTime());
       }
       if (event instanceof Mailbox.Closed closed) {
-        return refusals.closed(closed.info(), admitted.host());
+        throw refusals.closed(closed.info(), admitted.host());
       }
       Mailbox.Reply reply = (Mailbox.Reply) event;
       admitted.connection().replyProcessed(reply.bytes());
-      Disconnect disconnect = read(reply.reply());
-      if (disconnect != null) {
-        return disconnect;
-      }
+      read(reply.reply());
     }
-    return null;
   }
 
   private static boolean endsConnection(Mailbox.Event event) {
@@ -160,16 +143,14 @@ final class FrameTransmitter {
         || event instanceof Mailbox.Reply reply && reply.reply() instanceof ServerReply.Nack;
   }
 
-  private Disconnect read(ServerReply reply) throws TerminalFailure {
+  private void read(ServerReply reply) throws Disconnect, TerminalFailure {
     if (reply instanceof ServerReply.Nack nack) {
-      return refusals.onNack(nack, admitted.host(), acks::drop);
-    }
-    if (reply instanceof ServerReply.DurableAck durable) {
+      throw refusals.onNack(nack, admitted.host(), acks::drop);
+    } else if (reply instanceof ServerReply.DurableAck durable) {
       acks.onDurableAck(durable);
     } else if (reply instanceof ServerReply.Ok ok) {
-      return acks.onOk(ok);
+      acks.onOk(ok);
     }
-    return null;
   }
 
   private void progressed() {
@@ -212,41 +193,30 @@ final class FrameTransmitter {
     return alone && fsn > ring.ackedFsn() + 1;
   }
 
-  private Disconnect sendFrames() throws TerminalFailure, InterruptedException {
+  private void sendFrames() throws Disconnect, TerminalFailure, InterruptedException {
     skipRetired();
     for (int sent = 0; sent < FRAMES_PER_PASS && hasWork(); sent++) {
       if (stopSignal.stopping()) {
-        return null;
+        return;
       }
       // Read this after seeing the frame: its requirements are registered before it is published.
       long version = context.admission().version();
       if (version != admissionVersion) {
-        Disconnect disconnect =
-            runCheck(() -> context.admission().admitMore(admitted.endpoint()), () -> {});
-        if (disconnect != null) {
-          return disconnect;
-        }
+        runCheck(() -> context.admission().admitMore(admitted.endpoint()), () -> {});
         admissionVersion = version;
       }
-      Disconnect disconnect = checkTablesIfDue();
-      if (disconnect != null) {
-        return disconnect;
-      }
+      checkTablesIfDue();
       long fsn = inFlight.nextFsn();
       if (symbols.begins(fsn)) {
         if (!inFlight.fresh()) {
-          return Disconnect.of(
+          throw Disconnect.of(
               Disconnect.Kind.DICTIONARY, "the next frames need a new symbol dictionary");
         }
         symbols.enter(fsn);
       }
-      disconnect = send(fsn, ring.frameLength(fsn));
-      if (disconnect != null) {
-        return disconnect;
-      }
+      send(fsn, ring.frameLength(fsn));
       skipRetired();
     }
-    return null;
   }
 
   /**
@@ -261,54 +231,50 @@ final class FrameTransmitter {
     }
   }
 
-  private Disconnect checkTablesIfDue() throws TerminalFailure, InterruptedException {
+  private void checkTablesIfDue() throws Disconnect, TerminalFailure, InterruptedException {
     long now = clock.nanoTime();
-    if (acks.isLookupDue(now)) {
-      return checkTables(now); // the OKs are valid only if the tables are still the same
-    }
     boolean idle = inFlight.okFsn() + 1 >= inFlight.nextFsn();
-    return context.admission().isDue(idle, now)
-        ? checkTables(now - context.admission().maxLookupAge(idle))
-        : null;
+    if (acks.isLookupDue(now)) {
+      checkTables(now); // the OKs are valid only if the tables are still the same
+    } else if (context.admission().isDue(idle, now)) {
+      checkTables(now - context.admission().maxLookupAge(idle));
+    }
   }
 
-  private Disconnect checkTables(long since) throws TerminalFailure, InterruptedException {
-    return runCheck(
+  private void checkTables(long since) throws Disconnect, TerminalFailure, InterruptedException {
+    runCheck(
         () -> context.admission().admitAgain(admitted.endpoint(), since),
         () -> acks.tablesUnchanged(since));
   }
 
-  private Disconnect runCheck(
+  private void runCheck(
       StopSignal.Interruptible<AdmissionCheck.LookupResult, AdmissionDenied> check,
       Runnable onUnchanged)
-      throws TerminalFailure, InterruptedException {
+      throws Disconnect, TerminalFailure, InterruptedException {
     try {
       switch (stopSignal.interruptibly(check)) {
         case REPLACED -> {
-          return Disconnect.of(
+          throw Disconnect.of(
               Disconnect.Kind.FRAME,
               "a table was dropped, renamed or recreated; the server loses rows sent on a"
                   + " connection that wrote to the old table");
         }
-        case UNKNOWN -> {
-          return acks.lookupInconclusive(clock.nanoTime());
-        }
+        case UNKNOWN -> acks.lookupInconclusive(clock.nanoTime());
         case SAME -> onUnchanged.run();
       }
-      return null;
     } catch (AdmissionDenied denied) {
       if (denied.terminal()) {
         throw context.admissionDenied(denied, admitted.host());
       }
-      return Disconnect.transport(denied.getMessage());
+      throw Disconnect.transport(denied.getMessage());
     }
   }
 
-  private Disconnect send(long fsn, int length) {
+  private void send(long fsn, int length) throws Disconnect {
     QwpConnection connection = admitted.connection();
     if (admitted.tooLarge(length)) {
       String cause = Connector.tooLarge(length, connection.maxBatchBytes());
-      return Disconnect.of(Disconnect.Kind.CAP, cause);
+      throw Disconnect.of(Disconnect.Kind.CAP, cause);
     }
     ByteBuf message = connection.allocate(length);
     boolean sent = false;
@@ -321,13 +287,11 @@ final class FrameTransmitter {
           && !context.admission().identifiesTables(connection.endpoint())) {
         waitFor = inFlight.lastSequence();
         waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
-        return null;
+        return;
       }
       if (catchUp != null && inFlight.fresh()) {
         int known = FramePeek.at(message.array(), offset, length).deltaStart();
-        if (!sendDictionary(symbols.shipping(), known)) {
-          return Disconnect.of(Disconnect.Kind.CAP, "a symbol exceeds the server's cap");
-        }
+        sendDictionary(symbols.shipping(), known);
       }
       message.writerIndex(message.writerIndex() + length);
       audit.sent(clock.nanoTime());
@@ -350,21 +314,20 @@ final class FrameTransmitter {
     if (audit.isInGroup()) {
       keepalive.progressed(now); // the server acknowledges a group only at its end
     }
-    return null;
   }
 
   /**
    * Sends a new connection the symbols below {@code end}, which earlier frames defined
    * (docs/protocol.md, "Columns"): as many messages as the server's cap requires, in order.
    *
-   * @return false, with nothing sent, if a single symbol exceeds the server's cap
+   * @throws Disconnect with nothing sent, if a single symbol exceeds the server's cap
    */
-  private boolean sendDictionary(SymbolDictionary dictionary, int end) {
+  private void sendDictionary(SymbolDictionary dictionary, int end) throws Disconnect {
     int cap = admitted.connection().maxBatchBytes();
     long capacity = (cap == 0 ? DEFAULT_DICTIONARY_CAP : cap) - DICTIONARY_HEADROOM;
     for (int id = 0; cap > 0 && id < end; id++) {
       if (dictionary.encodedBytes(id, id + 1) > capacity) {
-        return false;
+        throw Disconnect.of(Disconnect.Kind.CAP, "a symbol exceeds the server's cap");
       }
     }
     int from = 0;
@@ -383,10 +346,9 @@ final class FrameTransmitter {
       audit.sentDictionary(clock.nanoTime());
       from = to;
     }
-    return true;
   }
 
-  private Disconnect awaitWork() throws TerminalFailure, InterruptedException {
+  private void awaitWork() throws Disconnect, TerminalFailure, InterruptedException {
     long now = clock.nanoTime();
     noProgress.check(now);
     QwpConnection connection = admitted.connection();
@@ -394,17 +356,13 @@ final class FrameTransmitter {
     keepalive.unacknowledged(inFlight.sent(settled + 1), now); // durable confirmations take longer
     boolean pending = acks.confirmationsPending();
     if (pending || acks.isLookupDue(now)) {
-      Disconnect disconnect = checkTablesIfDue();
-      if (disconnect != null) {
-        return disconnect;
-      }
+      checkTablesIfDue();
     }
     KeepaliveMonitor.Verdict verdict = keepalive.check(now, pending);
     long waited = keepalive.waited(now);
     switch (verdict) {
-      case DEAD -> {
-        return refusals.unacknowledged(admitted.host(), keepalive.lacksConfirmations(now));
-      }
+      case DEAD ->
+          throw refusals.unacknowledged(admitted.host(), keepalive.lacksConfirmations(now));
       case PING -> {
         connection.ping();
         keepalive.pinged(now);
@@ -420,7 +378,6 @@ final class FrameTransmitter {
       nanos = Math.max(1, Math.min(nanos, waitUntil - now));
     }
     mailbox.await(nanos, this::hasWork);
-    return null;
   }
 
   /** Closes the connection and processes the remaining replies. */
@@ -428,8 +385,11 @@ final class FrameTransmitter {
     boolean graceful = stopSignal.how() == StopSignal.Stop.CLOSE;
     admitted.connection().close(graceful ? CLOSE_MILLIS : DISCARD_MILLIS);
     for (Mailbox.Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
-      if (event.connection() == admitted.number() && event instanceof Mailbox.Reply reply) {
-        if (graceful && read(reply.reply()) != null) {
+      boolean current = event.connection() == admitted.number();
+      if (graceful && current && event instanceof Mailbox.Reply reply) {
+        try {
+          read(reply.reply());
+        } catch (Disconnect refusal) {
           return; // ignore all replies after a refusal
         }
       }

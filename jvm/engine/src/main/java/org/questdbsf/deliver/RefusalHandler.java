@@ -14,7 +14,6 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.reject.Category;
-import org.questdbsf.reject.ErrorPolicy;
 import org.questdbsf.reject.PoisonDetector;
 import org.questdbsf.reject.Refusal;
 import org.questdbsf.reject.Refusal.Retryability;
@@ -44,7 +43,6 @@ final class RefusalHandler {
   private final SendLoopContext context;
   private final InFlight inFlight;
   private final StopAndWait stopAndWait;
-  private final ErrorPolicy errorPolicy;
   private final PoisonDetector poison;
   private final TableActivity activity;
   private final UnansweredDisconnects unanswered = new UnansweredDisconnects();
@@ -56,7 +54,6 @@ final class RefusalHandler {
     this.inFlight = inFlight;
     this.stopAndWait = stopAndWait;
     this.activity = activity;
-    this.errorPolicy = context.errorPolicy();
     SenderConfig config = context.config();
     this.poison =
         new PoisonDetector(
@@ -91,7 +88,7 @@ final class RefusalHandler {
     ReplayPlan.Unit unit = context.plan().unitOf(fsn);
     Category category = Category.ofStatus(nack.status());
     Refusal refusal = Refusal.of(category, nack.rawMessage());
-    Policy policy = errorPolicy.of(category, refusal.retryability());
+    Policy policy = context.errorPolicy().of(category, refusal.retryability());
     if (ofDictionary && policy == Policy.DROP) {
       // Dropping the frame would not help: the next one needs the same symbols.
       policy = Policy.RETRY;
@@ -195,7 +192,8 @@ final class RefusalHandler {
     // Only sending the in-flight frames one by one can identify the culprit.
     stopAndWait.upTo(inFlight.nextFsn() - 1);
     Disconnect disconnect = refused(headError(head, text, host), Retryability.UNCLEAR);
-    return new Disconnect(Disconnect.Kind.TRANSPORT, disconnect.cause(), disconnect.pauseMillis());
+    return new Disconnect(
+        Disconnect.Kind.TRANSPORT, disconnect.getMessage(), disconnect.pauseMillis);
   }
 
   /** Handles an acknowledgement timeout. Other server traffic does not prevent one. */

@@ -86,20 +86,24 @@ public final class SendLoop {
 
   private void runConnection() throws TerminalFailure {
     try {
-      AdmittedConnection admitted = connector.connect();
-      Disconnect disconnect = null;
       try {
-        disconnect = transmitter.serve(admitted);
-      } finally {
-        // Stop reading from the connection. It is already closed if the loop is stopping.
-        admitted.connection().abort();
-      }
-      if (disconnect != null) {
+        serve(connector.connect());
+      } catch (Disconnect disconnect) {
         connector.lost(disconnect);
       }
     } catch (InterruptedException e) {
       LOG.debug(
           "sender '{}': interrupted{}", context.name(), stopSignal.stopping() ? " to stop" : "");
+    }
+  }
+
+  private void serve(AdmittedConnection admitted)
+      throws Disconnect, TerminalFailure, InterruptedException {
+    try {
+      transmitter.serve(admitted);
+    } finally {
+      // Stop reading from the connection. It is already closed if the loop is stopping.
+      admitted.connection().abort();
     }
   }
 
