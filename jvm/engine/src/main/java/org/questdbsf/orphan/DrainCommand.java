@@ -141,8 +141,7 @@ public final class DrainCommand {
           "no server is configured; set %s to a connect string, for example ws::addr=host:9000;"
               .formatted(SenderConfig.ENVIRONMENT_VARIABLE));
     }
-    Map<ConnectKey, String> keys = new EnumMap<>(ConnectKey.class);
-    keys.putAll(ConnectString.parse(connectString));
+    Map<ConnectKey, String> keys = new EnumMap<>(ConnectString.parse(connectString));
     keys.put(ConnectKey.SF_DIR, slot.getParent().toString());
     keys.remove(ConnectKey.SENDER_ID);
     keys.put(ConnectKey.DRAIN_ORPHANS, "off");
@@ -196,17 +195,11 @@ public final class DrainCommand {
     return ("{\"slot\": %s, \"drained\": %s, \"acked_fsn\": %s, \"published_fsn\": %s,"
             + " \"code\": %s, \"error\": %s}")
         .formatted(
-            quoted(slot.toString()),
+            JsonString.quote(slot.toString()),
             error == null,
             acked,
             published,
-            error == null ? "null" : quoted(error.code().name()),
-            error == null ? "null" : quoted(error.getMessage()));
-  }
-
-  private static String quoted(String text) {
-    StringBuilder out = new StringBuilder();
-    JsonString.quote(out, text);
-    return out.toString();
+            error == null ? "null" : JsonString.quote(error.code().name()),
+            error == null ? "null" : JsonString.quote(error.getMessage()));
   }
 }

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class DrainerPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrainerPool.class);
   private static final long POLL_MILLIS = 100;
+  private static final long NO_THREAD_MILLIS = 1000;
   private static final long CLOSE_MILLIS = 60_000;
   private static final Set<ErrorCode> PERMANENT =
       Set.of(ErrorCode.SLOT_REFUSED, ErrorCode.SERVER_REJECTED, ErrorCode.POISON_FRAME);
@@ -78,8 +79,8 @@ public final class DrainerPool implements AutoCloseable {
   private final EngineContext context;
   private final Clock clock;
   private final Executor workers;
-  private final Scheduler scheduler;
-  private final SlotReleaser ending;
+  private final DrainerThreads threads;
+  private final ScheduledFuture<?> keepAlive;
   private final long scanMillis;
   private final List<Drainer> active = new CopyOnWriteArrayList<>();
   private final DrainerRetries retries;
@@ -93,6 +94,8 @@ public final class DrainerPool implements AutoCloseable {
   // Guarded by this. The lock is never held during disk or network I/O.
   private final Set<String> starting = new HashSet<>();
   private final Set<Thread> opening = new HashSet<>();
+  private final Set<String> ending = new HashSet<>();
+  private ScheduledFuture<?> nextTurn;
   private long nextScan;
   private boolean closed;
 
@@ -116,8 +119,8 @@ public final class DrainerPool implements AutoCloseable {
     this.workers = builder.workers;
     this.scanMillis = builder.scanMillis;
     this.retries = new DrainerRetries(scanMillis, clock);
-    this.ending = new SlotReleaser(workers, clock);
-    this.scheduler = new Scheduler();
+    this.threads = DrainerThreads.of(context);
+    this.keepAlive = threads.keepTimer();
   }
 
   /**
@@ -160,9 +163,20 @@ public final class DrainerPool implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  /** Starts scanning immediately. */
-  void begin() {
-    scheduler.next(0);
+  /** Schedules the next turn. Turns run sequentially, each on a thread that may block. */
+  synchronized void scheduleTurn(long millis) {
+    if (!closed) {
+      nextTurn = threads.schedule(this::beginTurn, millis);
+    }
+  }
+
+  private void beginTurn() {
+    try {
+      workers.execute(this::turn);
+    } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available
+      logFailure(e);
+      scheduleTurn(NO_THREAD_MILLIS);
+    }
   }
 
   private void turn() {
@@ -174,7 +188,7 @@ public final class DrainerPool implements AutoCloseable {
     } catch (RuntimeException | Error e) { // rethrowing would stop adoption permanently
       logFailure(e);
     }
-    scheduler.next(untilNextTurn());
+    scheduleTurn(untilNextTurn());
   }
 
   private void logFailure(Throwable e) {
@@ -213,6 +227,7 @@ public final class DrainerPool implements AutoCloseable {
     }
   }
 
+  /** Releases a slot on its own thread, because the server or the disk may be slow. */
   private void end(Drainer drainer, Runnable how) {
     synchronized (this) {
       if (starting.contains(drainer.name()) && !closed || !active.remove(drainer)) {
@@ -220,7 +235,11 @@ public final class DrainerPool implements AutoCloseable {
       }
       ending.add(drainer.name());
     }
-    ending.run(() -> endNow(drainer, how));
+    try {
+      workers.execute(() -> endNow(drainer, how));
+    } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available
+      endNow(drainer, how);
+    }
   }
 
   private void endNow(Drainer drainer, Runnable how) {
@@ -231,6 +250,7 @@ public final class DrainerPool implements AutoCloseable {
     } finally {
       synchronized (this) {
         ending.remove(drainer.name());
+        notifyAll();
         scanSoon();
       }
     }
@@ -399,52 +419,34 @@ public final class DrainerPool implements AutoCloseable {
   public void close() {
     synchronized (this) {
       closed = true;
-      scheduler.close();
+      keepAlive.cancel(false);
+      nextTurn.cancel(false);
       opening.forEach(Thread::interrupt);
     }
     for (Drainer drainer : active) {
       end(drainer, drainer::close);
     }
-    if (!ending.await(CLOSE_MILLIS)) {
+    if (!awaitReleased()) {
       LOG.warn("Timed out waiting to release orphaned slots in {}", config.sfDir().get());
     }
   }
 
-  /**
-   * Runs the pool's turns sequentially, each on a thread that may block. If no thread is available,
-   * the turn is retried shortly. Thread-safe.
-   */
-  private final class Scheduler {
-    private static final long NO_THREAD_MILLIS = 1000;
-
-    private final DrainerThreads threads = DrainerThreads.of(context);
-    private final ScheduledFuture<?> keepAlive = threads.keepTimer();
-    private ScheduledFuture<?> next;
-    private boolean closed;
-
-    /** Schedules a turn after a delay. */
-    synchronized void next(long millis) {
-      if (!closed) {
-        next = threads.schedule(this::begin, millis);
-      }
-    }
-
-    private void begin() {
+  /** Returns false on timeout. Keeps waiting if interrupted, and restores the interrupt flag. */
+  private synchronized boolean awaitReleased() {
+    long deadline = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);
+    boolean interrupted = false;
+    long left = CLOSE_MILLIS;
+    while (!ending.isEmpty() && left > 0) {
       try {
-        workers.execute(DrainerPool.this::turn);
-      } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available
-        logFailure(e);
-        next(NO_THREAD_MILLIS);
+        wait(left);
+      } catch (InterruptedException e) {
+        interrupted = true;
       }
+      left = TimeUnit.NANOSECONDS.toMillis(deadline - clock.nanoTime());
     }
-
-    /** Stops scheduling turns. */
-    synchronized void close() {
-      closed = true;
-      keepAlive.cancel(false);
-      if (next != null) {
-        next.cancel(false);
-      }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
     }
+    return ending.isEmpty();
   }
 }

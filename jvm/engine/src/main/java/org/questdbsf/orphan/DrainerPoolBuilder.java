@@ -89,7 +89,7 @@ public final class DrainerPoolBuilder {
       deadLetters = new LocalDeadLetters(config.sfDir().orElseThrow());
     }
     DrainerPool pool = new DrainerPool(this);
-    pool.begin();
+    pool.scheduleTurn(0);
     return pool;
   }
 }

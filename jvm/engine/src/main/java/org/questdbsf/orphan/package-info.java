@@ -1,8 +1,8 @@
 /**
  * Drains slots that have no owner. {@link org.questdbsf.orphan.DrainerPool} finds them ({@code
  * OrphanScanner}), drains each through a {@code Delivery} ({@code Drainer}), and schedules them
- * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerRetries}, {@code
- * SlotReleaser}); {@link org.questdbsf.orphan.DrainCommand} drains one slot manually.
+ * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerRetries}); {@link
+ * org.questdbsf.orphan.DrainCommand} drains one slot manually.
  *
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). It delivers frames that
  * are already in a ring. Must not depend on: rows.
