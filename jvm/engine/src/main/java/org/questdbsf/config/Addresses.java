@@ -1,9 +1,10 @@
 package org.questdbsf.config;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import org.questdbsf.error.ErrorCode;
+import java.util.Set;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 
@@ -16,15 +17,13 @@ public final class Addresses {
   /** Parses the entries into endpoints, preserving their order. */
   public static List<Endpoint> parse(List<String> entries) {
     List<Endpoint> endpoints = new ArrayList<>();
-    List<String> seen = new ArrayList<>();
+    Set<String> seen = new HashSet<>();
     for (String entry : entries) {
       Endpoint endpoint = endpoint(entry);
       String identity = endpoint.host().toLowerCase(Locale.ROOT) + " " + endpoint.port();
-      if (seen.contains(identity)) {
-        throw new SfException(
-            ErrorCode.CONFIG_CONFLICT, "addr lists " + endpoint + " twice; list each server once.");
+      if (!seen.add(identity)) {
+        throw ConfigRules.conflict("addr lists " + endpoint + " twice; list each server once.");
       }
-      seen.add(identity);
       endpoints.add(endpoint);
     }
     return List.copyOf(endpoints);
@@ -68,7 +67,6 @@ public final class Addresses {
   private static SfException invalid(String entry, String what) {
     // Hide a URL's credentials and any key that ';;' merged into the value.
     String shown = entry.replaceAll("^.*@", "…@").replaceAll("[;=].*$", "…");
-    return new SfException(
-        ErrorCode.CONFIG_INVALID_VALUE, "addr entry '" + shown + "' " + what + ".");
+    return ConfigRules.invalid("addr entry '" + shown + "' " + what + ".");
   }
 }

@@ -129,7 +129,7 @@ final class ConfigRules {
     return new SfException(ErrorCode.CONFIG_CONFLICT, message);
   }
 
-  private static SfException invalid(String message) {
+  static SfException invalid(String message) {
     return new SfException(ErrorCode.CONFIG_INVALID_VALUE, message);
   }
 }

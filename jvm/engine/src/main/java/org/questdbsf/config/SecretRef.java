@@ -28,8 +28,7 @@ public record SecretRef(String key, String text) implements Serializable {
     if (text.startsWith("${")) {
       boolean known = text.startsWith("${env:") || text.startsWith("${file:");
       if (!known || !text.endsWith("}") || argument(text).isBlank()) {
-        throw new SfException(
-            ErrorCode.CONFIG_INVALID_VALUE,
+        throw ConfigRules.invalid(
             key + " is not a valid secret reference; use ${env:NAME} or ${file:/path}.");
       }
     }

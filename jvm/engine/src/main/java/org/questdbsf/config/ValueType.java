@@ -7,7 +7,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
@@ -224,6 +223,6 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   private static SfException invalid(String name, String text, String what) {
     String shown = text.isEmpty() ? name : name + "=" + text;
-    return new SfException(ErrorCode.CONFIG_INVALID_VALUE, shown + " " + what + ".");
+    return ConfigRules.invalid(shown + " " + what + ".");
   }
 }

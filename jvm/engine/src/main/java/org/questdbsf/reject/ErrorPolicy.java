@@ -1,6 +1,5 @@
 package org.questdbsf.reject;
 
-import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import org.questdbsf.config.ConfigPreset;
@@ -12,9 +11,13 @@ import org.questdbsf.reject.Refusal.Retryability;
 /**
  * Selects the {@link Policy} for a refusal: the key of its category, else {@code on_server_error},
  * else the default for its {@link Retryability}. {@code RefusalHandler} in {@code deliver} applies
- * the policy. Immutable.
+ * the policy.
+ *
+ * @param config supplies the configured policies
+ * @param defaults the policies for unset keys
+ * @param hasDeadLetters whether a dead-letter sink exists; if not, nothing is dropped by default
  */
-public final class ErrorPolicy {
+public record ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean hasDeadLetters) {
   private static final Map<Category, ConnectKey> KEYS =
       Map.of(
           Category.SCHEMA_MISMATCH, ConnectKey.ON_SCHEMA_ERROR,
@@ -24,33 +27,15 @@ public final class ErrorPolicy {
           Category.INTERNAL_ERROR, ConnectKey.ON_INTERNAL_ERROR,
           Category.UNKNOWN, ConnectKey.ON_UNKNOWN_ERROR);
 
-  private final ConfigPreset defaults;
-  private final boolean hasDeadLetters;
-  private final Map<Category, Policy> configured = new EnumMap<>(Category.class);
-
-  /**
-   * @param config supplies the configured policies
-   * @param defaults the policies for unset keys
-   * @param hasDeadLetters whether a dead-letter sink exists; if not, nothing is dropped by default
-   */
-  public ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean hasDeadLetters) {
-    this.defaults = defaults;
-    this.hasDeadLetters = hasDeadLetters;
-    for (Category category : Category.values()) {
-      Optional.ofNullable(KEYS.get(category))
-          .flatMap(config::errorPolicy)
-          .or(() -> config.errorPolicy(ConnectKey.ON_SERVER_ERROR))
-          .ifPresent(policy -> configured.put(category, policy));
-    }
-  }
-
   /** The policy for a refusal of this category. */
   public Policy of(Category category, Retryability retryability) {
     if (retryability == Retryability.NEW_CONNECTION) {
       return Policy.RETRY;
     }
-    Policy explicit = configured.get(category);
-    return explicit != null ? explicit : byDefault(category, retryability);
+    return Optional.ofNullable(KEYS.get(category))
+        .flatMap(config::errorPolicy)
+        .or(() -> config.errorPolicy(ConnectKey.ON_SERVER_ERROR))
+        .orElseGet(() -> byDefault(category, retryability));
   }
 
   private Policy byDefault(Category category, Retryability retryability) {

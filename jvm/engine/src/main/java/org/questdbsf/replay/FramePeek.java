@@ -34,7 +34,6 @@ public final class FramePeek {
   private int bodyAt;
   private int nameAt;
   private int nameLength;
-  private String table;
   private int rows;
 
   /** Copies and inspects a published, unacknowledged frame. Loop thread only. */
@@ -53,13 +52,10 @@ public final class FramePeek {
   static FramePeek at(byte[] bytes, int offset, int length, Symbols symbols) {
     FramePeek peek = new FramePeek();
     peek.read(bytes, offset, length, symbols);
-    if (peek.hasOneTable()) {
-      peek.table = new String(bytes, peek.nameAt, peek.nameLength, StandardCharsets.UTF_8);
-    }
     return peek;
   }
 
-  /** Inspects a message without allocating. Does not set {@link #table}. */
+  /** Inspects a message without allocating. */
   public void read(byte[] message, int offset, int length) {
     read(message, offset, length, IGNORE);
   }
@@ -124,7 +120,7 @@ public final class FramePeek {
 
   /** The table name, or null unless the message has exactly one table. */
   public String table() {
-    return broken ? null : table;
+    return hasOneTable() ? new String(bytes, nameAt, nameLength, StandardCharsets.UTF_8) : null;
   }
 
   /** The row count, or 0 unless the message has exactly one table. */

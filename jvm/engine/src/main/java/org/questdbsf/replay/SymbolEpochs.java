@@ -64,9 +64,8 @@ public final class SymbolEpochs {
 
   /** Selects the dictionary for a connection that starts at a published frame. Loop thread only. */
   public void enter(long fsn) {
-    for (Epoch next = later.peek(); next != null && next.firstFsn <= fsn; next = later.peek()) {
-      shipping = next.dictionary;
-      later.remove();
+    while (begins(fsn)) {
+      shipping = later.remove().dictionary;
     }
   }
 

@@ -36,7 +36,6 @@ final class RowWriter {
   private final SendLoopContext context;
   private final FramePublisher publisher;
   private final SymbolEpochs symbols;
-  private final Policy oversizedPolicy;
   private final Map<String, TableBlock> blocks = new LinkedHashMap<>();
   private TableBlock row;
   private int symbolsBeforeRow;
@@ -49,7 +48,6 @@ final class RowWriter {
     this.context = context;
     this.symbols = context.symbols();
     this.publisher = publisher;
-    this.oversizedPolicy = context.errorPolicy().of(Category.LOCAL_FAILURE, Retryability.PERMANENT);
   }
 
   void begin(String table) {
@@ -206,7 +204,8 @@ final class RowWriter {
    * @throws SfException FRAME_TOO_LARGE if the row is not dropped
    */
   private void dropOversized(TableBlock block, long bytes, SfException tooLarge) {
-    if (oversizedPolicy != Policy.DROP || !context.sizeLimit().fitsNoHost(bytes)) {
+    Policy policy = context.errorPolicy().of(Category.LOCAL_FAILURE, Retryability.PERMANENT);
+    if (policy != Policy.DROP || !context.sizeLimit().fitsNoHost(bytes)) {
       throw tooLarge;
     }
     long next = context.ring().publishedFsn() + 1;

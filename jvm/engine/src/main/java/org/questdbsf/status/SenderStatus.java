@@ -170,8 +170,7 @@ public final class SenderStatus {
   }
 
   public Optional<SenderError> terminalError() {
-    TerminalFailure now = failure;
-    return now == null ? Optional.empty() : Optional.of(now.error());
+    return Optional.ofNullable(failure).map(TerminalFailure::error);
   }
 
   /** Throws the terminal error, if there is one, and marks it as reported. */

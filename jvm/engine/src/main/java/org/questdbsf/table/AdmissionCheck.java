@@ -9,16 +9,7 @@ import org.questdbsf.net.Endpoint;
  */
 public interface AdmissionCheck {
   /** Admits every connection. */
-  AdmissionCheck ADMIT_ALL =
-      new AdmissionCheck() {
-        @Override
-        public void admit(Endpoint endpoint) {}
-
-        @Override
-        public long version() {
-          return 0;
-        }
-      };
+  AdmissionCheck ADMIT_ALL = endpoint -> {};
 
   /**
    * Called on a new connection before anything is sent on it. May block for as long as its own
@@ -103,5 +94,7 @@ public interface AdmissionCheck {
    * Returns a counter that increases when {@link #admit} or {@link #admitMore} has new requirements
    * to check. Any thread. Must be cheap: the loop reads it before each frame.
    */
-  long version();
+  default long version() {
+    return 0;
+  }
 }

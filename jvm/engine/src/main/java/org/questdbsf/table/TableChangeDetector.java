@@ -17,19 +17,6 @@ import org.questdbsf.runtime.Clock;
  * OkAudit}), and the table identity that SQL reports. Loop's thread only.
  */
 final class TableChangeDetector {
-  /** The result of a table's last check. */
-  record Snapshot(String identity, String designated, List<String> dedupKeys) {
-    static Snapshot of(TableFacts found) {
-      return new Snapshot(found.identity(), found.designated().orElse(null), found.dedupKeys());
-    }
-
-    /** A server-created table has no keys and the default name for its designated timestamp. */
-    boolean mayBeAutoCreated() {
-      return dedupKeys.isEmpty()
-          && TableCompatibility.DEFAULT_TIMESTAMP.equalsIgnoreCase(designated);
-    }
-  }
-
   /** After a pause this long, the next frame waits for a lookup. */
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -41,7 +28,7 @@ final class TableChangeDetector {
   private final long quietNanos;
   private final long busyNanos;
   private final int costFactor;
-  private final Map<TableKey, Snapshot> snapshots = new HashMap<>();
+  private final Map<TableKey, TableFacts> snapshots = new HashMap<>();
   private final Set<TableKey> absent = new HashSet<>();
   private final Set<TableKey> auditFailures = new HashSet<>();
   private final Clock clock;
@@ -67,7 +54,7 @@ final class TableChangeDetector {
   }
 
   /** Records that a table passed its check. */
-  void checked(Endpoint endpoint, String table, Snapshot found) {
+  void checked(Endpoint endpoint, String table, TableFacts found) {
     forget(endpoint, table);
     snapshots.put(new TableKey(endpoint, table), found);
     checkedAt = clock.nanoTime();
@@ -109,7 +96,7 @@ final class TableChangeDetector {
   }
 
   /** The result of the table's last check, or null. */
-  Snapshot snapshot(Endpoint endpoint, String table) {
+  TableFacts snapshot(Endpoint endpoint, String table) {
     return snapshots.get(new TableKey(endpoint, table));
   }
 

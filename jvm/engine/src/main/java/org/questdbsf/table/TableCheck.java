@@ -15,7 +15,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.table.TableChangeDetector.Snapshot;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -170,7 +169,7 @@ public final class TableCheck implements AdmissionCheck {
       Map<String, TableLookup.TableSummary> current = lookup.tables();
       for (Required table : List.copyOf(required.values())) {
         String name = table.spec.table();
-        Snapshot before = changes.snapshot(endpoint, name);
+        TableFacts before = changes.snapshot(endpoint, name);
         TableLookup.TableSummary now = current.get(key(name));
         if (before == null) {
           if (now != null && changes.isAbsent(endpoint, name)) {
@@ -215,7 +214,7 @@ public final class TableCheck implements AdmissionCheck {
   /** Returns whether the table was checked before and has been replaced since. */
   private boolean check(Endpoint endpoint, TableSpec spec)
       throws AdmissionDenied, InterruptedException {
-    Snapshot before = changes.snapshot(endpoint, spec.table());
+    TableFacts before = changes.snapshot(endpoint, spec.table());
     long began = clock.nanoTime();
     Optional<TableFacts> found;
     try {
@@ -246,7 +245,7 @@ public final class TableCheck implements AdmissionCheck {
     floor.update(current.ttl().value(), current.ttl().unit(), current.ttl().newestMicros());
     facts.put(key(spec.table()), current);
     TableCompatibility.verify(endpoint, spec, current);
-    changes.checked(endpoint, spec.table(), Snapshot.of(current));
+    changes.checked(endpoint, spec.table(), current);
     repair.remember(endpoint, spec, current);
     if (repaired) {
       String text = DedupKeyRepair.notice(endpoint, spec, current);
@@ -264,11 +263,11 @@ public final class TableCheck implements AdmissionCheck {
    * written to as usual.
    */
   private void refuseAutoCreated(
-      Endpoint endpoint, TableSpec spec, Snapshot before, TableFacts found) throws AdmissionDenied {
-    Snapshot now = Snapshot.of(found);
-    boolean lostKeys = !before.dedupKeys().isEmpty() && now.dedupKeys().isEmpty();
+      Endpoint endpoint, TableSpec spec, TableFacts before, TableFacts found)
+      throws AdmissionDenied {
+    boolean lostKeys = !before.dedupKeys().isEmpty() && found.dedupKeys().isEmpty();
     boolean byServer =
-        now.mayBeAutoCreated()
+        found.mayBeAutoCreated()
             && (changes.failedAudit(endpoint, spec.table()) || !before.mayBeAutoCreated());
     if (lostKeys || byServer) {
       String keys =

@@ -30,4 +30,10 @@ public record TableFacts(
 
   /** A time to live, 0 for none, and the time of the table's newest row. */
   public record Ttl(int value, String unit, long newestMicros) {}
+
+  /** A server-created table has no keys and the default name for its designated timestamp. */
+  boolean mayBeAutoCreated() {
+    return dedupKeys.isEmpty()
+        && TableCompatibility.DEFAULT_TIMESTAMP.equalsIgnoreCase(designated.orElse(null));
+  }
 }

@@ -120,10 +120,10 @@ final class TableLookup {
         designated = column;
       }
     }
-    boolean wal = !Boolean.FALSE.equals(valueOrNull(row, "walEnabled"));
-    int ttl = valueOrNull(row, "ttlValue") instanceof Long value ? value.intValue() : 0;
+    boolean wal = !Boolean.FALSE.equals(valueOrNull(row, 0, "walEnabled"));
+    int ttl = valueOrNull(row, 0, "ttlValue") instanceof Long value ? value.intValue() : 0;
     boolean suspended = wal && suspended(sql, endpoint, row, name);
-    String unit = valueOrNull(row, "ttlUnit") instanceof String text ? text : "HOUR";
+    String unit = valueOrNull(row, 0, "ttlUnit") instanceof String text ? text : "HOUR";
     long newest =
         ttl > 0
             ? newest(sql, endpoint, name, designated, types.get(designated))
@@ -142,18 +142,18 @@ final class TableLookup {
 
   /** Older servers have {@code matView} instead of {@code table_type}, or neither. */
   private static String view(SqlResult row) {
-    if ("V".equals(valueOrNull(row, "table_type"))) {
+    if ("V".equals(valueOrNull(row, 0, "table_type"))) {
       return "a view";
     }
     boolean materialized =
-        "M".equals(valueOrNull(row, "table_type"))
-            || Boolean.TRUE.equals(valueOrNull(row, "matView"));
+        "M".equals(valueOrNull(row, 0, "table_type"))
+            || Boolean.TRUE.equals(valueOrNull(row, 0, "matView"));
     return materialized ? "a materialized view" : null;
   }
 
   private static boolean suspended(SqlOverHttp sql, Endpoint endpoint, SqlResult row, String name)
       throws SqlFailure, InterruptedException {
-    Object reported = valueOrNull(row, SUSPENDED);
+    Object reported = valueOrNull(row, 0, SUSPENDED);
     if (reported != null) {
       return Boolean.TRUE.equals(reported);
     }
@@ -178,10 +178,6 @@ final class TableLookup {
 
   private static String identity(SqlResult rows, int row) {
     return String.valueOf(valueOrNull(rows, row, "directoryName")) + valueOrNull(rows, row, "id");
-  }
-
-  private static Object valueOrNull(SqlResult row, String column) {
-    return valueOrNull(row, 0, column);
   }
 
   private static Object valueOrNull(SqlResult rows, int row, String column) {

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -278,7 +280,8 @@ class SharedTableLookupTest {
   void aDoubtAboutOneServerMakesNoLookAtAnother() {
     TableChangeDetector detector = new TableChangeDetector(Clock.SYSTEM);
     Endpoint other = new Endpoint("other", 9000);
-    TableChangeDetector.Snapshot snapshot = new TableChangeDetector.Snapshot("1", "ts", List.of());
+    TableFacts snapshot =
+        new TableFacts("t", "1", null, Map.of(), Optional.of("ts"), List.of(), true, false, null);
     detector.checked(endpoint, "t", snapshot);
     detector.checked(other, "t", snapshot);
     long now = System.nanoTime();
