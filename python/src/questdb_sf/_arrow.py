@@ -51,8 +51,6 @@ class TablePlan:
         referenced = [
             *([choices.timestamp] if choices.timestamp is not None else []),
             *choices.types,
-        ]
-        referenced += [
             *([] if isinstance(choices.symbols, str) else choices.symbols),
             *choices.zero_for_null,
         ]
@@ -246,12 +244,9 @@ class _Column:
             raise self._unsupported(arrow, "QuestDB has no negative scale; cast it")
         width, scale = arrow.bit_width // 8, arrow.scale
         wire = getattr(self._jvm.types, target)
-
-        def hand_over(array: Any, to: Any) -> None:
-            first, validity, values = self._buffers.values(array, width)
-            to.decimals(self._name, wire, validity, first, values, width, scale)
-
-        return hand_over
+        return lambda array, to: to.decimals(
+            self._name, wire, *self._buffers.values(array, width), width, scale
+        )
 
     def _fixed_binary(self, arrow: Any) -> HandOver:
         width = arrow.byte_width
@@ -262,12 +257,7 @@ class _Column:
             return self._spans("BINARY")
         if target == "LONG256":
             return self._fixed("LONG256", width)
-
-        def hand_over(array: Any, to: Any) -> None:
-            first, validity, values = self._buffers.values(array, width)
-            to.uuids(self._name, validity, first, values)
-
-        return hand_over
+        return lambda array, to: to.uuids(self._name, *self._buffers.values(array, width))
 
     def _text(self, arrow: Any) -> HandOver:
         default = "SYMBOL" if self._choices.symbol(self._field.name, False) else "VARCHAR"
@@ -290,7 +280,7 @@ class _Column:
             if texts.null_count or texts.nbytes > _BATCH_BYTES:
                 plain(array.dictionary_decode(), to)
                 return
-            first, validity, indexes = self._buffers.values(array.indices, width)
+            validity, first, indexes = self._buffers.values(array.indices, width)
             dictionary = (*self._buffers.offsets(texts), texts.offset % 8, len(texts))
             to.symbols(self._name, validity, first, indexes, width, *dictionary)
 
@@ -313,7 +303,7 @@ class _Column:
             self._casts.append(lambda array: array.cast(wanted))
 
         def hand_over(array: Any, to: Any) -> None:
-            first, validity = self._buffers.validity(array)
+            validity, first = self._buffers.validity(array)
             wide, offsets, begin, end = self._buffers.offset_range(array)
             elements = array.values
             start = (elements.offset + begin) // 8 * 8
@@ -329,25 +319,17 @@ class _Column:
 
     def _fixed(self, target: str, width: int) -> HandOver:
         wire = getattr(self._jvm.types, target)
-
-        def hand_over(array: Any, to: Any) -> None:
-            first, validity, values = self._buffers.values(array, width)
-            to.fixed(self._name, wire, validity, first, values)
-
-        return hand_over
+        return lambda array, to: to.fixed(self._name, wire, *self._buffers.values(array, width))
 
     def _scaled(self, target: str, width: int, signed: bool, factor: int) -> HandOver:
         wire = getattr(self._jvm.types, target)
-
-        def hand_over(array: Any, to: Any) -> None:
-            first, validity, values = self._buffers.values(array, width)
-            to.integers(self._name, wire, validity, first, values, width, signed, factor)
-
-        return hand_over
+        return lambda array, to: to.integers(
+            self._name, wire, *self._buffers.values(array, width), width, signed, factor
+        )
 
     def _bits(self) -> HandOver:
         def hand_over(array: Any, to: Any) -> None:
-            first, validity = self._buffers.validity(array)
+            validity, first = self._buffers.validity(array)
             start = array.offset // 8
             bits = self._buffers.part(array.buffers()[1], start, (first + len(array) + 7) // 8)
             to.bits(self._name, validity, first, bits)
@@ -356,12 +338,9 @@ class _Column:
 
     def _spans(self, target: str) -> HandOver:
         wire = getattr(self._jvm.types, target)
-
-        def hand_over(array: Any, to: Any) -> None:
-            first, validity = self._buffers.validity(array)
-            to.spans(self._name, wire, validity, first, *self._buffers.offsets(array))
-
-        return hand_over
+        return lambda array, to: to.spans(
+            self._name, wire, *self._buffers.validity(array), *self._buffers.offsets(array)
+        )
 
 
 def _is_text(arrow: Any) -> bool:

@@ -22,20 +22,20 @@ class Buffers:
         self._jvm = jvm
         self._table = table
 
-    def validity(self, array: Any) -> tuple[int, Any]:
-        """Returns the bit position of the first row, and the bitmap from that byte on."""
+    def validity(self, array: Any) -> tuple[Any, int]:
+        """Returns the bitmap from the first row's byte on, and that row's bit position."""
         first = array.offset % 8
         bitmap = array.buffers()[0]
         if bitmap is None or array.null_count == 0:
-            return first, None
-        return first, self.part(bitmap, array.offset // 8, (first + len(array) + 7) // 8)
+            return None, first
+        return self.part(bitmap, array.offset // 8, (first + len(array) + 7) // 8), first
 
-    def values(self, array: Any, width: int) -> tuple[int, Any, Any]:
+    def values(self, array: Any, width: int) -> tuple[Any, int, Any]:
         """As :meth:`validity`, and the values from there, ``width`` bytes each."""
-        first, validity = self.validity(array)
+        validity, first = self.validity(array)
         start = array.offset - first
         values = self.part(array.buffers()[1], start * width, (first + len(array)) * width)
-        return first, validity, values
+        return validity, first, values
 
     def offsets(self, array: Any) -> tuple[Any, bool, int, Any]:
         """Offsets, whether they have 64 bits, the first one, and the data from there on."""
@@ -55,12 +55,8 @@ class Buffers:
         at, count = array.offset * width, len(array) * width
         begin = int.from_bytes(buffer[at : at + width], "little", signed=True)
         end = int.from_bytes(buffer[at + count : at + count + width], "little", signed=True)
-        return (
-            wide,
-            self.part(buffer, start * width, (first + len(array) + 1) * width),
-            begin,
-            end,
-        )
+        offsets = self.part(buffer, start * width, (first + len(array) + 1) * width)
+        return wide, offsets, begin, end
 
     def part(self, buffer: Any, start: int, size: int) -> Any:
         """Bytes of one buffer; an empty buffer if there is none."""

@@ -9,28 +9,11 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
-from typing import Protocol
 
+from questdb_sf._segments import Segment, in_order
 from questdb_sf._side_files import MANIFEST, WITNESS, Witness
 
 _GENERATION = re.compile(r"sf-([0-9a-f]{16})\.sfa")
-
-
-class Scanned(Protocol):
-    """What a scan says of a segment file."""
-
-    file: str
-    base_fsn: int
-    frames: int
-    valid_end: int
-    torn_bytes: int
-    flagged: bool
-    fault: str | None
-    hole: str | None
-
-    @property
-    def last_fsn(self) -> int:
-        """FSN of the last frame; base - 1 if there is none."""
 
 
 @dataclass(frozen=True)
@@ -99,7 +82,7 @@ class Missing:
 class Judgement:
     """``kept`` are the segments to send from, by FSN; ``refusal`` says why the slot may not be opened, if so."""
 
-    kept: list[Scanned] = field(default_factory=list)
+    kept: list[Segment] = field(default_factory=list)
     acked: int = -1
     refusal: str | None = None
     missing: list[Missing] = field(default_factory=list)
@@ -110,14 +93,12 @@ class Judgement:
         return self.kept[-1].last_fsn if self.kept else -1
 
 
-def judge(segments: Sequence[Scanned], clues: Clues) -> Judgement:
+def judge(segments: Sequence[Segment], clues: Clues) -> Judgement:
     """Judges a slot without a manifest."""
     for segment in segments:
         if segment.fault or segment.hole:
             return Judgement(refusal=f"{segment.file} {segment.fault or segment.hole}")
-    framed = sorted(
-        (s for s in segments if s.frames or s.torn_bytes), key=lambda s: (s.base_fsn, s.file)
-    )
+    framed = in_order(s for s in segments if s.frames or s.torn_bytes)
     result = Judgement()
     if not framed:
         result.refusal = _end(-1, clues, result.missing)
@@ -138,7 +119,7 @@ def judge(segments: Sequence[Scanned], clues: Clues) -> Judgement:
     return result
 
 
-def _head_displaced(framed: Sequence[Scanned], clues: Clues) -> bool:
+def _head_displaced(framed: Sequence[Segment], clues: Clues) -> bool:
     """Whether the oldest segment that is needed should lie among those that are there, and does not.
 
     A base FSN is wrong, or another client emptied the slot and started over.
@@ -150,13 +131,13 @@ def _head_displaced(framed: Sequence[Scanned], clues: Clues) -> bool:
     return between and all(s.base_fsn != head for s in framed)
 
 
-def _last_held(segment: Scanned, following: Scanned) -> int:
+def _last_held(segment: Segment, following: Segment) -> int:
     """Highest FSN that a segment held: where its end is torn, up to the one behind it."""
     torn_up_to = following.base_fsn - 1 if segment.torn_bytes else -1
     return max(segment.last_fsn, torn_up_to)
 
 
-def _order(framed: Sequence[Scanned]) -> str | None:
+def _order(framed: Sequence[Segment]) -> str | None:
     """Segments are made in the order of their frames, so a base FSN out of it is wrong."""
     for before, after in pairwise(framed):
         if generation(before) > generation(after):
@@ -167,14 +148,14 @@ def _order(framed: Sequence[Scanned]) -> str | None:
     return None
 
 
-def generation(segment: Scanned) -> int:
+def generation(segment: Segment) -> int:
     """The number in a segment's name, -1 if it has none."""
     named = _GENERATION.fullmatch(segment.file)
     return int(named[1], 16) if named else -1
 
 
 def _front(
-    framed: Sequence[Scanned], first: Scanned, clues: Clues, missing: list[Missing]
+    framed: Sequence[Segment], first: Segment, clues: Clues, missing: list[Missing]
 ) -> str | None:
     """Why the slot may not begin where it does; adds the frames before it that nobody can vouch for.
 
@@ -199,7 +180,7 @@ def _front(
     return None
 
 
-def _matches_witness(framed: Sequence[Scanned], first: Scanned, clues: Clues) -> bool:
+def _matches_witness(framed: Sequence[Segment], first: Segment, clues: Clues) -> bool:
     """Whether the segments match the witness. If so, the watermark is wrong."""
     witness = clues.witness
     if witness is None or _head_displaced(framed, clues):
@@ -207,7 +188,7 @@ def _matches_witness(framed: Sequence[Scanned], first: Scanned, clues: Clues) ->
     return first.base_fsn <= witness.head and witness.all_written <= framed[-1].last_fsn
 
 
-def contiguity(kept: Sequence[Scanned]) -> str | None:
+def contiguity(kept: Sequence[Segment]) -> str | None:
     """Why segments do not follow each other without a gap, or None."""
     for left, right in pairwise(kept):
         expected = left.last_fsn + 1
@@ -254,13 +235,13 @@ def _end(published: int, clues: Clues, missing: list[Missing]) -> str | None:
 
 
 def judge_manifest(
-    segments: Sequence[Scanned], manifest: tuple[int, int] | None, watermark: int | None
+    segments: Sequence[Segment], manifest: tuple[int, int] | None, watermark: int | None
 ) -> Judgement:
     """Judges a slot of the layout with a manifest, which other clients write and the engine leaves alone."""
     for segment in segments:
         if segment.fault:
             return Judgement(refusal=f"{segment.file} {segment.fault}")
-    held = sorted((s for s in segments if s.frames), key=lambda s: (s.base_fsn, s.file))
+    held = in_order(s for s in segments if s.frames)
     refusal = None
     if manifest is not None:
         head, active = manifest

@@ -10,6 +10,7 @@ Layout of a segment file, little-endian::
 from __future__ import annotations
 
 import struct
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
@@ -83,6 +84,11 @@ class Segment:
     def last_fsn(self) -> int:
         """FSN of the last frame; base - 1 if there is none."""
         return self.base_fsn + self.frames - 1
+
+
+def in_order(segments: Iterable[Segment]) -> list[Segment]:
+    """Sorts segments by FSN."""
+    return sorted(segments, key=lambda s: (s.base_fsn, s.file))
 
 
 def scan(path: Path) -> Segment:

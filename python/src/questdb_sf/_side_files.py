@@ -16,8 +16,7 @@ WATERMARK: Final = ".ack-watermark"
 WITNESS: Final = ".witness"
 DICTIONARY: Final = ".symbol-dict"
 _RECORD_FILE_BYTES = 8192
-_WITNESS_LAYOUT = "<4sIqqqqq"
-_WITNESS_CRC_OFFSET = struct.calcsize(_WITNESS_LAYOUT)
+_WITNESS_LAYOUT = struct.Struct("<4sIqqqqq")
 _BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 
 
@@ -41,12 +40,12 @@ def check_own(path: Path) -> None:
         )
 
 
-def read(path: Path, limit: int | None = None) -> bytes:
+def read(path: Path, limit: int = -1) -> bytes:
     """The bytes of a regular file of this user, at most ``limit``; never through a link, never waiting for a FIFO."""
     check_own(path)
     descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
     with os.fdopen(descriptor, "rb") as file:
-        return file.read() if limit is None else file.read(limit)
+        return file.read(limit)
 
 
 def read_text(path: Path) -> str | None:
@@ -55,6 +54,20 @@ def read_text(path: Path) -> str | None:
         return read(path, 1 << 20).decode("utf-8", "replace").strip()
     except OSError:
         return None
+
+
+def _read_exactly(path: Path, size: int) -> bytes | None:
+    """The bytes of a file, or None if it is missing or has another size."""
+    try:
+        data = read(path, size + 1)
+    except FileNotFoundError:
+        return None
+    return data if len(data) == size else None
+
+
+def _crc_matches(record: bytes) -> bool:
+    """Whether the last four bytes are the CRC of the others."""
+    return record[-4:] == struct.pack("<I", google_crc32c.value(record[:-4]))
 
 
 @dataclass(frozen=True)
@@ -80,7 +93,7 @@ class Witness:
     def encode(self) -> bytes:
         """Returns the file's content, stamped with the current boot."""
         marks = (self.acked, self.head, self.written, self.forced)
-        body = struct.pack(_WITNESS_LAYOUT, b"SQW1", 0, *marks, boot())
+        body = _WITNESS_LAYOUT.pack(b"SQW1", 0, *marks, boot())
         return body + struct.pack("<I", google_crc32c.value(body))
 
 
@@ -94,42 +107,27 @@ def boot() -> int:
 
 def witness(directory: Path) -> Witness | None:
     """What the slot's own witness says, or None if it says nothing. Raises ``OSError`` if it cannot be read."""
-    try:
-        data = read(directory / WITNESS, _WITNESS_CRC_OFFSET + 5)
-    except FileNotFoundError:
+    data = _read_exactly(directory / WITNESS, _WITNESS_LAYOUT.size + 4)
+    if data is None or not _crc_matches(data):
         return None
-    if len(data) != _WITNESS_CRC_OFFSET + 4:
-        return None
-    magic, reserved, acked, head, written, forced, booted = struct.unpack_from(
-        _WITNESS_LAYOUT, data
-    )
-    (crc,) = struct.unpack_from("<I", data, _WITNESS_CRC_OFFSET)
-    if magic != b"SQW1" or reserved or google_crc32c.value(data[:_WITNESS_CRC_OFFSET]) != crc:
+    magic, reserved, acked, head, written, forced, booted = _WITNESS_LAYOUT.unpack_from(data)
+    if magic != b"SQW1" or reserved:
         return None
     return Witness(acked, head, written, forced, booted != 0 and booted == boot())
 
 
 def latest_record(path: Path, magic: bytes) -> tuple[int, int] | None:
     """The valid record of a two-record side file with the greater generation, without its generation."""
-    try:
-        data = read(path, _RECORD_FILE_BYTES + 1)
-    except FileNotFoundError:
+    data = _read_exactly(path, _RECORD_FILE_BYTES)
+    if data is None:
         return None
-    if len(data) != _RECORD_FILE_BYTES:
-        return None
-    best: tuple[int, tuple[int, int]] | None = None
+    latest, values = 0, None
     for offset in (0, 4096):
         record = data[offset : offset + 64]
-        found, version, generation = struct.unpack_from("<4sIq", record)
-        (crc,) = struct.unpack_from("<I", record, 60)
-        if found != magic or version != 1 or generation <= 0:
-            continue
-        if google_crc32c.value(record[:60]) != crc:
-            continue
-        first, second = struct.unpack_from("<qq", record, 16)
-        if best is None or generation > best[0]:
-            best = (generation, (first, second))
-    return None if best is None else best[1]
+        found, version, generation, first, second = struct.unpack_from("<4sIqqq", record)
+        if found == magic and version == 1 and generation > latest and _crc_matches(record):
+            latest, values = generation, (first, second)
+    return values
 
 
 def watermark(directory: Path) -> int | None:
@@ -145,11 +143,8 @@ def watermark(directory: Path) -> int | None:
 
 def plain_watermark(directory: Path) -> int | None:
     """The same for the layout without a manifest alone."""
-    try:
-        data = read(directory / WATERMARK, 17)
-    except FileNotFoundError:
-        return None
-    if len(data) != 16:
+    data = _read_exactly(directory / WATERMARK, 16)
+    if data is None:
         return None
     magic, reserved, fsn = struct.unpack("<4sIq", data)
     return int(fsn) if magic == b"AKW1" and not reserved and fsn >= -1 else None

@@ -39,12 +39,9 @@ def duration(seconds: float) -> str:
     parts: list[str] = []
     left = int(seconds)
     for size, unit in _UNITS:
-        if left >= size or parts:
-            if left // size:
-                parts.append(f"{left // size} {unit}")
-            left %= size
-            if len(parts) == 2 or not left:
-                break
+        count, left = divmod(left, size)
+        if count:
+            parts.append(f"{count} {unit}")
     return " ".join(parts[:2])
 
 

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import struct
 import tempfile
 from collections.abc import Iterator
@@ -238,9 +237,8 @@ def _mark_replayed(file: Path, rest: str) -> None:
 def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
     """Drains the frames from a temporary slot. Frames that are refused again keep their files."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    scratch = Path(tempfile.mkdtemp(prefix=".replay-", dir=letters[0].file.parent))
-    try:
-        slot = scratch / "replay"
+    with tempfile.TemporaryDirectory(prefix=".replay-", dir=letters[0].file.parent) as scratch:
+        slot = Path(scratch, "replay")
         slot.mkdir(mode=0o700)
         (slot / ".lock").touch()
         for fsn, letter in enumerate(letters):
@@ -250,7 +248,7 @@ def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
         )
         outcomes = []
         for fsn, letter in enumerate(letters):
-            refused = scratch / _REJECTED / f"replay-{fsn:016x}.txt"
+            refused = Path(scratch, _REJECTED, f"replay-{fsn:016x}.txt")
             if refused.exists():
                 why = refused.read_text("utf-8", "replace").strip()
             elif fsn > report["acked_fsn"]:
@@ -261,8 +259,6 @@ def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
                 continue
             outcomes.append(Replay(str(letter.file), 0, [why]))
         return outcomes
-    finally:
-        shutil.rmtree(scratch)
 
 
 def _write_segment(slot: Path, fsn: int, message: bytes) -> None:

@@ -217,7 +217,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
         return [Finding(ACTION, name, what, todo)]
     if not waiting:
         return [*_missing(report), Finding(OK, name, "has no pending frames")]
-    return [*_missing(report), _waiting(slot, report, waiting)]
+    return [*_missing(report), _waiting(slot, report)]
 
 
 def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
@@ -250,10 +250,10 @@ def _missing(report: slots.SlotReport) -> list[Finding]:
     return [Finding(WARNING, report.slot, str(frames), todo) for frames in report.missing]
 
 
-def _waiting(slot: Path, report: slots.SlotReport, waiting: int) -> Finding:
+def _waiting(slot: Path, report: slots.SlotReport) -> Finding:
     target = _properties(slot / ".target")
     minutes = (time.time() - max(p.stat().st_mtime for p in slot.glob("*.sfa"))) / 60
-    what = f"{waiting} frames pending and no process holds the slot; last written {minutes:.0f} minutes ago"
+    what = f"{report.waiting} frames pending and no process holds the slot; last written {minutes:.0f} minutes ago"
     drain = f"questdb-sf slots drain {slot} with a connect string in QDB_CLIENT_CONF"
     if not target:
         what += "; its server is unknown (no .target)"

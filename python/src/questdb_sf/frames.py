@@ -21,6 +21,8 @@ import struct
 import uuid
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from decimal import Decimal
+from ipaddress import IPv4Address
 from itertools import pairwise
 from typing import Any, Final
 
@@ -284,6 +286,9 @@ class _Decoder:
         raw = self._take((count + 7) // 8)
         return [bool(raw[i >> 3] >> (i & 7) & 1) for i in range(count)]
 
+    def _integers(self, letter: str, count: int, null: int) -> list[Any]:
+        return [None if v == null else v for v in self._unpack(letter, count)]
+
     def _reals(self, letter: str, count: int) -> list[Any]:
         return [None if math.isnan(v) else v for v in self._unpack(letter, count)]
 
@@ -409,14 +414,8 @@ class _Decoder:
         scale = self._take(1)[0]
         if scale > 76:
             raise _malformed(at, f"decimal scale {scale}, at most 76")
-        out = []
-        for _ in range(count):
-            unscaled = int.from_bytes(self._take(width), "little", signed=True)
-            digits = f"{abs(unscaled):0{scale + 1}d}"
-            whole = digits[: len(digits) - scale]
-            text = f"{whole}.{digits[len(digits) - scale :]}" if scale else whole
-            out.append(f"-{text}" if unscaled < 0 else text)
-        return out
+        unscaled = [int.from_bytes(self._take(width), "little", signed=True) for _ in range(count)]
+        return [format(Decimal(f"{value}E-{scale}"), "f") for value in unscaled]
 
 
 class _Bits:
@@ -442,32 +441,17 @@ class _Bits:
 _UNKNOWN: Final = "\0unknown symbol"  # compared by identity; no real symbol is this object
 
 
-def _integers(letter: str, null: int | None) -> Callable[[_Decoder, int, bool], list[Any]]:
-    def read(decoder: _Decoder, count: int, sentinels: bool) -> list[Any]:
-        values = decoder._unpack(letter, count)
-        return values if null is None else [None if v == null else v for v in values]
-
-    return read
-
-
-def _ipv4(decoder: _Decoder, count: int, sentinels: bool) -> list[Any]:
-    return [
-        ".".join(str(v >> s & 255) for s in (24, 16, 8, 0)) if v else None
-        for v in decoder._unpack("I", count)
-    ]
-
-
 _READERS: Final[dict[str, Callable[[_Decoder, int, bool], list[Any]]]] = {
     "BOOLEAN": _Decoder._booleans,
-    "BYTE": _integers("b", None),
-    "SHORT": _integers("h", None),
-    "INT": _integers("i", _INT_NULL),
-    "LONG": _integers("q", _LONG_NULL),
+    "BYTE": lambda d, n, s: d._unpack("b", n),
+    "SHORT": lambda d, n, s: d._unpack("h", n),
+    "INT": lambda d, n, s: d._integers("i", n, _INT_NULL),
+    "LONG": lambda d, n, s: d._integers("q", n, _LONG_NULL),
     "FLOAT": lambda d, n, s: d._reals("f", n),
     "DOUBLE": lambda d, n, s: d._reals("d", n),
     "SYMBOL": _Decoder._symbol_values,
     "TIMESTAMP": _Decoder._instants,
-    "DATE": _integers("q", _LONG_NULL),
+    "DATE": lambda d, n, s: d._integers("q", n, _LONG_NULL),
     "UUID": _Decoder._uuids,
     "LONG256": _Decoder._long256,
     "GEOHASH": _Decoder._geohashes,
@@ -478,7 +462,7 @@ _READERS: Final[dict[str, Callable[[_Decoder, int, bool], list[Any]]]] = {
     "DECIMAL64": lambda d, n, s: d._decimals(8, n),
     "DECIMAL128": lambda d, n, s: d._decimals(16, n),
     "DECIMAL256": lambda d, n, s: d._decimals(32, n),
-    "CHAR": _integers("H", None),
+    "CHAR": lambda d, n, s: d._unpack("H", n),
     "BINARY": lambda d, n, s: [f"hex:{raw.hex()}" for raw in d._blobs(n)],
-    "IPV4": _ipv4,
+    "IPV4": lambda d, n, s: [str(IPv4Address(v)) if v else None for v in d._unpack("I", n)],
 }

@@ -12,13 +12,14 @@ import os
 import shutil
 import struct
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import zip_longest
 from pathlib import Path
 from typing import TextIO
 
 from questdb_sf import _engine, _judge, _side_files, frames, slots
+from questdb_sf._segments import in_order
 from questdb_sf._side_files import Witness
 
 FAILED = ".failed"
@@ -64,15 +65,15 @@ def held(slot: str | os.PathLike[str]) -> Iterator[Path]:
         )
     lock_dir = directory.parent / _LOCK_DIR
     lock_dir.mkdir(exist_ok=True)
-    with ExitStack() as stack:
-        for file in (lock_dir / f"{directory.name}.lock", directory / ".lock"):
-            stack.enter_context(_locked(file, directory))
+    outer, inner = lock_dir / f"{directory.name}.lock", directory / ".lock"
+    with _locked(outer, directory), _locked(inner, directory):
         yield directory
 
 
 @contextmanager
 def _locked(file: Path, slot: Path) -> Iterator[None]:
-    for path in (file, _pid_file(file)):
+    pid_file = file.with_name(f"{file.name}.pid")
+    for path in (file, pid_file):
         if path.is_symlink() or path.exists():
             _side_files.check_own(path)
     descriptor = os.open(file, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
@@ -86,14 +87,10 @@ def _locked(file: Path, slot: Path) -> Iterator[None]:
         locked, named = os.fstat(descriptor), file.stat()
         if (locked.st_dev, locked.st_ino) != (named.st_dev, named.st_ino):
             raise SlotHeld(f"slot {slot} was just locked by another process")
-        _pid_file(file).write_text(f"{os.getpid()}\n")
+        pid_file.write_text(f"{os.getpid()}\n")
         yield
     finally:
         os.close(descriptor)
-
-
-def _pid_file(lock: Path) -> Path:
-    return lock.with_name(lock.name + ".pid")
 
 
 def quarantine(slot: str | os.PathLike[str]) -> Path:
@@ -161,18 +158,16 @@ def plan_repair(slot: str | os.PathLike[str]) -> RepairPlan:
         raise NotRepairable(
             f"slot {directory} has a newer format: drain it with the program that wrote it"
         )
-    return _Planner(directory, found).plan()
+    return _Planner(directory, found, slots.clues(directory, names)).plan()
 
 
 class _Planner:
     """Walks the segments in the order of their FSNs and keeps the first contiguous run."""
 
-    def __init__(self, directory: Path, found: list[slots.Segment]) -> None:
+    def __init__(self, directory: Path, found: list[slots.Segment], clues: _judge.Clues) -> None:
         self._result = RepairPlan(str(directory))
         self._faulty = [s for s in found if s.fault]
-        framed = [s for s in found if not s.fault and (s.frames or s.torn_bytes)]
-        self._framed = sorted(framed, key=lambda s: (s.base_fsn, s.file))
-        clues = slots.clues(directory, sorted(path.name for path in directory.iterdir()))
+        self._framed = in_order(s for s in found if not s.fault and (s.frames or s.torn_bytes))
         self._refusal = _judge.judge(found, clues).refusal
         self._head = clues.witness.head if clues.witness else None
         # The number of frames after a hole is unknown, so trust the watermark.

@@ -22,6 +22,7 @@ from questdb_sf._segments import (
     SEGMENT_SUFFIX,
     Frame,
     Segment,
+    in_order,
     scan,
 )
 from questdb_sf._side_files import DICTIONARY, MANIFEST, WATERMARK, WITNESS, watermark
@@ -224,7 +225,7 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
         acked_fsn=found.acked,
         torn_bytes=torn,
         symbols=len(symbols),
-        segments=sorted(segments, key=lambda s: (s.base_fsn, s.file)),
+        segments=in_order(segments),
         held=held,
         pid=pid,
         failed=_side_files.read_text(directory / ".failed"),
@@ -281,8 +282,7 @@ def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str,
     :raises SlotUnreadable: if the directory cannot be read
     """
     directory = Path(slot)
-    segments = [scan(directory / n) for n in _names(directory) if n.endswith(SEGMENT_SUFFIX)]
-    ordered = sorted(segments, key=lambda s: (s.base_fsn, s.file))
+    ordered = in_order(scan(directory / n) for n in _names(directory) if n.endswith(SEGMENT_SUFFIX))
     shared = _side_files.dictionary(directory / DICTIONARY)
     for segment in ordered:
         _collect_symbols(segment, shared)
