@@ -233,6 +233,46 @@ def test_doctor_says_why_frames_wait(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert about["Java"] == about["pyspark"] == about["jar of the engine"] == about["app-0"] == "ok"
 
 
+@pytest.mark.parametrize("held", [True, False])
+def test_list_and_show_report_an_outage(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], held: bool
+) -> None:
+    slot = make_slot(tmp_path, (0, 3))
+    line = f"app-0 recorded an outage of qdb:9000; run questdb-sf doctor {tmp_path}\n"
+    assert run("slots", "list", tmp_path) == 0
+    assert "doctor" not in capsys.readouterr().out
+    (slot / ".outage").write_text("host=qdb:9000\n")
+    with (slot / ".lock").open() as lock:
+        if held:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        for arguments in (("list", tmp_path), ("show", slot)):
+            assert run("slots", *arguments) == 0
+            assert line in capsys.readouterr().out
+            assert run("slots", *arguments, "--json") == 0
+            assert json.loads(capsys.readouterr().out)
+
+
+def test_a_drained_slot_has_no_outage(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (make_slot(tmp_path, (0, 3), acked=2) / ".outage").write_text("host=qdb:9000\n")
+    assert run("slots", "list", tmp_path) == 0
+    assert "doctor" not in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("count", "acked", "text"),
+    [
+        (3, None, "FSN 0 to 2, none acknowledged, 3 pending"),
+        (3, 0, "FSN 0 to 2, acknowledged to 0, 2 pending"),
+        (0, None, "none that recovery would send"),
+    ],
+)
+def test_show_says_what_is_acknowledged(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], count: int, acked: int | None, text: str
+) -> None:
+    assert run("slots", "show", make_slot(tmp_path, (0, count), acked=acked)) == 0
+    assert f"frames     {text}\n" in capsys.readouterr().out
+
+
 def test_a_sender_notes_an_outage_and_leaves_the_note(tmp_path: Path) -> None:
     pytest.importorskip("jpype")
     from questdb_sf.sender import Sender

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
 
-from questdb_sf import _engine, doctor, frames, slot_commands, slots
+from questdb_sf import _engine, _side_files, doctor, frames, slot_commands, slots
 from questdb_sf._output import print_table
 from questdb_sf._times import TIMESTAMP, readable
 
@@ -37,7 +37,18 @@ def list_slots(options: argparse.Namespace) -> int:
                 for r in reports
             ],
         )
+        for report in reports:
+            _print_outage(Path(options.sf_dir, report.slot), report)
     return _status(reports)
+
+
+def _print_outage(slot: Path, report: slots.SlotReport) -> None:
+    outage = _side_files.properties(slot / ".outage")
+    if outage and (report.held or report.waiting):
+        print(
+            f"outage     {report.slot} recorded an outage of {outage.get('host', 'its server')}; "
+            f"run questdb-sf doctor {slot.resolve().parent}"
+        )
 
 
 def show(options: argparse.Namespace) -> int:
@@ -56,15 +67,21 @@ def show(options: argparse.Namespace) -> int:
     if report.failed is not None:
         print(f"failed     {report.failed}")
     print(f"lock       {f'held by PID {report.pid}' if report.held else 'free'}")
-    print(
-        f"frames     FSN {report.base_fsn} to {report.published_fsn}, acknowledged to {report.acked_fsn}"
-    )
+    print(f"frames     {_describe_frames(report)}")
+    _print_outage(Path(options.slot), report)
     print(f"symbols    {report.symbols}\n")
     print_table(
         ("segment", "base FSN", "frames", "valid end", "torn bytes"),
         [(s.file, s.base_fsn, s.frames, s.valid_end, s.torn_bytes) for s in report.segments],
     )
     return _status([report])
+
+
+def _describe_frames(report: slots.SlotReport) -> str:
+    if report.base_fsn is None:
+        return "none that recovery would send"
+    acked = "none acknowledged" if report.acked_fsn < 0 else f"acknowledged to {report.acked_fsn}"
+    return f"FSN {report.base_fsn} to {report.published_fsn}, {acked}, {report.waiting} pending"
 
 
 def verify(options: argparse.Namespace) -> int:

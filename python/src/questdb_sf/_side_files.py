@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 import struct
 from dataclasses import dataclass
@@ -17,6 +18,8 @@ WITNESS: Final = ".witness"
 DICTIONARY: Final = ".symbol-dict"
 _RECORD_FILE_BYTES = 8192
 _WITNESS_LAYOUT = struct.Struct("<4sIqqqqq")
+_ESCAPED = re.compile(r"\\(.)")
+_ESCAPES = {"n": "\n", "r": "\r"}
 _BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
 
 
@@ -54,6 +57,13 @@ def read_text(path: Path) -> str | None:
         return read(path, 1 << 20).decode("utf-8", "replace").strip()
     except OSError:
         return None
+
+
+def properties(path: Path) -> dict[str, str]:
+    """The ``key=value`` lines of ``.target`` or ``.outage``; empty if the file cannot be read."""
+    text = read_text(path) or ""
+    pairs = (line.split("=", 1) for line in text.splitlines() if "=" in line)
+    return {key: _ESCAPED.sub(lambda m: _ESCAPES.get(m[1], m[1]), value) for key, value in pairs}
 
 
 def _read_exactly(path: Path, size: int) -> bytes | None:

@@ -28,8 +28,6 @@ _NETWORK = re.compile(r"nfs\d?|cifs|smb\d|smbfs|afs|ceph|lustre|9p|beegfs|gluste
 _TEMPORARY = ("tmpfs", "ramfs", "overlay", "overlayfs")
 _MINUTES_UNADOPTED = 5
 _MARKER = ".questdb-sf"
-_ESCAPED = re.compile(r"\\(.)")
-_ESCAPES = {"n": "\n", "r": "\r"}
 _SPARK = re.compile(r"3\.5\.|4\.")
 
 
@@ -223,7 +221,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
 def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
     """Describes a slot in use, including any outage that its process recorded."""
     use = f"is in use by PID {report.pid or '?'}; {report.waiting} frames pending"
-    outage = _properties(slot / ".outage")
+    outage = _side_files.properties(slot / ".outage")
     if not outage:
         return Finding(OK, report.slot, use)
     server = outage.get("host", "?")
@@ -251,7 +249,7 @@ def _missing(report: slots.SlotReport) -> list[Finding]:
 
 
 def _waiting(slot: Path, report: slots.SlotReport) -> Finding:
-    target = _properties(slot / ".target")
+    target = _side_files.properties(slot / ".target")
     minutes = (time.time() - max(p.stat().st_mtime for p in slot.glob("*.sfa"))) / 60
     what = f"{report.waiting} frames pending and no process holds the slot; last written {minutes:.0f} minutes ago"
     drain = f"questdb-sf slots drain {slot} with a connect string in QDB_CLIENT_CONF"
@@ -261,7 +259,7 @@ def _waiting(slot: Path, report: slots.SlotReport) -> Finding:
     what += f"; for {target.get('hosts', '?')} (user {target.get('user', '?')})"
     if error := _side_files.read_text(slot / ".last_error"):
         what += f"; last error: {error}"
-    if outage := _properties(slot / ".outage"):
+    if outage := _side_files.properties(slot / ".outage"):
         what += f"; at the last record, frames were pending, {_describe_outage(outage)}"
     level = ACTION if minutes >= _MINUTES_UNADOPTED else WARNING
     todo = f"start a query with this sf_dir, sender_id and server on this host, or {drain}"
@@ -279,9 +277,3 @@ def _rejected(root: Path) -> list[Finding]:
 
 def _is_quarantined(report: slots.SlotReport) -> bool:
     return ".unreplayable-" in report.slot
-
-
-def _properties(path: Path) -> dict[str, str]:
-    text = _side_files.read_text(path) or ""
-    pairs = (line.split("=", 1) for line in text.splitlines() if "=" in line)
-    return {key: _ESCAPED.sub(lambda m: _ESCAPES.get(m[1], m[1]), value) for key, value in pairs}
