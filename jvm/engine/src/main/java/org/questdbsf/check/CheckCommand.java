@@ -17,11 +17,10 @@ public final class CheckCommand {
 
   /** Runs the command line and exits the JVM with its status. */
   public static void main(String[] tables) throws InterruptedException {
-    String connectString = System.getenv(SenderConfig.ENVIRONMENT_VARIABLE);
     CheckReport report = new CheckReport();
     int status;
     try {
-      ServerCheck check = new ServerCheck(SenderConfig.parse(connectString), report);
+      ServerCheck check = new ServerCheck(SenderConfig.fromEnvironment(), report);
       Optional<Endpoint> server = check.servers();
       if (server.isPresent()) {
         for (String table : tables) {
