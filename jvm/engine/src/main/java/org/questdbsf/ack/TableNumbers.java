@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import org.questdbsf.qwp.Names;
 
 /**
  * Numbers the tables of a connection from 0. Names are case-insensitive, as on the server.
@@ -43,7 +43,7 @@ final class TableNumbers {
 
   /** Returns a table's number, assigning one if the table is new. */
   int add(String name) {
-    Integer number = numbers.putIfAbsent(fold(name), names.size());
+    Integer number = numbers.putIfAbsent(Names.fold(name), names.size());
     if (number != null) {
       return number;
     }
@@ -63,11 +63,7 @@ final class TableNumbers {
 
   /** Returns a table's number, or −1 if the table is unknown. */
   int find(String name) {
-    return numbers.getOrDefault(fold(name), NONE);
-  }
-
-  private static String fold(String name) {
-    return name.toLowerCase(Locale.ROOT);
+    return numbers.getOrDefault(Names.fold(name), NONE);
   }
 
   private void put(byte[] name, int number) {

@@ -26,7 +26,10 @@ public final class Names {
     return check("table '" + table + "': column", name, REFUSED + "-.", null, maxBytes);
   }
 
-  /** Folds a name's case. Names that fold to the same string refer to the same column. */
+  /**
+   * Folds a table or column name as the server does: char by char. {@link String#toLowerCase}
+   * differs for a dotted capital I and a final sigma.
+   */
   public static String fold(String name) {
     char[] chars = name.toCharArray();
     for (int i = 0; i < chars.length; i++) {

@@ -2,7 +2,6 @@ package org.questdbsf.table;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -14,6 +13,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
@@ -335,6 +335,6 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   private static String key(String table) {
-    return table.toLowerCase(Locale.ROOT);
+    return Names.fold(table);
   }
 }

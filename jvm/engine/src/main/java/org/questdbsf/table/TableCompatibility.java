@@ -3,7 +3,6 @@ package org.questdbsf.table;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -119,7 +118,7 @@ final class TableCompatibility {
 
   private static Set<String> lower(Collection<String> names) {
     Set<String> lower = new TreeSet<>();
-    names.forEach(name -> lower.add(name.toLowerCase(Locale.ROOT)));
+    names.forEach(name -> lower.add(Names.fold(name)));
     return lower;
   }
 }

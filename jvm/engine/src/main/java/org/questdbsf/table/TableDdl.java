@@ -211,10 +211,10 @@ final class TableDdl {
 
   private static void checkKeys(TableSpec.Builder spec, List<String> dedupKeys) {
     List<String> names = new ArrayList<>();
-    spec.columns.forEach(column -> names.add(column.name().toLowerCase(Locale.ROOT)));
-    names.add(spec.designated.toLowerCase(Locale.ROOT));
+    spec.columns.forEach(column -> names.add(Names.fold(column.name())));
+    names.add(Names.fold(spec.designated));
     for (String key : dedupKeys) {
-      if (!names.contains(key.toLowerCase(Locale.ROOT))) {
+      if (!names.contains(Names.fold(key))) {
         throw new SfException(
             ErrorCode.CONFIG_INVALID_VALUE,
             "dedup_keys names '%s', which is not a column of table '%s'; it has %s."

@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
@@ -15,6 +14,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
+import org.questdbsf.qwp.Names;
 
 /**
  * Queries one server for table metadata. The columns of {@code tables()} vary between servers, so
@@ -90,8 +90,7 @@ final class TableLookup {
     for (int i = 0; i < found.rows().size(); i++) {
       String name = (String) found.value(i, "table_name");
       Boolean suspended = (Boolean) valueOrNull(found, i, SUSPENDED);
-      summaries.put(
-          name.toLowerCase(Locale.ROOT), new TableSummary(name, identity(found, i), suspended));
+      summaries.put(Names.fold(name), new TableSummary(name, identity(found, i), suspended));
     }
   }
 

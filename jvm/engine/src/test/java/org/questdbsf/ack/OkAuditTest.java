@@ -324,4 +324,10 @@ class OkAuditTest {
     }
     assertTrue(proven > 0 && unproven > 0 && open > 0, proven + " " + unproven + " " + open);
   }
+
+  @Test
+  void namesAreFoldedAsOnTheServer() {
+    send("İzmir");
+    assertEquals(Verdict.PROVEN, ok(0, "izmir", 5000));
+  }
 }

@@ -390,4 +390,16 @@ class TableCheckTest {
     SqlFailure e = assertThrows(SqlFailure.class, () -> run("SELECT * FROM table_columns('no')"));
     assertEquals(400, e.httpStatus());
   }
+
+  @Test
+  void namesAreFoldedAsOnTheServer() throws Exception {
+    for (String name : List.of("İzmir", "ΟΔΟΣ")) {
+      run("CREATE TABLE '" + name + "' (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
+      TableCheck check = check(TableSpec.leftToServer(name, List.of(), QwpType.TIMESTAMP));
+      check.admit(endpoint);
+      assertTrue(check.facts(name).isPresent(), name);
+      assertEquals(
+          AdmissionCheck.LookupResult.SAME, check.admitAgain(endpoint, System.nanoTime()), name);
+    }
+  }
 }

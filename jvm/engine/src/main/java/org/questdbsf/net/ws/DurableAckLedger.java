@@ -3,7 +3,6 @@ package org.questdbsf.net.ws;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
@@ -53,8 +52,13 @@ public final class DurableAckLedger {
     return release();
   }
 
+  /** The same as {@code Names.fold}, which this room may not use. */
   private static String fold(TableTxn table) {
-    return table.table().toLowerCase(Locale.ROOT);
+    char[] name = table.table().toCharArray();
+    for (int i = 0; i < name.length; i++) {
+      name[i] = Character.toLowerCase(name[i]);
+    }
+    return new String(name);
   }
 
   /**

@@ -133,4 +133,12 @@ class DurableAckLedgerTest {
       }
     }
   }
+
+  @Test
+  void namesThatDifferOnTheServerShareNoWatermark() {
+    DurableAckLedger sigmas = new DurableAckLedger();
+    sigmas.onOk(0, List.of(new TableTxn("ΟΔΟΣ", 1)));
+    assertEquals(-1, sigmas.onDurableAck(List.of(new TableTxn("οδος", 1))));
+    assertEquals(0, sigmas.onDurableAck(List.of(new TableTxn("οδοσ", 1))));
+  }
 }
