@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -20,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
@@ -287,5 +290,19 @@ class LanePoolTest {
         said.gauges(),
         "ok",
         List.of());
+  }
+
+  @Test
+  void aFailedSlotCountsUntilItsMarkIsCleared() throws Exception {
+    LanePools.Loan loan = LanePools.borrow(onDisk(false, "reconnect_max_duration_millis", "300"));
+    publishRow(loan.lane());
+    await(loan.lane()::failed);
+    Path mark = Files.writeString(Path.of(loan.lane().slot(), ".failed"), "as after a refusal");
+    loan.pool().giveBack(loan.lane());
+    LongSupplier failed = () -> loan.pool().gauges()[SfMetric.FAILED_SLOTS.ordinal()];
+    Thread.sleep(1500); // the pool looks at the mark every second
+    assertEquals(1, failed.getAsLong());
+    Files.delete(mark);
+    assertTimeoutPreemptively(Duration.ofSeconds(20), () -> await(() -> failed.getAsLong() == 0));
   }
 }

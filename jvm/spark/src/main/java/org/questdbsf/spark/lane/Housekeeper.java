@@ -48,6 +48,11 @@ final class Housekeeper {
     }
   }
 
+  /** Runs blocking work after a delay. Logs a failure. */
+  static void runLater(long millis, Runnable work) {
+    ExecutorJvm.here().timer.schedule(() -> runAsync(work), millis, TimeUnit.MILLISECONDS);
+  }
+
   /** Runs blocking work on a worker thread and returns its future result. */
   static <T> CompletableFuture<T> call(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();

@@ -1,5 +1,7 @@
 package org.questdbsf.spark.lane;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -15,6 +17,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -29,6 +32,7 @@ import org.questdbsf.spark.report.TaskReport;
 public final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long WATCH_MILLIS = 1000;
 
   private final LaneSettings settings;
   private final int maxLanes;
@@ -226,8 +230,31 @@ public final class LanePool {
           "rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show. %s"
               .formatted(lane.slot(), error.detail());
       unreportedFailures.addLast(new SfException(error.code(), message, error));
+      Housekeeper.runAsync(() -> closeAndWatch(lane));
+    } else {
+      Housekeeper.runAsync(lane::closeFailed);
     }
-    Housekeeper.runAsync(lane::closeFailed);
+  }
+
+  private void closeAndWatch(Lane failed) {
+    try {
+      failed.closeFailed();
+    } finally {
+      watch(Path.of(failed.slot(), MetadataFile.FAILED));
+    }
+  }
+
+  /** Stops counting a failed slot once it has no mark. May block on the disk. */
+  private void watch(Path mark) {
+    if (locked(() -> closed)) {
+      return;
+    }
+    if (Files.notExists(mark)) {
+      locked(() -> --failedSlots);
+      TelemetryPublisher.publish(this);
+    } else {
+      Housekeeper.runLater(WATCH_MILLIS, () -> watch(mark));
+    }
   }
 
   /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
