@@ -16,7 +16,8 @@ import org.questdbsf.spark.report.TaskReport.LaneReport;
 /**
  * The driver's view of the pending data in a set of lanes: the executors' gauges, and the committed
  * rows that are not acknowledged yet, by slot and FSN. Batch writes that share lanes share one
- * backlog, because the lanes report only to the write that used them last. Thread-safe.
+ * backlog, because the lanes report only to the write that used them last. So do the runs of one
+ * stream. Thread-safe.
  */
 final class Backlog {
   /** Identifies a lane: one use of a slot on a host. */
@@ -34,7 +35,6 @@ final class Backlog {
   /** The number of lanes whose last ack is kept. An ack may be reported before its commit. */
   private static final int MAX_LANES = 4096;
 
-  private final boolean onDisk;
   private final Clock clock;
   private final Map<ExecutorId, Gauges> gauges = new HashMap<>();
   private final Map<LaneKey, ArrayDeque<Committed>> waiting = new LinkedHashMap<>();
@@ -48,8 +48,7 @@ final class Backlog {
         }
       };
 
-  Backlog(boolean onDisk, Clock clock) {
-    this.onDisk = onDisk;
+  Backlog(Clock clock) {
     this.clock = clock;
   }
 
@@ -88,13 +87,17 @@ final class Backlog {
   }
 
   /** Adds the rows that a report commits, and removes those that it shows as delivered. */
-  synchronized void trackRows(TaskReport report) {
+  synchronized void trackRows(TaskReport report, boolean onDisk) {
     String host = report.executor().host();
     if (onDisk) {
       report.output().parts().forEach(part -> addCommitted(host, part));
     }
     for (LaneReport lane : report.lanes()) {
-      acknowledged(new LaneKey(host, lane.slot(), lane.incarnation()), lane.ackedFsn());
+      LaneKey key = new LaneKey(host, lane.slot(), lane.incarnation());
+      if (onDisk) {
+        acked.merge(key, lane.ackedFsn(), Math::max);
+      }
+      acknowledged(key, lane.ackedFsn());
     }
     for (LaneReport slot : report.adopted()) {
       waiting
@@ -117,9 +120,6 @@ final class Backlog {
   }
 
   private void acknowledged(LaneKey lane, long fsn) {
-    if (onDisk) {
-      acked.merge(lane, fsn, Math::max);
-    }
     ArrayDeque<Committed> rows = waiting.get(lane);
     if (rows == null) {
       return;

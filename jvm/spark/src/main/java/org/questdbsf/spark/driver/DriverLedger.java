@@ -39,6 +39,7 @@ public final class DriverLedger {
 
   private static final String OK = "ok";
 
+  private final boolean onDisk;
   private final Clock clock;
   private final Map<ExecutorId, ExecutorState> executors =
       new TreeMap<>(Comparator.comparing(ExecutorId::host).thenComparing(ExecutorId::id));
@@ -63,7 +64,8 @@ public final class DriverLedger {
    * @param clock timestamps events and expires reports
    */
   public DriverLedger(boolean onDisk, Clock clock) {
-    this.backlog = new Backlog(onDisk, clock);
+    this.backlog = new Backlog(clock);
+    this.onDisk = onDisk;
     this.clock = clock;
   }
 
@@ -99,7 +101,7 @@ public final class DriverLedger {
         changeHealth(executor, state, state.newestHealth);
       }
     }
-    backlog.trackRows(report);
+    backlog.trackRows(report, onDisk);
     report.events().forEach(this::emit);
   }
 

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
@@ -44,6 +45,7 @@ public final class QueryRegistry {
       runs().values().stream()
           .filter(run::sharesLanesWith)
           .findAny()
+          .or(() -> Optional.ofNullable(runs().get(queryId))) // restarted with other options
           .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
       evict(queryId);
       runs().put(queryId, run);

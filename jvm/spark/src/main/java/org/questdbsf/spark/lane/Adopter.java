@@ -130,7 +130,7 @@ final class Adopter implements DrainListener {
   }
 
   /** Fully drained slots, each with a higher incarnation than the lanes that filled it. */
-  private synchronized List<LaneReport> drained() {
+  synchronized List<LaneReport> drained() {
     return new ArrayList<>(drained);
   }
 

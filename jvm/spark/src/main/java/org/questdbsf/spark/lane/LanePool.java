@@ -354,8 +354,9 @@ public final class LanePool {
   }
 
   /**
-   * Builds a task's report for the driver. Gauges and health cover all pools of the query: a stream
-   * that restarts with other settings gets a new pool while the old one may still be sending.
+   * Builds a task's report for the driver. Acks, gauges and health cover all pools of the query: a
+   * stream that restarts with other settings gets a new pool while the old one may still be
+   * sending.
    */
   public TaskReport report(TaskReport.Output output) {
     TaskReport own = locked(() -> telemetry.report(output, all(), counted(), failedSlots));
@@ -364,7 +365,15 @@ public final class LanePool {
       return own;
     }
     List<Lane> lanes = pools.stream().flatMap(pool -> pool.locked(pool::all).stream()).toList();
-    return own.withState(LanePools.gauges(pools), LaneTelemetry.health(telemetry.worst(lanes)));
+    return own.withState(
+        pools.stream().flatMap(pool -> pool.laneReports().stream()).toList(),
+        pools.stream().flatMap(pool -> pool.telemetry.adopted().stream()).distinct().toList(),
+        LanePools.gauges(pools),
+        LaneTelemetry.health(telemetry.worst(lanes)));
+  }
+
+  private List<TaskReport.LaneReport> laneReports() {
+    return locked(() -> telemetry.reports(counted()));
   }
 
   /** The counters summed over all lanes, by ordinal of {@code SfMetric}. */

@@ -93,6 +93,11 @@ public final class LaneTelemetry {
     return adopter != null && adopter.isDraining();
   }
 
+  /** The slots that the adopter has drained. */
+  List<LaneReport> adopted() {
+    return adopter == null ? List.of() : adopter.drained();
+  }
+
   /** Keeps the counters of a lane that leaves the pool. */
   synchronized void departed(Lane lane) {
     lastDeparture = clock.nanoTime();

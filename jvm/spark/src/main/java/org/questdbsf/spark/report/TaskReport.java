@@ -72,8 +72,9 @@ public record TaskReport(
   public record Part(String slot, long incarnation, long lastFsn, long rows)
       implements Serializable {}
 
-  /** Returns this report with other gauges and health. */
-  public TaskReport withState(long[] gauges, String health) {
+  /** Returns this report with other lanes, adopted slots, gauges and health. */
+  public TaskReport withState(
+      List<LaneReport> lanes, List<LaneReport> adopted, long[] gauges, String health) {
     return new TaskReport(
         executor, sequence, output, lanes, adopted, counted, gauges, health, events);
   }

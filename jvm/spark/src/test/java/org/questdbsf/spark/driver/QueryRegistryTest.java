@@ -58,6 +58,21 @@ class QueryRegistryTest {
   }
 
   @Test
+  void aStreamRestartedWithOtherOptionsKeepsItsBacklog() {
+    beginStoring("changed").merge(report(-1, new TaskReport.Part("slot", 1, 9, 30)));
+    Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
+    QueryRun inMemory = new QueryRun(SfOptions.of(options), () -> {});
+    inMemory.usesLanes("other lanes");
+    QueryRegistry.begin("changed", inMemory);
+    DriverLedger second = inMemory.ledger();
+    second.merge(report(-1, new TaskReport.Part("memory", 2, 0, 5)));
+    assertEquals(30, second.undeliveredRows());
+    second.merge(report(9));
+    assertEquals(0, second.undeliveredRows());
+    QueryRegistry.end("changed", second, "stopped");
+  }
+
+  @Test
   void aRunningQueryStaysWhateverIsWrittenBesideIt() {
     Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
     QueryRun run = new QueryRun(SfOptions.of(options), () -> {});

@@ -148,6 +148,7 @@ class LaneTelemetryTest {
     LanePool restarted = LanePools.of(Pools.settings(Pools.NOWHERE));
     assertEquals("ok", restarted.report().health(), "a pool of another query");
     restarted.telemetry().usedBy(settings.queryId());
+    assertEquals(List.of(old.lane().report()), restarted.report().lanes());
     DriverLedger ledger = new DriverLedger(false);
     ledger.merge(old.pool().report());
     ledger.merge(restarted.report());
