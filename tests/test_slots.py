@@ -458,6 +458,35 @@ def test_a_wrong_directory_or_an_unreadable_slot_is_no_all_clear(
     assert "not counting 1 unreadable" in capsys.readouterr().out
 
 
+@pytest.mark.parametrize("quarantined", [False, True])
+def test_a_refused_slot_is_not_called_empty(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], quarantined: bool
+) -> None:
+    slot = make_slot(tmp_path, (0, 3), (3, 2))
+    with (slot / f"sf-{0:016x}.sfa").open("r+b") as segment:
+        segment.write(b"junk")
+    if quarantined:
+        slot.rename(f"{slot}.unreplayable-0")
+    run("slots", "list", tmp_path)
+    assert capsys.readouterr().out.splitlines()[-1].split()[2:4] == [slots.REFUSED, "?"]
+    run("doctor", tmp_path)
+    expected = (
+        "its frames will not be sent" if quarantined else "not counting 1 unreadable or refused"
+    )
+    assert expected in capsys.readouterr().out
+
+
+def test_doctor_survives_a_damaged_outage_note(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    slot = make_slot(tmp_path, (0, 3))
+    (slot / ".outage").write_text("host=qdb:9000\nsince=2026-1\nwaiting_since=x\n")
+    with (slot / ".lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert run("doctor", tmp_path) == 1
+    assert "server qdb:9000, since ?" in capsys.readouterr().out
+
+
 def test_a_hole_of_terabytes_is_not_read(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3))
     os.truncate(slot / f"sf-{0:016x}.sfa", 4 << 40)

@@ -57,7 +57,9 @@ def diagnose(options: argparse.Namespace) -> int:
     else:
         if diagnosis is not None:
             unreadable = diagnosis.unreadable_slots
-            unknown = f", not counting {unreadable} unreadable slots" if unreadable else ""
+            unknown = (
+                f", not counting {unreadable} unreadable or refused slots" if unreadable else ""
+            )
             print(
                 f"{diagnosis.sf_dir}: {diagnosis.file_system}, {diagnosis.free_bytes >> 20} MiB free, "
                 f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames pending{unknown}"

@@ -29,7 +29,7 @@ def list_slots(options: argparse.Namespace) -> int:
                     r.slot,
                     r.format,
                     r.verdict,
-                    "?" if r.verdict == slots.UNREADABLE else r.waiting,
+                    r.waiting if r.countable else "?",
                     r.torn_bytes,
                     (r.pid or "?") if r.held else "-",
                     (r.failed or "yes").splitlines()[0] if r.failed is not None else "-",

@@ -23,13 +23,19 @@ def moment(text: str) -> datetime:
 
 
 def clock(text: str | None) -> str:
-    """A Java instant to the second, ``?`` if there is none."""
-    return f"{moment(text):%Y-%m-%d %H:%M:%S} UTC" if text else "?"
+    """A Java instant to the second, ``?`` if it is missing or damaged."""
+    try:
+        return f"{moment(text or ''):%Y-%m-%d %H:%M:%S} UTC"
+    except ValueError:
+        return "?"
 
 
 def ago(text: str | None, now: datetime) -> str:
-    """How long ago a Java instant was, ``?`` if there is none."""
-    return duration((now - moment(text)).total_seconds()) if text else "?"
+    """How long ago a Java instant was, ``?`` if it is missing or damaged."""
+    try:
+        return duration((now - moment(text or "")).total_seconds())
+    except ValueError:
+        return "?"
 
 
 def duration(seconds: float) -> str:

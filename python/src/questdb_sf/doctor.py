@@ -56,7 +56,7 @@ class Diagnosis:
     :param free_bytes: free space there
     :param slots: number of slots
     :param unacked_frames: unacknowledged frames, excluding quarantined slots
-    :param unreadable_slots: slots that cannot be read; their frames are not counted
+    :param unreadable_slots: slots that are unreadable or refused; their frames are not counted
     :param findings: the results of the checks
     """
 
@@ -100,8 +100,8 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
         file_system=file_system(root),
         free_bytes=shutil.disk_usage(root).free,
         slots=len(reports),
-        unacked_frames=sum(r.waiting for r in live),
-        unreadable_slots=sum(r.verdict == slots.UNREADABLE for r in reports),
+        unacked_frames=sum(r.waiting for r in live if r.countable),
+        unreadable_slots=sum(not r.countable for r in reports),
     )
     diagnosis.findings += _directory_findings(root, diagnosis)
     for report in reports:
@@ -193,17 +193,18 @@ def _directory_findings(root: Path, diagnosis: Diagnosis) -> Iterator[Finding]:
 def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
     name = report.slot
     waiting = report.waiting
+    frames = f"{waiting} frames" if report.countable else "frames"
     if report.verdict == slots.UNREADABLE:
         todo = "run this as the application's user or as root; move anything that is not part of a slot out of sf_dir"
         return [Finding(ACTION, name, f"cannot be read: {report.reason}", todo)]
     if _is_quarantined(report):
-        what = f"is quarantined; its {waiting} frames will not be sent"
+        what = f"is quarantined; its {frames} will not be sent"
         todo = f"questdb-sf slots extract {slot} FILE, then delete it"
         return [Finding(WARNING, name, what, todo)]
     if report.held:
         return [_in_use(slot, report)]
     if report.newer and (waiting or report.verdict == slots.REFUSED):
-        what = f"has a newer format ({report.newer}) and cannot be sent; {waiting} frames pending"
+        what = f"has a newer format ({report.newer}) and cannot be sent; {frames} pending"
         todo = f"drain it with the program that wrote it; questdb-sf slots extract {slot} FILE saves its rows"
         return [Finding(ACTION, name, what, todo)]
     if report.verdict == slots.REFUSED:

@@ -106,6 +106,11 @@ class SlotReport:
         """How many frames are not acknowledged."""
         return self.published_fsn - self.acked_fsn
 
+    @property
+    def countable(self) -> bool:
+        """Whether :attr:`waiting` is reliable. An unreadable or refused slot may hold more frames."""
+        return self.verdict not in (UNREADABLE, REFUSED)
+
     def to_json(self) -> dict[str, Any]:
         """The form that ``questdb-sf slots show --json`` prints."""
         body = asdict(self)
