@@ -6,7 +6,8 @@
 #   docker compose start questdb   they arrive
 #
 # What was run: questdb, spark and prometheus, with local stand-ins for the last two images (Spark 4.3.0, Prometheus 2.42).
-# The public images below were not pulled, and Grafana was not run. See docs/monitoring.md, "Try it with Compose".
+# Grafana 12.2.0 was run outside Docker, with the files mounted below.
+# The public images below were not pulled. See docs/monitoring.md, "Try it with Compose".
 name: questdb-sf
 
 services:
@@ -36,14 +37,15 @@ services:
       - ./monitoring/prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro
 
   grafana:
-    image: ${GRAFANA_IMAGE:-grafana/grafana:11.2.0}
+    image: ${GRAFANA_IMAGE:-grafana/grafana:12.2.0}
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
-      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/questdb-sf.json
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/questdb-sf.json
     ports: ["127.0.0.1:3000:3000"]
     volumes:
       - ./monitoring/compose/grafana-datasource.yml:/etc/grafana/provisioning/datasources/prometheus.yml:ro
-      - ./monitoring/grafana-dashboard.json:/etc/grafana/questdb-sf.json:ro
+      - ./monitoring/compose/grafana-dashboards.yml:/etc/grafana/provisioning/dashboards/questdb-sf.yml:ro
+      - ./monitoring/grafana-dashboard.json:/etc/grafana/dashboards/questdb-sf.json:ro
 
 volumes:
   questdb:
