@@ -134,3 +134,15 @@ def test_panels_of_the_dashboard_do_not_overlap_and_have_a_text() -> None:
         assert not cells & taken, panel["title"]
         taken |= cells
     assert len({panel["id"] for panel in panels}) == len(panels)
+
+
+def test_tiles_are_not_green_when_the_driver_is_gone() -> None:
+    """A range query keeps the last value, and Grafana gives "no data" the first threshold's colour."""
+    panels = json.loads(DASHBOARD.read_text(encoding="utf-8"))["panels"]
+    tiles = [panel for panel in panels if panel["type"] == "stat"]
+    assert tiles
+    for tile in tiles:
+        assert all(target["instant"] and not target["range"] for target in tile["targets"])
+        (mapping,) = tile["fieldConfig"]["defaults"]["mappings"]
+        assert mapping["options"]["match"] == "null"
+        assert mapping["options"]["result"]["color"] == "orange"
