@@ -78,7 +78,7 @@ bench: setup ## run JMH and compare Arrow writes with the released client; ARGS=
 docs: setup ## build the HTML docs in build/docs; warnings are errors
 	@.venv/bin/python -m sphinx -W --keep-going -q -b html docs build/docs && echo build/docs/index.html
 
-screenshots: build docs ## regenerate the screenshots in docs/images; needs chromium and prometheus
+screenshots: build docs ## regenerate the screenshots in docs/images; needs chromium, prometheus and grafana
 	@.venv/bin/python -m pip install -q -r tools/requirements-screenshots.txt
 	@.venv/bin/python tools/screenshots.py
 

@@ -1,12 +1,14 @@
-"""``make screenshots``: pictures of the docs, a notebook, the SQL tab and the dashboard's panels, in ``docs/images``.
+"""``make screenshots``: pictures of the docs, a notebook, the SQL tab and the dashboard, in ``docs/images``.
 
-Needs ``chromium`` and ``prometheus`` on the path. Fails if a page cuts code off, or a dashboard query returns nothing.
+Needs ``chromium`` and ``prometheus`` on the path, and Grafana on the path or in ``GRAFANA_HOME``. Without Grafana the
+dashboard is skipped. Fails if a page cuts code off, a dashboard query shows nothing, or Grafana refuses a request.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -15,11 +17,11 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from http import HTTPStatus
 from pathlib import Path
 from typing import Any
 
 import requests
-from matplotlib.figure import Figure
 from playwright.sync_api import sync_playwright
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -32,10 +34,26 @@ from questdb_sf.spark import jar_path
 
 IMAGES = REPOSITORY / "docs/images"
 MONITORING = REPOSITORY / "monitoring"
+DASHBOARD = MONITORING / "grafana-dashboard.json"
+DRIVER = "spark:4040"
+"""The driver's address in compose.yaml, and its name in the legends."""
 PHASE_SECONDS = 40
 """How long the stream runs before, during and after the outage."""
 CUT_OFF = """[...document.querySelectorAll('div:not(.highlight-text) > .highlight pre')]
     .some(code => code.scrollWidth > code.clientWidth + 1)"""
+GRAFANA_SETTINGS = {
+    # As in compose.yaml.
+    "GF_AUTH_ANONYMOUS_ENABLED": "true",
+    "GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH": str(DASHBOARD),
+    # No traffic from or to other machines.
+    "GF_SERVER_HTTP_ADDR": "127.0.0.1",
+    "GF_ANALYTICS_REPORTING_ENABLED": "false",
+    "GF_ANALYTICS_CHECK_FOR_UPDATES": "false",
+    "GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES": "false",
+    "GF_PLUGINS_PREINSTALL_DISABLED": "true",
+    "GF_PLUGINS_PUBLIC_KEY_RETRIEVAL_DISABLED": "true",
+    "GF_SECURITY_DISABLE_GRAVATAR": "true",
+}
 
 
 def docs(page: Any) -> None:
@@ -78,47 +96,76 @@ def sql_tab(page: Any, ui: str) -> None:
     page.screenshot(path=IMAGES / "sql-tab.png")
 
 
-def dashboard(prometheus: str, start: float) -> None:
-    """Plots the dashboard's panels, with its own layout and queries, from what Prometheus scraped since ``start``."""
-    panels = json.loads((MONITORING / "grafana-dashboard.json").read_text())["panels"]
-    figure = Figure(figsize=(12, 8), layout="constrained")
-    rows = {panel["gridPos"]["y"]: panel["gridPos"]["h"] for panel in panels}
-    strips = figure.subfigures(len(rows), height_ratios=list(rows.values()))
-    for top, strip in zip(rows, strips, strict=True):
-        row = [panel for panel in panels if panel["gridPos"]["y"] == top]
-        for panel, axes in zip(row, strip.subplots(1, len(row)), strict=True):
-            unit = panel["fieldConfig"]["defaults"]["unit"]
-            axes.set_title(panel["title"] + (f" ({unit})" if unit in ("s", "ms") else ""))
-            for target in panel["targets"]:
-                seconds, values = series(prometheus, target["expr"], start)
-                if panel["type"] == "stat":
-                    axes.text(0.5, 0.5, f"{values[-1]:.0f}", size=26, ha="center", va="center")
-                    axes.set(xticks=[], yticks=[])
-                else:
-                    axes.plot(seconds, values, label=target["legendFormat"].split("{")[0])
-                    axes.set_xlabel("seconds")
-            if len(panel["targets"]) > 1:
-                axes.legend()
-    figure.savefig(IMAGES / "dashboard.png", dpi=90)
+def dashboard(page: Any, url: str, start: float, end: float) -> None:
+    """Captures Grafana's home page from ``start`` to ``end``, once every query shows its number or its line."""
+    page.set_viewport_size({"width": 1280, "height": 1150})  # Grafana loads only panels in view
+    statuses: dict[str, int] = {}
+    page.on("response", lambda answer: statuses.update({answer.url: answer.status}))
+    page.goto(f"{url}/?from={start * 1000:.0f}&to={end * 1000:.0f}&theme=light&kiosk")
+    for panel in json.loads(DASHBOARD.read_text())["panels"]:
+        box = page.get_by_test_id(f"data-testid Panel header {panel['title']}")
+        for target in panel["targets"]:
+            legend = target["legendFormat"].replace("{{instance}}", DRIVER)
+            shown = re.compile(r"^\d+(\.\d+)?$") if panel["type"] == "stat" else legend
+            box.get_by_text(shown, exact=True).wait_for()
+    if refused := [asked for asked, status in statuses.items() if status >= HTTPStatus.BAD_REQUEST]:
+        raise SystemExit(f"Grafana refused {', '.join(refused)}")
+    page.screenshot(path=IMAGES / "dashboard.png")
 
 
-def series(prometheus: str, expression: str, start: float) -> tuple[list[float], list[float]]:
-    """Seconds since ``start`` and values of a dashboard query, which must return exactly one series."""
-    query = expression.replace("$instance", ".*").replace("$__rate_interval", "20s")
-    span = {"query": query, "start": str(start), "end": str(time.time()), "step": "5"}
-    answer = requests.get(f"{prometheus}/api/v1/query_range", params=span, timeout=60)
-    answer.raise_for_status()
-    found = answer.json()["data"]["result"]
-    if len(found) != 1:
-        raise SystemExit(f"{len(found)} series instead of one for {query}")
-    points = found[0]["values"]
-    return [at - start for at, _ in points], [float(value) for _, value in points]
+def grafana_home() -> Path | None:
+    """Finds the directory with Grafana's ``bin``, ``conf`` and ``public``."""
+    if named := os.environ.get("GRAFANA_HOME"):
+        if not Path(named, "bin/grafana").is_file():
+            raise SystemExit(f"GRAFANA_HOME={named} has no bin/grafana")
+        return Path(named).resolve()
+    if program := shutil.which("grafana"):
+        prefix = Path(program).resolve().parents[1]
+        for home in (prefix, prefix / "share/grafana"):
+            if (home / "conf/defaults.ini").is_file() and (home / "bin/grafana").is_file():
+                return home
+    return None
 
 
 @contextmanager
-def running(work: Path, *command: str | Path) -> Iterator[None]:
-    """Runs a program in ``work`` for the duration of the block."""
-    with subprocess.Popen(command, cwd=work, start_new_session=True) as process:
+def grafana(home: Path, work: Path, prometheus: str) -> Iterator[str]:
+    """Runs Grafana with the data source and dashboard of compose.yaml. Yields its URL."""
+    provisioning, port = work / "provisioning", free_port()
+    for kind in ("alerting", "dashboards", "datasources", "plugins"):
+        (provisioning / kind).mkdir(parents=True)
+    for kind, name, in_compose, here in (
+        ("datasources", "grafana-datasource.yml", "prometheus:9090", prometheus),
+        ("dashboards", "grafana-dashboards.yml", "/etc/grafana/dashboards", str(MONITORING)),
+    ):
+        text = (MONITORING / "compose" / name).read_text()
+        (provisioning / kind / name).write_text(text.replace(in_compose, here))
+    (work / "plugins").mkdir()
+    settings = {
+        **GRAFANA_SETTINGS,
+        "GF_SERVER_HTTP_PORT": str(port),
+        "GF_PATHS_PROVISIONING": str(provisioning),
+        "GF_PATHS_DATA": str(work),
+        "GF_PATHS_PLUGINS": str(work / "plugins"),
+        "GF_LOG_MODE": "console",
+        "GF_LOG_LEVEL": "error",
+    }
+    url = f"http://127.0.0.1:{port}"
+
+    def version() -> Any:
+        with suppress(requests.ConnectionError):
+            return requests.get(f"{url}/api/health", timeout=60).json().get("version")
+        return None
+
+    with running(work, home / "bin/grafana", "server", f"--homepath={home}", **settings):
+        say(f"screenshots: Grafana {eventually('Grafana answers', version, pause=1)}")
+        yield url
+
+
+@contextmanager
+def running(work: Path, *command: str | Path, **variables: str) -> Iterator[None]:
+    """Runs a program in ``work``, with extra environment variables, for the duration of the block."""
+    environment = {**os.environ, **variables}
+    with subprocess.Popen(command, cwd=work, env=environment, start_new_session=True) as process:
         try:
             yield
         finally:
@@ -126,10 +173,11 @@ def running(work: Path, *command: str | Path) -> Iterator[None]:
                 os.killpg(process.pid, signal.SIGKILL)
 
 
-def outage(page: Any, server: Any, work: Path) -> None:
-    """Runs the stream and the Prometheus of compose.yaml through an outage."""
+def outage(page: Any, server: Any, work: Path, home: Path | None) -> None:
+    """Runs the stream and the Prometheus of compose.yaml through an outage. ``home`` is Grafana's."""
     compose, port, prometheus = MONITORING / "compose", free_port(), f"127.0.0.1:{free_port()}"
-    settings = (compose / "prometheus.yml").read_text().replace("spark:4040", f"127.0.0.1:{port}")
+    settings = (compose / "prometheus.yml").read_text().replace(DRIVER, f"127.0.0.1:{port}")
+    settings += f'        labels: {{instance: "{DRIVER}"}}\n'
     (work / "prometheus.yml").write_text(settings)
     shutil.copy(MONITORING / "prometheus-alerts.yml", work / "alerts.yml")
     submit = ["spark-submit", f"--properties-file={compose}/spark.conf", f"--jars={jar_path()}"]
@@ -145,14 +193,18 @@ def outage(page: Any, server: Any, work: Path) -> None:
             say(f"screenshots: {step.__name__} the server")
             step()
         time.sleep(PHASE_SECONDS)
-        dashboard(f"http://{prometheus}", start)
+        end = time.time()
         sql_tab(page, f"http://127.0.0.1:{port}")
+        if home:
+            with grafana(home, work / "grafana", prometheus) as url:
+                dashboard(page, url, start, end)
 
 
 def main() -> None:
     """Takes all screenshots."""
     if missing := [name for name in ("chromium", "prometheus") if not shutil.which(name)]:
         raise SystemExit(f"not on the path; on Debian: apt-get install {' '.join(missing)}")
+    home = grafana_home()
     os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     with (
         tempfile.TemporaryDirectory() as work,
@@ -164,8 +216,10 @@ def main() -> None:
         page.route("https://**", lambda route: route.abort())  # the notebook links to CDNs
         docs(page)
         notebook(page, Path(work))
-        outage(page, server, Path(work))
+        outage(page, server, Path(work), home)
     say(f"screenshots: {IMAGES}")
+    if not home:
+        say("screenshots: skipped dashboard.png: no Grafana found. Install it and set GRAFANA_HOME")
 
 
 if __name__ == "__main__":
