@@ -161,8 +161,9 @@ def test_the_interpreter_ends_while_nobody_answers(tmp_path: Path) -> None:
 def test_ctrl_c_ends_a_wait(tmp_path: Path) -> None:
     process = script(
         """
-        import sys
+        import signal, sys
         from questdb_sf.sender import Sender, Micros
+        signal.signal(signal.SIGINT, signal.default_int_handler)  # background jobs ignore it
         with Sender(sys.argv[1]) as sender:
             sender.row("unsent", columns={"x": 1}, at=Micros(1))
             sender.flush()
