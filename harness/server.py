@@ -57,7 +57,9 @@ class QuestDb:
 
     def _request(self, method: str, path: str, seconds: float, **what: Any) -> requests.Response:
         """Sends a request to the HTTP API."""
-        return requests.request(method, self.http + path, timeout=seconds, **what)
+        with requests.Session() as session:
+            session.trust_env = False  # Looking for a proxy costs more than the request.
+            return session.request(method, self.http + path, timeout=seconds, **what)
 
     def sql(self, query: str) -> list[list[Any]]:
         """Runs a statement and returns its rows, if any."""
@@ -194,11 +196,7 @@ class ServerProcess(QuestDb, ABC):
 
     def start(self) -> ServerProcess:
         """Starts the server and waits until it answers SQL."""
-        command, environment = self._command(), self._environment()
-        self.root.mkdir(parents=True, exist_ok=True)
-        path = self.root.parent / f"{self.root.name}-server.log"
-        with path.open("ab") as log:
-            self._process = subprocess.Popen(command, env=environment, stdout=log, stderr=log)
+        self._process, path = self._launch()
         deadline = time.monotonic() + _READY_SECONDS
         while not self._answers():
             if self._process.poll() is not None:
@@ -208,6 +206,17 @@ class ServerProcess(QuestDb, ABC):
                 raise RuntimeError(f"no answer from the server in {_READY_SECONDS} s; see {path}")
             time.sleep(0.05)
         return self
+
+    def _launch(self, piped: bool = False) -> tuple[subprocess.Popen[bytes], Path]:
+        """Starts the process. Returns it and its log. With ``piped``, stdin and stdout are pipes."""
+        command, environment = self._command(), self._environment()
+        self.root.mkdir(parents=True, exist_ok=True)
+        path = self.root.parent / f"{self.root.name}-server.log"
+        with path.open("ab") as log:
+            stdin, stdout = (subprocess.PIPE, subprocess.PIPE) if piped else (None, log)
+            return subprocess.Popen(
+                command, bufsize=0, env=environment, stdin=stdin, stdout=stdout, stderr=log
+            ), path
 
     def _answers(self) -> bool:
         """Whether the server answers SQL."""

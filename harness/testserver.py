@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import os
 import re
+import select
+import subprocess
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 from harness import class_archives
 from harness.server import REPOSITORY, ServerProcess
@@ -22,16 +24,22 @@ def jar() -> Path:
     return found[-1]
 
 
+def _java() -> list[str]:
+    # QuestDB requests two full GCs at startup, which cost a sixth of its startup time.
+    options = ["-Xmx1g", "-XX:+DisableExplicitGC", "-XX:+Inline"]
+    return ["java", *options, *class_archives.options("server")]
+
+
 class TestServer(ServerProcess):
     """A server with real storage and SQL, and scriptable replies to frames."""
 
     __test__ = False  # stop pytest from collecting this class
 
     def _command(self) -> list[str]:
-        # QuestDB requests two full GCs at startup, which cost a sixth of its startup time.
-        memory = ["-Xmx1g", "-Xmn256m", "-XX:+DisableExplicitGC"]
-        java = ["java", *memory, *class_archives.options("server"), "-jar", str(jar())]
-        return [*java, "--root", str(self.root), "--port", str(self.port), *self._arguments]
+        return [*_java(), "-jar", str(jar()), *self._all_arguments()]
+
+    def _all_arguments(self) -> list[str]:
+        return ["--root", str(self.root), "--port", str(self.port), *self._arguments]
 
     def version(self) -> str:
         """Reads the version from gradle.properties, because an embedded QuestDB does not report it."""
@@ -53,3 +61,40 @@ class TestServer(ServerProcess):
         """Changes how the server behaves from now on."""
         answer = self._request("POST", "/qwp/script", 10, json=changes)
         answer.raise_for_status()
+
+
+class HostedServer(TestServer):
+    """A test server that reuses the JVM of a stopped one. Its root, port, script and counters are its own.
+
+    A JVM runs one server at a time, so :meth:`kill` and :meth:`pause` affect no other. It exits with this process.
+    """
+
+    _idle: ClassVar[list[tuple[subprocess.Popen[bytes], Path]]] = []
+
+    def _command(self) -> list[str]:
+        # The JVM's own warnings go to stdout by default, which is reserved for replies.
+        warnings = ["-Xlog:disable", "-Xlog:all=warning,cds*=off:stderr"]
+        return [*_java(), *warnings, "-cp", str(jar()), "org.questdbsf.testserver.Host"]
+
+    def _launch(self, piped: bool = True) -> tuple[subprocess.Popen[bytes], Path]:
+        self._host = self._idle.pop() if self._idle else super()._launch(piped)
+        self._send("\t".join(self._all_arguments()))
+        return self._host
+
+    def stop(self) -> None:
+        """Shuts the server down as SIGTERM would, and keeps its JVM. Kills a JVM that does not confirm in 30 s."""
+        process = self._process
+        if process is not None and process.poll() is None:
+            assert process.stdout is not None
+            self.free_disk()
+            self._send("stop")
+            replied, _, _ = select.select([process.stdout], [], [], 30)
+            if replied and process.stdout.readline() == b"stopped\n":
+                self._idle.append(self._host)
+                self._process = None
+        self.kill()
+
+    def _send(self, line: str) -> None:
+        process, _ = self._host
+        assert process.stdin is not None
+        process.stdin.write(f"{line}\n".encode())

@@ -50,8 +50,11 @@ public final class Main {
           "--tls-password");
 
   private final Map<String, String> values = new LinkedHashMap<>();
+  private final TestServerOptions options;
+  private final int ackDelayMillis;
 
-  private Main(String[] args) {
+  /** Throws {@link IllegalArgumentException} for invalid options. */
+  Main(String[] args) {
     for (int i = 0; i < args.length; i += 2) {
       if (!OPTIONS.contains(args[i])) {
         throw new IllegalArgumentException("unknown option " + args[i] + "; --help lists them");
@@ -61,6 +64,8 @@ public final class Main {
       }
       values.put(args[i], args[i + 1]);
     }
+    options = options();
+    ackDelayMillis = number("--ack-delay-millis", 0);
   }
 
   /** Starts the server and waits for a signal. Exits 2 for invalid options, 1 if startup fails. */
@@ -70,12 +75,8 @@ public final class Main {
       return;
     }
     Main main;
-    TestServerOptions options;
-    int delay;
     try {
       main = new Main(args);
-      options = main.options();
-      delay = main.number("--ack-delay-millis", 0);
     } catch (IllegalArgumentException e) {
       System.err.println(e.getMessage());
       System.exit(2);
@@ -86,7 +87,7 @@ public final class Main {
     System.setOut(System.err);
     TestServer server;
     try {
-      server = TestServer.start(options);
+      server = main.start();
     } catch (RuntimeException e) {
       e.printStackTrace();
       System.exit(1);
@@ -94,11 +95,18 @@ public final class Main {
     }
     Runtime.getRuntime().addShutdownHook(new Thread(server::close, "questdb-sf-testserver-stop"));
     List<Integer> ports =
-        IntStream.range(0, options.ports().size()).mapToObj(server::port).toList();
-    IntStream.range(0, ports.size()).forEach(n -> server.script(n).ackDelayMillis(delay));
+        IntStream.range(0, main.options.ports().size()).mapToObj(server::port).toList();
     out.println(readyLine(server, ports));
     out.flush();
     new CountDownLatch(1).await();
+  }
+
+  TestServer start() {
+    TestServer server = TestServer.start(options);
+    for (int n = 0; n < options.ports().size(); n++) {
+      server.script(n).ackDelayMillis(ackDelayMillis);
+    }
+    return server;
   }
 
   private static String readyLine(TestServer server, List<Integer> ports) {
