@@ -18,13 +18,13 @@ ARCHIVES = REPOSITORY / "build/class-archives"
 _LINUX = ["-XX:+UseTransparentHugePages", "-Djdk.lang.Process.launchMechanism=VFORK"]
 SHORT_LIVED_JVM = " ".join(
     [
-        *("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=256m"),
-        *("-XX:+UseSerialGC", "-XX:MetaspaceSize=256m"),
+        *("-XX:TieredStopAtLevel=1", "-XX:-Inline", "-XX:ReservedCodeCacheSize=256m"),
+        *("-XX:+UseSerialGC", "-Xmn32m", "-XX:MaxTenuringThreshold=1", "-XX:MetaspaceSize=512m"),
         *("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"),
         *(_LINUX if sys.platform == "linux" else []),
     ]
 )
-"""For Spark and servers, which live for seconds here: no optimizing compiler, fewer page faults, cheaper forks."""
+"""For Spark and servers, which live for seconds here: the cheapest compilation, fewer page faults, cheaper forks."""
 _QUIET = ["-Xlog:cds=off", "-Xlog:cds+dynamic=off"]
 
 
@@ -37,6 +37,7 @@ def options(name: str) -> list[str]:
 def use_in_children() -> None:
     """Gives Java programs that this process starts the options for short runs, unless the environment has others."""
     os.environ.setdefault("JDK_JAVA_OPTIONS", " ".join([SHORT_LIVED_JVM, *options("spark")]))
+    os.environ.setdefault("QUESTDB_SF_JVM_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
 
 
 def _archive(name: str) -> Path:
@@ -66,27 +67,33 @@ def _server(work: Path, recorded: str) -> None:
 
 
 def _spark(work: Path, recorded: str) -> None:
+    """Does not load the sink, so that it can run while the jars are built."""
     from pyspark import SparkContext
-
-    from harness.spark import session
+    from pyspark.sql import SparkSession
 
     os.environ["JDK_JAVA_OPTIONS"] = SHORT_LIVED_JVM
-    spark = session("classes", work / "spark", settings={"spark.driver.extraJavaOptions": recorded})
+    os.environ["PYSPARK_PYTHON"] = sys.executable
+    settings = {
+        "spark.driver.extraJavaOptions": recorded,
+        "spark.driver.host": "127.0.0.1",
+        "spark.ui.port": "0",
+        "spark.ui.showConsoleProgress": "false",
+        "spark.sql.shuffle.partitions": "2",
+        "spark.sql.warehouse.dir": str(work / "warehouse"),
+    }
+    spark = SparkSession.builder.master("local[2]").config(map=settings).getOrCreate()
     rows = spark.range(100).selectExpr("id", "string(id) AS text", "timestamp_seconds(id) AS ts")
     rows.groupBy("text").count().collect()
+    rows.repartition(2).write.format("noop").mode("append").save()
     rows.write.json(str(work / "json"))
     stream = spark.readStream.schema(rows.schema).json(str(work / "json")).writeStream
-    stream.option("checkpointLocation", str(work / "checkpoint")).foreachBatch(_nothing)
+    stream.option("checkpointLocation", str(work / "checkpoint")).format("noop")
     stream.trigger(availableNow=True).start().awaitTermination()
     spark.stop()
     gateway = SparkContext._gateway
     gateway.shutdown()
     gateway.proc.stdin.close()  # The JVM exits when its input ends.
     gateway.proc.wait(120)
-
-
-def _nothing(frame: object, batch: int) -> None:
-    """A ``foreachBatch`` function that writes nothing."""
 
 
 _PROGRAMS: dict[str, Callable[[Path, str], None]] = {"server": _server, "spark": _spark}

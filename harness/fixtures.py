@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fcntl
+import gc
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
 from pathlib import Path
@@ -12,6 +13,7 @@ import pytest
 
 from harness import class_archives, servers
 from harness.server import ServerProcess
+from harness.testserver import HostedServer
 
 APPLICABLE = {
     "scripted": {"testserver"},
@@ -21,6 +23,10 @@ APPLICABLE = {
 """The servers on which tests with each marker can run."""
 NEEDS_SERVER = {"server", "new_server", "applications"}
 """Fixtures that start a server."""
+LONGEST_FILES = {"test_docs", "test_examples", "test_interpreters"} | {
+    f"test_spark_{name}" for name in ("cluster", "handlers", "restart", "speculation")
+}
+"""These run first, so that parallel workers finish together."""
 
 if TYPE_CHECKING:
     from harness.driver import Driver
@@ -30,13 +36,14 @@ NewServer = Callable[..., ServerProcess]
 
 
 def pytest_configure() -> None:
-    """Java programs that tests start take their options from the environment; a JVM within Python does not."""
+    """Java programs that tests start take their options from the environment."""
     class_archives.use_in_children()
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Marks the tests that need a server, and skips those that the selected server cannot run."""
+    """Orders the tests, marks those that need a server, and skips those that the selected server cannot run."""
+    items.sort(key=lambda item: item.path.stem not in LONGEST_FILES)
     for item in items:
         if NEEDS_SERVER.intersection(getattr(item, "fixturenames", ())):
             item.add_marker(pytest.mark.on_server)
@@ -44,6 +51,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             if item.get_closest_marker(name) and servers.kind() not in kinds:
                 reason = f"not applicable: {name}, and the server is {servers.kind()}"
                 item.add_marker(pytest.mark.skip(reason=reason))
+
+
+def pytest_collection_finish() -> None:
+    """JPype runs Python's garbage collector after each run of Java's. This keeps it from scanning all modules."""
+    gc.freeze()
 
 
 @pytest.fixture(scope="session")
@@ -64,7 +76,11 @@ def new_server(tmp_path: Path) -> Iterator[NewServer]:
             port: int | None = None,
             environment: Mapping[str, str] | None = None,
         ) -> ServerProcess:
-            server = servers.new_server(
+            # QuestDB reads its settings from the environment, which a running JVM cannot change.
+            create = (
+                HostedServer if servers.scriptable() and not environment else servers.new_server
+            )
+            server = create(
                 root or tmp_path / "root", *arguments, port=port, environment=environment
             )
             stack.callback(server.stop)
@@ -87,10 +103,10 @@ def start_server(new_server: NewServer) -> NewServer:
 def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     """The shared Spark session. ``spark_log`` reads its log."""
     pytest.importorskip("pyspark")
-    from harness.spark import fast_checkpoints, session
+    from harness.spark import fast_settings, session
 
     work = tmp_path_factory.mktemp("spark")
-    running = session("tests", work, settings=fast_checkpoints())
+    running = session("tests", work, settings=fast_settings())
     running.work = work
     yield running
     running.stop()

@@ -18,7 +18,7 @@ from typing import Any
 
 import requests
 
-from harness.spark import ROW, Feed, eventually, fast_checkpoints, metrics_page, rows, write_stream
+from harness.spark import ROW, Feed, eventually, fast_settings, metrics_page, rows, write_stream
 
 HALTING = {"schema": 0x03, "parse": 0x05, "security": 0x08}
 RETRIED = {"write": 0x09}
@@ -149,7 +149,7 @@ def session(master: str, work: Path, plugin: bool = True) -> Any:
         .config("spark.sql.shuffle.partitions", "2")
         .config("spark.sql.warehouse.dir", str(work / "warehouse"))
         .config("spark.sql.streaming.pollingDelay", "100ms")
-        .config(map=fast_checkpoints())
+        .config(map=fast_settings())
     )
     spark = configure(builder, plugin=plugin).getOrCreate()
     spark.sparkContext.setLogLevel("ERROR")

@@ -30,15 +30,20 @@ appender.file.layout.pattern = %d{{HH:mm:ss.SSS}} %p %X %c: %m%n%ex
 """
 
 
-def fast_checkpoints() -> dict[str, str]:
-    """Selects a checkpoint manager that does not fork ``readlink`` several times for each file, as the default does."""
+def fast_settings() -> dict[str, str]:
+    """Settings that save CPU in parts of Spark that the sink does not touch."""
     import pyspark
 
     package = "org.apache.spark.sql.execution.streaming"
     if pyspark.__version__ >= "4.1":
         package += ".checkpointing"
     manager = f"{package}.FileSystemBasedCheckpointFileManager"
-    return {"spark.sql.streaming.checkpointFileManagerClass": manager}
+    return {
+        # The default manager forks readlink several times for each file.
+        "spark.sql.streaming.checkpointFileManagerClass": manager,
+        "spark.python.daemon.module": "harness.worker_daemon",
+        "spark.executorEnv.PYTHONPATH": str(Path(__file__).resolve().parents[1]),
+    }
 
 
 def session(

@@ -7,7 +7,9 @@ import sys
 from pathlib import Path
 
 import pytest
+import requests
 
+from harness.fixtures import NewServer
 from harness.server import NotApplicable
 from harness.servers import new_server
 from harness.source import SourceServer
@@ -109,3 +111,22 @@ def test_options_that_only_the_test_server_has(
     with pytest.raises(NotApplicable, match="--token needs a scriptable server"):
         SourceServer(tmp_path / "root", "--token", "secret").start()
     assert not (tmp_path / "root").exists()
+
+
+@pytest.mark.scripted
+def test_a_reused_jvm_keeps_nothing_of_its_last_server(
+    start_server: NewServer, tmp_path: Path
+) -> None:
+    first = start_server("--token", "secret")
+    first.sql("CREATE TABLE t (x INT)")
+    jvm = first._running()
+    first.fill_disk()
+    first.stop()
+    second = start_server(root=tmp_path / "second")
+    assert second._running() is jvm
+    assert second.sql("SELECT count() FROM tables()") == [[0]]
+    with pytest.raises(requests.ConnectionError):
+        first.sql("SELECT 1")
+    second.kill()
+    assert jvm.poll() is not None
+    assert first.start().sql("SELECT table_name FROM tables()") == [["t"]]

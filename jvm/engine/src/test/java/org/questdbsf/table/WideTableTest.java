@@ -60,7 +60,7 @@ class WideTableTest extends WithTestServer {
       for (int i = 0; i < columns.rows().size(); i++) {
         types.put((String) columns.value(i, "column"), (String) columns.value(i, "type"));
       }
-      Thread.sleep(10);
+      Thread.sleep(200);
     }
     assertEquals(502, types.size());
     assertEquals("GEOHASH(7c)", types.get("spot with a name of its own 00499"));
