@@ -22,7 +22,8 @@ build: setup ## build the jars, build/m2 and the wheel, and print their paths as
 server: setup ## run the test server on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
 	@tools/server.sh $(ARGS)
 
-test: setup ## run the linters and the Java and Python tests on Spark 4.3 and 3.5
+test: ## run the linters and the Java and Python tests on Spark 4.3 and 3.5
+	@tools/setup.sh system python
 	@.venv/bin/python tools/run_tests.py $(ARGS)
 
 test-versions: build ## test the same jar on Spark 3.5, 4.0, 4.1, 4.2 and 4.3

@@ -3,11 +3,14 @@
 Parts: Java (format, checkstyle, Error Prone, compilation), jars and wheel, Python (ruff, mypy), JUnit of all modules,
 pytest on Spark 4.3, and the Spark tests again on 3.5. Each starts as soon as the parts it needs are done. A check that
 is not a test (a linter, a compilation) counts as one.
+
+This script needs only the standard library: it installs the packages of its own environment while Gradle builds.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import sys
@@ -28,6 +31,7 @@ from harness.reports import Tally, end_all, read_reports, run, say
 
 RESULTS = REPO / "build/test-results"
 OLDEST_SPARK = "3.5"
+PYTHON = Path(sys.executable)
 SPARK_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
 
 
@@ -48,15 +52,14 @@ def java(tally: Tally) -> None:
 
 
 def junit(tally: Tally) -> None:
-    """Runs JUnit for all modules in parallel, outside Gradle, because other tests call Gradle meanwhile."""
+    """Runs JUnit for each module, outside Gradle, because other tests call Gradle meanwhile."""
     status, output = gradle("junitCommand", 600)
     modules = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
     if status or not modules:
         tally.failures.append(f"gradle junitCommand, exit status {status}")
         return
-    with ThreadPoolExecutor(len(modules)) as pool:
-        statuses = list(pool.map(junit_module, modules))
-    for module, status in zip(modules, statuses, strict=True):
+    for module in modules:
+        status = junit_module(module)
         name = module["module"]
         before = len(tally.failures)
         found = read_reports(RESULTS / f"junit-{name}", name, tally)
@@ -82,22 +85,27 @@ def junit_module(module: Mapping[str, Any]) -> int:
     return status
 
 
-def oldest_spark(tally: Tally) -> None:
-    """The virtual environment with the oldest Spark."""
-    status, _ = run(["tools/setup.sh", "spark", OLDEST_SPARK], 1200)
-    tally.check(f"installation of Spark {OLDEST_SPARK}", status == 0)
+def class_archive(python: Path, program: str) -> None:
+    """Writes a class archive. A failure only makes the tests slower."""
+    run([python, "-m", "harness.class_archives", program], 300, label=f"archive of {program}: ")
+
+
+def venvs(tally: Tally) -> None:
+    """The virtual environments with the newest and the oldest Spark, and their class archives."""
+    status, _ = run(["tools/setup.sh", "venv", "spark", OLDEST_SPARK], 2400)
+    tally.check("virtual environments", status == 0)
+    for python in (PYTHON, SPARK_PYTHON):
+        class_archive(python, "spark")
 
 
 def package(tally: Tally) -> None:
-    """Builds wheel and sdist, installs the wheel next to the oldest Spark, and writes the class archives."""
-    status, _ = run([sys.executable, "tools/package.py"], 300)
+    """Builds wheel and sdist, and installs the wheel next to the oldest Spark."""
+    status, _ = run([PYTHON, "tools/package.py"], 300)
     tally.check("jars and wheel", status == 0)
     if status == 0:
         status, _ = run(["tools/setup.sh", "spark", OLDEST_SPARK, "wheel", OLDEST_SPARK], 1200)
         tally.check(f"installation of the wheel beside Spark {OLDEST_SPARK}", status == 0)
-    for python, programs in ((sys.executable, ["server", "spark"]), (SPARK_PYTHON, ["spark"])):
-        # A failure here only makes the tests slower.
-        run([python, "-m", "harness.class_archives", *programs], 300)
+    class_archive(PYTHON, "server")
 
 
 def lint(tally: Tally) -> None:
@@ -127,7 +135,7 @@ def pytest(
                 selection,
                 "--timeout=900",
                 f"--junitxml={folder}/pytest.xml",
-                *(["-n", str(workers), "--dist", "loadfile"] if workers else []),
+                *([f"-n{workers}", "--dist=loadfile", "--no-loadscope-reorder"] if workers else []),
             ],
             limit,
             label=f"{name}: ",
@@ -143,19 +151,20 @@ def pytest(
 
 PARTS: dict[str, Callable[[Tally], None]] = {
     "java": java,
-    "venv": oldest_spark,
+    "venv": venvs,
     "package": package,
     "lint": lint,
     "junit": junit,
-    "pytest-4.3": pytest("pytest-4.3", Path(sys.executable), "not versions", 2700, workers=3),
+    "pytest-4.3": pytest("pytest-4.3", PYTHON, "not versions", 2700, workers=3),
     f"pytest-{OLDEST_SPARK}": pytest(
         f"pytest-{OLDEST_SPARK}", SPARK_PYTHON, "spark and not versions", 2700
     ),
 }
 NEEDS = {
     "package": ("java", "venv"),
+    "lint": ("venv",),
     "junit": ("java",),
-    "pytest-4.3": ("java", "package"),
+    "pytest-4.3": ("java", "venv", "package"),
     f"pytest-{OLDEST_SPARK}": ("java", "venv", "package"),
 }
 """The parts that a part waits for, if they were chosen too. They come before it in ``PARTS``."""
@@ -190,6 +199,16 @@ def main(names: Sequence[str]) -> int:
     if unknown:
         say(f"unknown parts {unknown}: there are {list(PARTS)}")
         return 2
+    # Without the part "venv", the other parts still need the packages of .venv.
+    if names and "venv" not in names and run(["tools/setup.sh", "venv"], 1200)[0]:
+        return 1
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # Its threads spin at each import of NumPy.
+    if sys.platform == "linux":
+        # Children inherit this. A thread that wakes up then does not preempt another, which keeps CPU caches warm.
+        try:
+            os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
+        except OSError as error:
+            say(f"no batch scheduling, so the tests take longer: {error}")
     started: dict[str, Future[Ran]] = {}
     stopped = Event()
     with ThreadPoolExecutor(len(PARTS)) as pool:

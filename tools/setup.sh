@@ -1,7 +1,8 @@
 #!/bin/bash
-# setup.sh [system] [venv] [spark VERSION | wheel VERSION]...
+# setup.sh [system] [python] [venv] [spark VERSION | wheel VERSION]...
 # Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17, Gradle, Python's venv (apt)
+#   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
 #   spark VERSION  build/venvs/VERSION: that pyspark version (3.5 4.0 4.1 4.2 4.3) and the test dependencies
 #   wheel VERSION  installs the built wheel into build/venvs/VERSION
@@ -55,10 +56,14 @@ system() {
 stamp_of() { printf '%s\n' "$REPO" "$("$(find_python)" -V)" "$@" | sha256sum | cut -c1-64; }
 fresh() { [ -x "$1/bin/python" ] && [ "$(cat "$1/.made-from" 2>/dev/null)" = "$2" ]; }
 
+empty_venv() { # DIR
+  "$1/bin/python" -c '' 2>/dev/null || { rm -rf "$1"; "$(find_python)" -m venv "$1"; }
+}
+
 make_venv() { # DIR STAMP PIP-ARGUMENTS...
   local dir=$1 stamp=$2
   shift 2
-  "$dir/bin/python" -c '' 2>/dev/null || { rm -rf "$dir"; "$(find_python)" -m venv "$dir"; }
+  empty_venv "$dir"
   rm -f "$dir/.made-from"
   # Most installed modules are never imported, and compiling them took longer than the installation itself.
   "$dir/bin/python" -m pip install -q --no-compile --use-pep517 "$@"
@@ -101,6 +106,7 @@ install_wheel() {
 while [ $# -gt 0 ]; do
   case $1 in
     system) system ;;
+    python) empty_venv .venv ;;
     venv) main_venv ;;
     spark) shift; spark_venv "${1:?spark needs a version}" ;;
     wheel) shift; install_wheel "${1:?wheel needs a version}" ;;
