@@ -25,10 +25,10 @@ import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.status.TerminalFailure;
 
 /**
- * Decides whether to retry, drop or halt after a frame is refused, either by an error frame or by a
- * WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and role changes do not
- * implicate a frame; they are reported if they persist. Transient refusals are retried for up to
- * {@code reconnect_max_duration_millis}. Loop's thread only.
+ * Retries, drops or halts, as {@code ErrorPolicy} decides, after a frame is refused, either by an
+ * error frame or by a WebSocket close code. Codes 1000, 1001 and 1006, a missing close frame and
+ * role changes do not implicate a frame; they are reported if they persist. Transient refusals are
+ * retried for up to {@code reconnect_max_duration_millis}. Loop's thread only.
  */
 final class RefusalHandler {
   /**

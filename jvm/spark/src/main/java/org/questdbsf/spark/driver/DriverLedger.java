@@ -276,7 +276,10 @@ public final class DriverLedger {
     return json.put("health", health()).put("undelivered_rows_by_slot", bySlot);
   }
 
-  /** Returns all metrics for the query's progress report. */
+  /**
+   * Returns each {@link SfMetric}, such as {@code undelivered_rows}, for the query's progress
+   * report.
+   */
   synchronized Map<String, String> metrics() {
     Map<String, String> metrics = new LinkedHashMap<>();
     for (SfMetric metric : SfMetric.values()) {
