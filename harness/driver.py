@@ -206,7 +206,7 @@ def wait_for_end(group: int) -> None:
 
 def main() -> None:
     """Entry point of the child process."""
-    from harness.spark import fast_settings, last_progress, session, write_stream
+    from harness.spark import last_progress, session, write_stream
 
     started_by = os.getppid()
     settings = json.loads(sys.argv[1])
@@ -216,8 +216,7 @@ def main() -> None:
         with (work / "events").open("a", encoding="utf-8") as out:
             out.write(json.dumps({"event": event, **what}) + "\n")
 
-    defaults = fast_settings() | {"spark.ui.enabled": "false"}
-    spark = session("driver", work, settings=defaults | settings["spark"])
+    spark = session("driver", work, settings={"spark.ui.enabled": "false"} | settings["spark"])
     if settings["handlers"]:
         from questdb_sf.spark import on_error, on_event
 

@@ -247,7 +247,7 @@ class ServerProcess(QuestDb, ABC):
 
     def free_disk(self) -> None:
         """Undoes :meth:`fill_disk`."""
-        self._limit_files(resource.RLIM_INFINITY)
+        self._limit_files(resource.getrlimit(resource.RLIMIT_FSIZE)[0])
 
     def _limit_files(self, size: int) -> None:
         _, hard = resource.prlimit(self._running().pid, resource.RLIMIT_FSIZE)

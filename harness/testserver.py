@@ -77,6 +77,7 @@ class HostedServer(TestServer):
         return [*_java(), *warnings, "-cp", str(jar()), "org.questdbsf.testserver.Host"]
 
     def _launch(self, piped: bool = True) -> tuple[subprocess.Popen[bytes], Path]:
+        self._idle[:] = [(jvm, log) for jvm, log in self._idle if jvm.poll() is None]
         self._host = self._idle.pop() if self._idle else super()._launch(piped)
         self._send("\t".join(self._all_arguments()))
         return self._host

@@ -26,6 +26,12 @@ pytest.importorskip("jpype")
 pa = pytest.importorskip("pyarrow")
 
 
+@pytest.fixture(autouse=True)
+def default_jvm(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Forks, signals and exits must work with the collector and compilers that users get."""
+    monkeypatch.delenv("QUESTDB_SF_JVM_OPTIONS")
+
+
 def test_imports_bring_nothing_with_them() -> None:
     out = ran(
         """

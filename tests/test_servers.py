@@ -114,9 +114,7 @@ def test_options_that_only_the_test_server_has(
 
 
 @pytest.mark.scripted
-def test_a_reused_jvm_keeps_nothing_of_its_last_server(
-    start_server: NewServer, tmp_path: Path
-) -> None:
+def test_a_reused_jvm_has_a_new_root_and_port(start_server: NewServer, tmp_path: Path) -> None:
     first = start_server("--token", "secret")
     first.sql("CREATE TABLE t (x INT)")
     jvm = first._running()

@@ -14,12 +14,13 @@ import pytest
 
 from harness.driver import Driver
 from harness.server import free_port
-from harness.spark import ROW, Feed, differences, eventually, keyed, rows
+from harness.spark import ROW, Feed, differences, eventually, fast_settings, keyed, rows
 from questdb_sf.slots import list_slots
 
 SIZE = 400
 TWO_EXECUTORS = {
     "spark.master": "local-cluster[2,1,1024]",
+    **fast_settings(),
     "spark.executor.memory": "512m",
     # Run two tasks per micro-batch, even though its file is small.
     "spark.sql.files.minPartitionNum": "2",

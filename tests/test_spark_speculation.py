@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.driver import Driver
-from harness.spark import ROW, Feed, differences, eventually, keyed, missing, rows
+from harness.spark import ROW, Feed, differences, eventually, fast_settings, keyed, missing, rows
 from harness.standalone import Standalone
 from questdb_sf.slots import list_slots
 
@@ -20,6 +20,7 @@ SPECULATION = {
     "spark.speculation": "true",
     "spark.speculation.interval": "100ms",
     "spark.speculation.quantile": "0.1",
+    **fast_settings(),
     "spark.executor.memory": "512m",
     # Run two tasks per micro-batch, even though its file is small.
     "spark.sql.files.minPartitionNum": "2",

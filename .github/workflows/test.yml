@@ -57,7 +57,7 @@ jobs:
         with:
           python-version: "3.12"
       - run: make build
-      - run: make test ARGS="package pytest-${{ matrix.spark }}"
+      - run: make test ARGS="venv package pytest-${{ matrix.spark }}"
 
   # One jar on every Spark: 100,000 rows of many types by batch and by stream.
   versions:

@@ -31,10 +31,6 @@ final class QuestDb implements AutoCloseable {
           Map.entry("QDB_HTTP_WORKER_COUNT", "1"),
           Map.entry("QDB_SHARED_WORKER_SLEEP_TIMEOUT", "100"),
           Map.entry("QDB_MAT_VIEW_REFRESH_WORKER_SLEEP_TIMEOUT", "100"),
-          // By default QuestDB allocates and clears up to 16 MiB for each file that it opens.
-          Map.entry("QDB_CAIRO_WRITER_DATA_APPEND_PAGE_SIZE", "65536"),
-          Map.entry("QDB_CAIRO_WRITER_DATA_INDEX_VALUE_APPEND_PAGE_SIZE", "65536"),
-          Map.entry("QDB_CAIRO_WAL_WRITER_DATA_APPEND_PAGE_SIZE", "65536"),
           Map.entry("QDB_EXPORT_WORKER_COUNT", "0"),
           Map.entry("QDB_VIEW_COMPILER_WORKER_COUNT", "0"),
           Map.entry("QDB_WAL_APPLY_WORKER_COUNT", "1"),
@@ -73,6 +69,10 @@ final class QuestDb implements AutoCloseable {
     LogFactory.configureRootDir(root.toString());
     Map<String, String> env = new HashMap<>(System.getenv());
     env.putAll(SETTINGS);
+    // By default QuestDB allocates up to 16 MiB for each column file.
+    for (String file : List.of("WRITER_DATA", "WRITER_DATA_INDEX_VALUE", "WAL_WRITER_DATA")) {
+      env.putIfAbsent("QDB_CAIRO_" + file + "_APPEND_PAGE_SIZE", "65536");
+    }
     // By default an idle worker spins after each job, which starves the tests of CPU.
     for (String pool : List.of("HTTP", "SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH")) {
       env.put("QDB_" + pool + "_WORKER_YIELD_THRESHOLD", "1");
