@@ -27,6 +27,8 @@ EITHER = {
     "keyword": "select",
     "capital keyword": "TABLE",
     "capitals": "Mixed Case",
+    "dotted capital I": "İzmir",
+    "final sigma": "ΛΟΓΟΣ",
     "digit first": "1st",
     "underscore": "_",
     "punctuation": "#$&!;<>=@[]^`{|}",
