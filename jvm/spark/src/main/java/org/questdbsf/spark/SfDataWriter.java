@@ -169,14 +169,14 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   }
 
   private SfException withContext(SfException e) {
-    String range = rows == null ? "" : rows.failedRows();
-    String inTable =
-        !settings.streaming() && rows != null && rows.partlyAcknowledged()
-            ? " Some rows of this task are in the table already."
-            : "";
-    return range.isEmpty() && inTable.isEmpty()
-        ? e
-        : new SfException(e.code(), sentence(e.detail()) + range + inTable, e);
+    if (rows == null) {
+      return e;
+    }
+    String where = rows.failedRows() + rows.lane().failedSlotHint();
+    if (!settings.streaming() && rows.partlyAcknowledged()) {
+      where += " Some rows of this task are in the table already.";
+    }
+    return where.isEmpty() ? e : new SfException(e.code(), sentence(e.detail()) + where, e);
   }
 
   /** Adds a final period, which server messages may lack. */

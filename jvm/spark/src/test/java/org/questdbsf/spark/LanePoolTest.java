@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -47,8 +49,11 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.TaskReport.LaneReport;
 import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.testserver.NackRule;
+import org.questdbsf.testserver.TestServer;
+import org.questdbsf.testserver.TestServerOptions;
 
-/** Tests lane pools without Spark, against a server that is permanently down. */
+/** Tests lane pools without Spark, mostly against a server that is down. */
 @Timeout(300)
 class LanePoolTest {
   private static final StructType SCHEMA = StructType.fromDDL("name string, ts timestamp");
@@ -109,7 +114,7 @@ class LanePoolTest {
 
   @Test
   void anErrorToldToOneTaskKeepsNoOtherWaiting() throws Exception {
-    LaneSettings settings = onDisk(false, "reconnect_max_duration_millis", "300");
+    LaneSettings settings = onDisk(false, "reconnect_max_duration_millis", "2000");
     LanePools.Loan loan = LanePools.borrow(settings);
     publishRow(loan.lane());
     List<Future<Lane>> waiting = new ArrayList<>();
@@ -292,9 +297,38 @@ class LanePoolTest {
         List.of());
   }
 
+  /** With one row per frame the write fails; with more, the commit does. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "100"})
+  void aTaskWhoseLaneFailsNamesTheSlot(String frameRows) throws Exception {
+    try (TestServer server = TestServer.start(TestServerOptions.defaults())) {
+      server.sql("CREATE TABLE t (name VARCHAR, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
+      LaneSettings settings =
+          onDisk(true, "addr", "127.0.0.1:" + server.port(), "frame_rows", frameRows);
+      LanePools.Loan loan = LanePools.borrow(settings);
+      loan.pool().giveBack(loan.lane()); // the writer gets the same lane
+      SfDataWriter writer = new SfDataWriter(settings, SCHEMA, 0, 0, 0);
+      var row = new GenericInternalRow(new Object[] {UTF8String.fromString("a"), 1L});
+      writer.write(row);
+      await(() -> loan.lane().sender().ackedFsn() == loan.lane().sender().publishedFsn());
+      server.script().nack(NackRule.always(0x03, "no"));
+      publishRow(loan.lane());
+      await(loan.lane()::failed);
+      Errors.of(
+          ErrorCode.SERVER_REJECTED,
+          () -> {
+            writer.write(row);
+            writer.commit();
+          },
+          loan.lane().slot(),
+          "questdb-sf slots show");
+      writer.abort();
+    }
+  }
+
   @Test
   void aFailedSlotCountsUntilItsMarkIsCleared() throws Exception {
-    LanePools.Loan loan = LanePools.borrow(onDisk(false, "reconnect_max_duration_millis", "300"));
+    LanePools.Loan loan = LanePools.borrow(onDisk(false, "reconnect_max_duration_millis", "2000"));
     publishRow(loan.lane());
     await(loan.lane()::failed);
     Path mark = Files.writeString(Path.of(loan.lane().slot(), ".failed"), "as after a refusal");

@@ -152,6 +152,14 @@ public final class Lane {
     }
   }
 
+  /** Tells the user where a failed lane's rows are; empty unless the lane failed on disk. */
+  public String failedSlotHint() {
+    return diskSlot != null && failed()
+        ? " Unacknowledged rows stay in slot %s; inspect it with questdb-sf slots show."
+            .formatted(slot)
+        : "";
+  }
+
   public boolean failed() {
     return sender.terminalError().isPresent();
   }
