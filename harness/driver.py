@@ -206,7 +206,7 @@ def wait_for_end(group: int) -> None:
 
 def main() -> None:
     """Entry point of the child process."""
-    from harness.spark import last_progress, session, write_stream
+    from harness.spark import last_progress, recent_progress, session, write_stream
 
     started_by = os.getppid()
     settings = json.loads(sys.argv[1])
@@ -239,18 +239,29 @@ def main() -> None:
         )
         tell("started", query=name, id=str(queries[name].id))
     told = dict.fromkeys(queries, -1)
+    seen: dict[str, tuple[int, int]] = {}
+
+    def tell_batches() -> None:
+        for name, query in queries.items():
+            last = last_progress(query)
+            # An idle query reports the id of its next micro-batch, with no rows.
+            if last is None or (state := (last["batchId"], last["numInputRows"])) == seen.get(name):
+                continue
+            seen[name] = state
+            for progress in recent_progress(query):  # several may have finished since the last poll
+                if progress["batchId"] > told[name] and progress["numInputRows"]:
+                    told[name] = progress["batchId"]
+                    metrics = dict(progress["sink"].get("metrics") or {})
+                    tell("batch", query=name, id=told[name], metrics=metrics)
+
     while any(query.isActive for query in queries.values()) and not (work / "stop").exists():
         if os.getppid() != started_by:
             os.killpg(0, signal.SIGKILL)  # orphaned: nothing else would stop this group
-        for name, query in queries.items():
-            progress = last_progress(query)
-            if progress and progress["batchId"] != told[name] and progress["numInputRows"]:
-                told[name] = progress["batchId"]
-                metrics = dict(progress["sink"].get("metrics") or {})
-                tell("batch", query=name, id=told[name], metrics=metrics)
+        tell_batches()
         if any(query.exception() is not None for query in queries.values()):
             break
         time.sleep(0.1)
+    tell_batches()
     for name, query in queries.items():
         if (error := query.exception()) is not None:
             tell("failed", query=name, message=str(error))

@@ -98,26 +98,36 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
         if name in RETRIED:
             query.stop()
     script(address, nack={"times": 0})
+    eventually("a handler hears of the end", lambda: any(e.kind == "ended" for e in events))
+    if not plugin:
+        eventually("a handler hears of both refusals", lambda: len(errors) >= 2)
+
+    def settled() -> tuple[dict[str, Any], list[Any], dict[str, Any]] | None:
+        counts = {name: counts_of(one) for name, one in registrations.items()}
+        # Each handler has its own thread, and a call is counted only after it ends.
+        handled = {
+            counts["main"]["delivered"],
+            counts["raising"]["failed"],
+            len(slow) + counts["sleeping"]["waiting"] + counts["sleeping"]["dropped"],
+        }
+        found = agreed(spark, errors, plugin)
+        return (*found, counts) if found and handled == {len(found[1])} else None
+
     # Task attempts can still report errors after their query has ended.
-    told["metrics"], heard_of = eventually(
-        "handlers and the metrics page agree", partial(agreed, spark, errors, plugin)
+    told["metrics"], heard_of, told["registrations"] = eventually(
+        "handlers and the metrics page agree", settled
     )
     told["errors"] = [asdict(error) | {"at": error.at.isoformat()} for error in heard_of]
     told["events"] = sorted({event.kind for event in events})
     told["slow"] = len(slow)
     told["removed"] = len(removed)
-    told["registrations"] = {
-        name: {
-            "delivered": one.delivered,
-            "failed": one.failed,
-            "dropped": one.dropped,
-            "waiting": one.waiting,
-            "last_failure": one.last_failure,
-            "active": one.active,
-        }
-        for name, one in registrations.items()
-    }
     return told
+
+
+def counts_of(registration: Any) -> dict[str, Any]:
+    """Returns a registration's counts and state."""
+    names = ("delivered", "failed", "dropped", "waiting", "last_failure", "active")
+    return {name: getattr(registration, name) for name in names}
 
 
 def ended(query: Any) -> bool:

@@ -285,6 +285,7 @@ def live_metrics(spark: Any, *names: str) -> list[int]:
 def sql_tab(spark: Any, after: int = -1) -> list[dict[str, Any]]:
     """Fetches the SQL tab's executions with ids above ``after`` from the REST API."""
     context = spark.sparkContext
+    context._jsc.sc().listenerBus().waitUntilEmpty(int(PATIENCE_SECONDS * 1000))
     # The UI's URL may have a host name that does not resolve here.
     port = context.uiWebUrl.rsplit(":", 1)[1]
     answer = requests.get(
@@ -294,6 +295,15 @@ def sql_tab(spark: Any, after: int = -1) -> list[dict[str, Any]]:
     )
     answer.raise_for_status()
     return [execution for execution in answer.json() if execution["id"] > after]
+
+
+def await_sql_tab(spark: Any, after: int, written: int) -> list[dict[str, Any]]:
+    """Like :func:`sql_tab`, once it shows at least ``written`` rows. Spark sums metrics in the background."""
+    eventually(
+        f"{written} rows in the SQL tab",
+        lambda: sql_tab_total(sql_tab(spark, after), "rows written") >= written,
+    )
+    return sql_tab(spark, after)
 
 
 def last_execution(spark: Any) -> int:

@@ -173,8 +173,8 @@ def test_ctrl_c_ends_a_wait(tmp_path: Path) -> None:
         with Sender(sys.argv[1]) as sender:
             sender.row("unsent", columns={"x": 1}, at=Micros(1))
             sender.flush()
-            print("waiting", flush=True)
             try:
+                print("waiting", flush=True)
                 sender.drain(600)
             except KeyboardInterrupt:
                 print("interrupted", sender.flush(), flush=True)

@@ -70,6 +70,7 @@ def test_an_outage_while_writing_loses_nothing(start_server: Any, tmp_path: Path
         assert sender.counters().reconnects_succeeded >= 1
     total = batches * rows
     assert running.await_count("outage", total, 240) >= total
+    running.await_applied("outage")  # the count includes replayed rows
     assert running.sql("SELECT count_distinct(n), count_distinct(s) FROM outage") == [[total, 50]]
 
 
@@ -176,6 +177,7 @@ def test_a_refusal_reaches_the_handler_with_table_and_rows(
         sender.write(pa.table({"x": [4], "ts": times(1)}), table="fine", timestamp="ts")
         assert sender.drain(DRAIN_SECONDS)
         eventually("the handler is told", lambda: len(events) == 1)
+        eventually("it has returned", lambda: sender.counters().error_notifications_delivered)
         counters = sender.counters()
     event = events[0]
     assert (event.category, event.policy, event.status) == (

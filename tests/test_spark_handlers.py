@@ -300,7 +300,8 @@ def test_rows_that_were_committed_to_a_slot_are_named_when_they_are_refused(
     spark: Any, start_server: NewServer, tmp_path: Path
 ) -> None:
     server = start_server()
-    server.script(hold_acks=True)
+    # A transient error keeps the frames in their slot and never makes them poison.
+    server.script(nack={"status": 0x09, "message": "No space left", "table": "late"})
     errors: list[SinkError] = []
     options = SinkOptions(
         addr=server.addr,
@@ -318,10 +319,7 @@ def test_rows_that_were_committed_to_a_slot_are_named_when_they_are_refused(
         query.processAllAvailable()
         assert counters(query).undelivered_rows == 14  # committed but not acknowledged
         server.script(nack={"status": 0x03, "message": "too late", "table": "late", "times": 1})
-        server.kill()
-        server.start()
-        server.script(nack={"status": 0x03, "message": "too late", "table": "late", "times": 1})
-        error = eventually("the refusal", lambda: errors and errors[0])
+        error = eventually("the refusal", lambda: [e for e in errors if e.status != 0x09])[0]
         query.stop()
     assert (error.category, error.policy, error.table) == (
         "SCHEMA_MISMATCH",

@@ -13,6 +13,7 @@ from harness.fixtures import NewServer
 from harness.mistake_bench import not_found
 from harness.server import ServerProcess
 from harness.spark import (
+    await_sql_tab,
     batches_done,
     differences,
     eventually,
@@ -25,7 +26,6 @@ from harness.spark import (
     missing,
     rows,
     sink_metrics,
-    sql_tab,
     sql_tab_total,
     write_stream,
 )
@@ -77,6 +77,7 @@ def test_server_down_at_the_start_store_goes_on(
     down.start()
     assert down.await_count("t", ROWS) == ROWS
     assert differences(down, "t", ROWS) == []
+    eventually("the acknowledgements", lambda: counters(query).undelivered_rows == 0)
     source.add(rows(ROWS, ROWS + SIZE))
     eventually("one more micro-batch", lambda: batches_done(query) == BATCHES + 1)
     assert metric(query, "undelivered_rows") <= SIZE, sink_metrics(query)
@@ -235,7 +236,7 @@ def test_a_cut_connection_shows_in_progress_and_sql_tab(
     total = ROWS + 2 * SIZE
     eventually("all rows", lambda: missing(server, "t", total) == [])
     shown = query.lastProgress["sink"]["metrics"]
-    executions = sql_tab(spark, after=before)
+    executions = await_sql_tab(spark, before, total)
     for name, label in (
         ("reconnect_attempts", "attempts to reconnect"),
         ("reconnects_succeeded", "reconnected"),

@@ -120,12 +120,14 @@ def test_two_hundred_micro_batches(
     total = metric(query, "rows_written")
     assert total >= BATCHES * SIZE, sink_metrics(query)
     assert server.await_count(table, total) >= total
-    rows, distinct = server.sql(f"SELECT count(), count_distinct(id) FROM {table}")[0]
-    assert rows == distinct
     # The stop may have interrupted a task, leaving the last micro-batch incomplete.
     committed = (query.lastProgress["batchId"] + 1) * SIZE
     assert committed >= BATCHES * SIZE
-    whole = server.sql(f"SELECT count(), min(id), max(id) FROM {table} WHERE id < {committed}")[0]
+    of_committed = f"SELECT count(), min(id), max(id) FROM {table} WHERE id < {committed}"
+    eventually("all committed rows", lambda: server.sql(of_committed)[0][0] >= committed)
+    rows, distinct = server.sql(f"SELECT count(), count_distinct(id) FROM {table}")[0]
+    assert rows == distinct
+    whole = server.sql(of_committed)[0]
     assert whole == [committed, 0, committed - 1], (whole, rows)
     slots = [name for name in after.descriptors if str(tmp_path) in name and "slots" in name]
     held = [name for name in before.descriptors if str(tmp_path) in name and "slots" in name]

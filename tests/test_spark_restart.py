@@ -217,6 +217,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
         gone = {Path(slot).name for slot in left}
         if policy == "drop":
             eventually("the slots are empty", lambda: not gone & set(frames_waiting(slots)))
+            eventually("their rows are counted", lambda: counters(query).rows_dropped >= 150)
         else:
             marked = [slots / name / ".failed" for name in gone]
             eventually("the slots are set aside", lambda: all(path.exists() for path in marked))

@@ -72,6 +72,8 @@ def test_the_copy_of_a_slow_task_wins(start_server: Any, tmp_path: Path) -> None
         assert differences(server, "keys", total) == []
         transactions = server.sql("SELECT count() FROM wal_transactions('keys')")[0][0]
         assert transactions > total / FRAME_ROWS + HELD / FRAME_ROWS / 4  # includes the loser's
+        distinct = "SELECT count_distinct(id) FROM plain"  # await_count includes duplicates
+        eventually("every id", lambda: server.sql(distinct)[0][0] >= total)
         assert missing(server, "plain", total) == []
         twice = eventually("rows of the loser", lambda: copies(server, "plain"))
         # The duplicates come from the loser, which never got past the held row.

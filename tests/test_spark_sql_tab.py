@@ -12,6 +12,7 @@ import pytest
 
 from harness.server import ServerProcess
 from harness.spark import (
+    await_sql_tab,
     eventually,
     feed,
     last_execution,
@@ -31,8 +32,8 @@ def options(server: ServerProcess, table: str) -> SinkOptions:
     return SinkOptions(addr=server.addr, table=table, timestamp="ts", create_table=True)
 
 
-def totals(spark: Any, after: int) -> dict[str, int]:
-    executions = sql_tab(spark, after=after)
+def totals(spark: Any, after: int, written: int) -> dict[str, int]:
+    executions = await_sql_tab(spark, after, written)
     return {name: sql_tab_total(executions, name) for name in LABELS if name != "bytes written"}
 
 
@@ -45,7 +46,7 @@ def test_of_a_stream_that_waits_for_acknowledgements(
     query.processAllAvailable()
     assert counters(query).ack_wait_millis > 0
     query.stop()
-    shown = totals(spark, before)
+    shown = totals(spark, before, BATCHES * SIZE)
     assert shown["rows written"] == BATCHES * SIZE
     assert shown["frames written"] >= BATCHES
     assert shown["frames acknowledged"] == shown["frames sent"] == shown["frames written"], shown
@@ -62,7 +63,7 @@ def test_of_a_batch_write(spark: Any, server: ServerProcess) -> None:
         ended = eventually("its end", lambda: [e for e in events if e.kind == "ended"])[0]
         eventually("its row", lambda: len(kept) == 1)
         assert [e.kind for e in events] == ["started", "ended"]
-        shown = totals(spark, before)
+        shown = totals(spark, before, SIZE)
         failing = frame.selectExpr("id", "CAST(IF(id = 7, NULL, ts) AS TIMESTAMP) ts")
         with pytest.raises(Exception, match="VALUE_INVALID"):
             failing.write.format("questdb-sf").mode("append").options(

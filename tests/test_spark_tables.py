@@ -303,7 +303,7 @@ def test_the_servers_words_are_in_the_error(
 ) -> None:
     """A refusal fails the query with the category, the table and the server's error.
 
-    With store, the current or next task fails, and the slot is kept for an operator.
+    With store, the refusal comes after the commit. The next task fails, and the slot is kept for an operator.
     """
     server = start_server()
     source = feed(tmp_path / "source", 1)
@@ -312,13 +312,19 @@ def test_the_servers_words_are_in_the_error(
     eventually("the first micro-batch", lambda: batches_done(query) == 1)
     server.await_count("t", 50)
     words = "type coercion from DOUBLE to UUID is not supported [column=value]"
-    server.script(nack={"status": SCHEMA_MISMATCH, "message": words})
-    source.add(rows(50, 100))
+    refusal = {"status": SCHEMA_MISMATCH, "message": words}
+    if commit_on == "ack":
+        server.script(nack=refusal)
+        source.add(rows(50, 100))
+    else:
+        # A transient error keeps the frame in its slot and never makes it poison.
+        server.script(nack={"status": WRITE_ERROR, "message": "No space left"})
+        source.add(rows(50, 100))
+        eventually("the second micro-batch", lambda: batches_done(query) == 2)
+        server.script(nack=refusal)
+        eventually("the slot is set aside", lambda: list((tmp_path / "slots").glob("*/.failed")))
+        source.add(rows(100, 150))
     with pytest.raises(Exception, match="SERVER_REJECTED") as caught:
-        if commit_on == "store":  # the refusal may come before the second micro-batch has committed
-            eventually("the second micro-batch", lambda: batches_done(query) == 2)
-            eventually("its refusal", lambda: server.counters()["nacks"] >= 1)
-            source.add(rows(100, 150))
         finish(query)
     said = str(caught.value)
     for word in ("SCHEMA_MISMATCH", words, "'t'"):

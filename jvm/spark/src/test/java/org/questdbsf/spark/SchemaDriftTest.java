@@ -114,6 +114,8 @@ class SchemaDriftTest {
             () -> run(input, checkpoint, "id + 30", "cast(x as string) as x"));
     Errors.says(refused.getMessage(), "TABLE_MISMATCH", "'x'", "INT", "STRING");
     SERVER.sql("ALTER TABLE drift_restart ALTER COLUMN x TYPE LONG");
+    String longs = "SELECT count() FROM table_columns('drift_restart') WHERE type = 'LONG'";
+    TestSpark.await("the new type", () -> TestSpark.number(longs) == 1);
     run(input, checkpoint, "id + 60", "x");
     SERVER.awaitRows("drift_restart", 12);
     assertEquals(

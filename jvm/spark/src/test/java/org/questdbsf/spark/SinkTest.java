@@ -241,6 +241,7 @@ class SinkTest {
             .option("update_keys", "ts,sym")
             .start();
     assertTrue(query.awaitTermination(60_000));
+    SERVER.awaitRows("upsert_t", 1); // the sum of no rows is NULL
     TestSpark.await(
         "the newest counts", () -> TestSpark.number("select sum(n) from upsert_t") == 700);
     assertEquals(7, TestSpark.number("select count() from upsert_t"));
