@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 
 REPO = Path(__file__).resolve().parents[1]
+PINS = REPO / "tools/requirements-spark.txt"
+TEST_TOOLS = ("pytest", "pytest-timeout", "requests")
 MINORS = range(10, 14)
 TESTS = ("test_slots.py", "test_frames.py", "test_spark_api.py")
 
@@ -49,11 +51,10 @@ def test_the_wheel_on_another_python(python: Path, tmp_path: Path) -> None:
     fresh = tmp_path / "venv"
     inside = fresh / "bin/python"
     package = fresh / f"lib/python{python.name.removeprefix('python')}/site-packages/questdb_sf"
-    pip: list[str | Path] = [sys.executable, "-m", "pip", "-q", "--python", inside]
     tests: list[str | Path] = [REPO / "tests" / name for name in TESTS]
     commands: tuple[list[str | Path], ...] = (
         [python, "-m", "venv", "--without-pip", fresh],
-        [*pip, "install", "--no-compile", wheel, "pytest", "pytest-timeout", "requests"],
+        [REPO / "tools/install.sh", inside, "-c", PINS, wheel, *TEST_TOOLS],
         [inside, "-W", "error", "-m", "compileall", "-q", package],
         [inside, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--timeout=60", *tests],
         [fresh / "bin/questdb-sf", "--version"],

@@ -56,17 +56,17 @@ system() {
 stamp_of() { printf '%s\n' "$REPO" "$("$(find_python)" -V)" "$@" | sha256sum | cut -c1-64; }
 fresh() { [ -x "$1/bin/python" ] && [ "$(cat "$1/.made-from" 2>/dev/null)" = "$2" ]; }
 
-empty_venv() { # DIR
-  "$1/bin/python" -c '' 2>/dev/null || { rm -rf "$1"; "$(find_python)" -m venv "$1"; }
+empty_venv() { # DIR VENV-OPTIONS...
+  "$1/bin/python" -c '' 2>/dev/null || { rm -rf "$1"; "$(find_python)" -m venv "$@"; }
 }
 
-make_venv() { # DIR STAMP PIP-ARGUMENTS...
-  local dir=$1 stamp=$2
-  shift 2
-  empty_venv "$dir"
+make_venv() { # DIR PIP-ARGUMENTS...
+  local dir=$1
+  shift
+  empty_venv .venv
+  empty_venv "$dir" --without-pip
   rm -f "$dir/.made-from"
-  # Most installed modules are never imported, and compiling them took longer than the installation itself.
-  "$dir/bin/python" -m pip install -q --no-compile --use-pep517 "$@"
+  tools/install.sh "$dir/bin/python" "$@"
 }
 
 main_venv() {
@@ -74,7 +74,7 @@ main_venv() {
   stamp=$(stamp_of "$(cat tools/requirements.txt python/pyproject.toml gradle.properties)")
   fresh .venv "$stamp" && return 0
   say "setup: .venv (Spark 4.3, test tools, linters, questdb-sf)"
-  make_venv .venv "$stamp" -r tools/requirements.txt
+  make_venv .venv -r tools/requirements.txt
   .venv/bin/python -m pip install -q --no-deps --no-build-isolation -e python
   echo "$stamp" >.venv/.made-from
 }
@@ -93,13 +93,13 @@ spark_venv() {
   stamp=$(stamp_of "$pin" "$(cat tools/requirements-spark.txt)")
   fresh "$dir" "$stamp" && return 0
   say "setup: $dir (pyspark $pin)"
-  make_venv "$dir" "$stamp" "pyspark==$pin" -r tools/requirements-spark.txt
+  make_venv "$dir" "pyspark==$pin" -r tools/requirements-spark.txt
   echo "$stamp" >"$dir/.made-from"
 }
 
 # Force the reinstall, because a rebuilt wheel has the same version as the installed one.
 install_wheel() {
-  "build/venvs/$1/bin/python" -m pip install -q --no-deps --no-index --force-reinstall build/dist/*.whl
+  .venv/bin/python -m pip --python "build/venvs/$1/bin/python" install -q --no-deps --no-index --force-reinstall build/dist/*.whl
 }
 
 [ $# -gt 0 ] || set -- system venv
