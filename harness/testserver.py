@@ -74,7 +74,8 @@ class HostedServer(TestServer):
     def _command(self) -> list[str]:
         # The JVM's own warnings go to stdout by default, which is reserved for replies.
         warnings = ["-Xlog:disable", "-Xlog:all=warning,cds*=off:stderr"]
-        return [*_java(), *warnings, "-cp", str(jar()), "org.questdbsf.testserver.Host"]
+        no_console = "-Dquestdbsf.testserver.noConsole=true"
+        return [*_java(), *warnings, no_console, "-cp", str(jar()), "org.questdbsf.testserver.Host"]
 
     def _launch(self, piped: bool = True) -> tuple[subprocess.Popen[bytes], Path]:
         self._idle[:] = [(jvm, log) for jvm, log in self._idle if jvm.poll() is None]

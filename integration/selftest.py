@@ -220,10 +220,9 @@ def build_tool(*command: str) -> subprocess.CompletedProcess[str]:
 def engine_tests() -> dict[str, Any]:
     """Compiles the engine and its tests. Returns the tests' class path and JVM arguments."""
     made = build_tool("run_gradle", "-q", ":questdb-sf-engine:junitCommand")
-    lines = [line for line in made.stdout.splitlines() if line.startswith("{")]
-    if made.returncode or not lines:
+    if made.returncode:
         raise SystemExit(f"the engine's tests do not compile:\n{made.stdout}{made.stderr}")
-    return dict(json.loads(lines[-1]))
+    return dict(json.loads((REPOSITORY / "jvm/engine/build/junit-command.json").read_bytes()))
 
 
 def junit(proof: JUnit, java: dict[str, Any], classes: Path | None) -> str | None:

@@ -27,7 +27,8 @@ def test_faults_compile(tmp_path: Path) -> None:
     of_file = defaultdict(list)
     for fault in FAULTS:
         of_file[fault.file].append(fault)
-    spark = Path(pyspark.__file__).parent / "jars/*"
+    jars = Path(pyspark.__file__).parent / "jars"
+    classpath = os.pathsep.join(map(str, [ENGINE, *jars.glob("netty-*"), *jars.glob("slf4j-*")]))
     for number, batch in enumerate(zip_longest(*of_file.values())):
         planted = [fault for fault in batch if fault is not None]
-        plant(planted, tmp_path / str(number), f"{ENGINE}{os.pathsep}{spark}")
+        plant(planted, tmp_path / str(number), classpath)

@@ -30,6 +30,7 @@ from harness.reports import REPOSITORY as REPO
 from harness.reports import Tally, end_all, read_reports, run, say
 
 RESULTS = REPO / "build/test-results"
+JUNIT_COMMANDS = "jvm/*/build/junit-command.json"
 OLDEST_SPARK = "3.5"
 PYTHON = Path(sys.executable)
 SPARK_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
@@ -43,7 +44,9 @@ def gradle(arguments: str, limit: float) -> tuple[int, str]:
 
 def java(tally: Tally) -> None:
     """Linters, Error Prone, compilation without warnings, jars, the local Maven repository, in one call of Gradle."""
-    tasks = "lint errorProne assemble publishToMavenLocal testClasses"
+    for stale in REPO.glob(JUNIT_COMMANDS):
+        stale.unlink()
+    tasks = "lint errorProne assemble publishToMavenLocal testClasses junitCommand"
     status, output = gradle(f"-Dmaven.repo.local={REPO}/build/m2 {tasks}", 1200)
     failed = sorted(set(re.findall(r"Execution failed for task '(:[^']+)'", output)))
     tally.failures += [f"gradle {task}" for task in failed]
@@ -53,11 +56,9 @@ def java(tally: Tally) -> None:
 
 def junit(tally: Tally) -> None:
     """Runs JUnit for each module, outside Gradle, because other tests call Gradle meanwhile."""
-    status, output = gradle("junitCommand", 600)
-    modules = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
-    if status or not modules:
-        tally.failures.append(f"gradle junitCommand, exit status {status}")
-        return
+    modules = [json.loads(path.read_bytes()) for path in sorted(REPO.glob(JUNIT_COMMANDS))]
+    if not modules:
+        tally.failures.append("junit: no module's tests were compiled")
     for module in modules:
         status = junit_module(module)
         name = module["module"]
@@ -201,6 +202,8 @@ def main(names: Sequence[str]) -> int:
         return 2
     # Without the part "venv", the other parts still need the packages of .venv.
     if names and "venv" not in names and run(["tools/setup.sh", "venv"], 1200)[0]:
+        return 1
+    if "junit" in names and "java" not in names and gradle("junitCommand", 600)[0]:
         return 1
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # Its threads spin at each import of NumPy.
     if sys.platform == "linux":

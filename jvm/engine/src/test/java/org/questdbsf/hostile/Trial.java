@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.decode.ConnectionSymbols;
@@ -169,7 +171,7 @@ final class Trial {
     };
   }
 
-  private void judgeCost(HostileServer server, long before) {
+  private void judgeCost(HostileServer server, long before) throws JMException {
     if (server.mostASecond() > MOST_A_SECOND) {
       faults.add(server.mostASecond() + " connections in one second");
     }
@@ -180,8 +182,10 @@ final class Trial {
   }
 
   /** As of the last collection: what a server that floods has made since is garbage. */
-  private static long bytesUsed() {
-    System.gc();
+  private static long bytesUsed() throws JMException {
+    // Unlike System.gc(), this works with -XX:+DisableExplicitGC.
+    ManagementFactory.getPlatformMBeanServer()
+        .invoke(new ObjectName("com.sun.management:type=DiagnosticCommand"), "gcRun", null, null);
     return PlatformDependent.usedDirectMemory()
         + ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getType() == MemoryType.HEAP)

@@ -1,5 +1,8 @@
 package org.questdbsf.testserver;
 
+import io.questdb.Bootstrap;
+import io.questdb.BootstrapConfiguration;
+import io.questdb.PropBootstrapConfiguration;
 import io.questdb.ServerMain;
 import io.questdb.cairo.CairoEngine;
 import io.questdb.log.LogFactory;
@@ -79,7 +82,8 @@ final class QuestDb implements AutoCloseable {
       env.put("QDB_" + pool + "_WORKER_NAP_THRESHOLD", "2");
       env.put("QDB_" + pool + "_WORKER_SLEEP_THRESHOLD", "10");
     }
-    ServerMain server = ServerMain.create(root.toString(), env);
+    String[] arguments = Bootstrap.getServerMainArgs(root.toString());
+    ServerMain server = new ServerMain(new Bootstrap(configuration(env), arguments));
     try {
       server.start();
     } catch (RuntimeException e) {
@@ -87,6 +91,21 @@ final class QuestDb implements AutoCloseable {
       throw new IllegalStateException("QuestDB does not start on root " + root, e);
     }
     return new QuestDb(server);
+  }
+
+  private static BootstrapConfiguration configuration(Map<String, String> env) {
+    return new PropBootstrapConfiguration() {
+      @Override
+      public Map<String, String> getEnv() {
+        return env;
+      }
+
+      /** Unpacking the web console writes 12 MB into each new root, and few tests need it. */
+      @Override
+      public boolean useSite() {
+        return !Boolean.getBoolean("questdbsf.testserver.noConsole");
+      }
+    };
   }
 
   CairoEngine engine() {

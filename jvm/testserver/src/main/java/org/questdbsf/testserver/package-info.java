@@ -12,7 +12,8 @@
  * QwpHandler} (WebSocket frames), {@code Session} (ordering, acks, faults), {@code MessageApplier},
  * {@code ConnectionTables} (writers that outlive their tables), {@code TableMaker} and {@code
  * BlockWriter} (WAL writes), {@code CellWriters} and {@code TypeRefusals} (type conversion), {@link
- * org.questdbsf.testserver.Script} (fault injection), {@code CounterFile}.
+ * org.questdbsf.testserver.Script} (fault injection), {@code CounterFile}. {@code Main} and {@code
+ * Host} run it as a process.
  *
  * <p>It mimics a server built from QuestDB's source (9.4.4-SNAPSHOT, July 2026), including the
  * cases that lose acknowledged rows. docs/development.md lists the cases in which it is stricter.
