@@ -21,10 +21,9 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from harness.spark import Feed
+from harness.spark import Feed, eventually, last_progress, recent_progress, session, write_stream
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 HOLD_SECONDS = 240
@@ -59,6 +58,7 @@ class Driver:
             "spark": dict(settings or {}),
         }
         self._path = [str(part) for part in (package, REPOSITORY) if part is not None]
+        self._queries: list[str] = []
         self._process: subprocess.Popen[bytes] | None = None
 
     def checkpoint(self, query: str) -> Path:
@@ -79,6 +79,7 @@ class Driver:
         :param hold_first: block only a task's first attempt; later attempts pass ``hold_at`` once the first reaches it
         :param handlers: register error and event handlers that log their calls to :meth:`events`
         """
+        self._queries = list(queries)
         self.work.mkdir(parents=True, exist_ok=True)
         settings = {
             **self._settings,
@@ -116,6 +117,15 @@ class Driver:
         """Returns the events so far, optionally filtered by name. Raises like :meth:`check`."""
         self.check()
         return [event for event in self._told() if name in (None, event["event"])]
+
+    def await_batches(self, count: int) -> None:
+        """Waits until every query has completed at least ``count`` non-empty micro-batches."""
+
+        def done() -> bool:
+            names = [event["query"] for event in self.events("batch")]
+            return all(names.count(query) >= count for query in self._queries)
+
+        eventually(f"{count} micro-batches", done)
 
     def _told(self) -> list[dict[str, Any]]:
         path = self.work / "events"
@@ -206,8 +216,6 @@ def wait_for_end(group: int) -> None:
 
 def main() -> None:
     """Entry point of the child process."""
-    from harness.spark import last_progress, recent_progress, session, write_stream
-
     started_by = os.getppid()
     settings = json.loads(sys.argv[1])
     work = Path(settings["work"])
@@ -221,7 +229,7 @@ def main() -> None:
         from questdb_sf.spark import on_error, on_event
 
         on_event(spark, lambda event: tell("heard", kind=event.kind))
-        on_error(spark, lambda error: tell("refused", category=error.category))
+        on_error(spark, lambda error: tell("refused", table=error.table))
     trigger: dict[str, Any] = {"availableNow": True} if settings["available_now"] else {}
     queries: dict[str, Any] = {}
     for name, options in settings["queries"].items():
@@ -260,7 +268,7 @@ def main() -> None:
         tell_batches()
         if any(query.exception() is not None for query in queries.values()):
             break
-        time.sleep(0.1)
+        time.sleep(0.3)
     tell_batches()
     for name, query in queries.items():
         if (error := query.exception()) is not None:

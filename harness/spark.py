@@ -84,12 +84,16 @@ def session(
 def eventually(
     what: str, look: Callable[[], Any], seconds: float = PATIENCE_SECONDS, pause: float = 0.05
 ) -> Any:
-    """Polls until ``look`` returns a truthy value and returns it. Fails with the last value after ``seconds``."""
-    deadline = time.monotonic() + seconds
+    """Polls until ``look`` returns a truthy value and returns it. Fails with the last value after ``seconds``.
+
+    The pause grows during a long wait, so that polling takes little CPU from what it waits for.
+    """
+    began = time.monotonic()
     while not (answer := look()):
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - began
+        if waited > seconds:
             raise AssertionError(f"not within {seconds:.0f} s: {what}; last seen {answer!r}")
-        time.sleep(pause)
+        time.sleep(max(pause, min(waited / 5, 0.5)))
     return answer
 
 
@@ -208,6 +212,17 @@ def keyed(addr: str, slots: Path, commit_on: str, **more: Any) -> dict[str, Any]
     return chosen | more
 
 
+def both_modes(addr: str, slots: Path, **more: Any) -> dict[str, dict[str, Any]]:
+    """Returns :func:`keyed` options for two queries, whose names and tables are ``ack`` and ``store``."""
+    return {mode: keyed(addr, slots, mode, table=mode, **more) for mode in ("ack", "store")}
+
+
+def rows_received(server: Any, tables: Iterable[str]) -> list[int]:
+    """Returns the number of rows that a test server has received for each table, including duplicates."""
+    counted = server.counters()["tables"]
+    return [counted[table]["rows_received"] if table in counted else 0 for table in tables]
+
+
 def finish(query: Any, seconds: float = PATIENCE_SECONDS) -> None:
     """Waits for a query to end and raises its error, if any."""
     if not query.awaitTermination(seconds):
@@ -282,19 +297,28 @@ def live_metrics(spark: Any, *names: str) -> list[int]:
     return [page[f"spark.driver.plugin.org.questdbsf.spark.SfPlugin.{name}"] for name in names]
 
 
-def sql_tab(spark: Any, after: int = -1) -> list[dict[str, Any]]:
+def sql_tab(spark: Any, after: int) -> list[dict[str, Any]]:
     """Fetches the SQL tab's executions with ids above ``after`` from the REST API."""
+    ids = [number for number in _execution_ids(spark) if number > after]
+    return [_sql_api(spark, f"/{number}", details="true") for number in ids]
+
+
+def _execution_ids(spark: Any) -> list[int]:
+    spark.sparkContext._jsc.sc().listenerBus().waitUntilEmpty(int(PATIENCE_SECONDS * 1000))
+    return [execution["id"] for execution in _sql_api(spark, "", details="false")]
+
+
+def _sql_api(spark: Any, path: str, details: str) -> Any:
     context = spark.sparkContext
-    context._jsc.sc().listenerBus().waitUntilEmpty(int(PATIENCE_SECONDS * 1000))
     # The UI's URL may have a host name that does not resolve here.
     port = context.uiWebUrl.rsplit(":", 1)[1]
     answer = requests.get(
-        f"http://127.0.0.1:{port}/api/v1/applications/{context.applicationId}/sql",
-        params={"details": "true", "planDescription": "true", "length": "100000"},
+        f"http://127.0.0.1:{port}/api/v1/applications/{context.applicationId}/sql{path}",
+        params={"details": details, "planDescription": details, "length": "100000"},
         timeout=60,
     )
     answer.raise_for_status()
-    return [execution for execution in answer.json() if execution["id"] > after]
+    return answer.json()
 
 
 def await_sql_tab(spark: Any, after: int, written: int) -> list[dict[str, Any]]:
@@ -308,7 +332,7 @@ def await_sql_tab(spark: Any, after: int, written: int) -> list[dict[str, Any]]:
 
 def last_execution(spark: Any) -> int:
     """Returns the highest execution id in the SQL tab, or -1 if the tab is empty."""
-    return max((int(execution["id"]) for execution in sql_tab(spark)), default=-1)
+    return max(_execution_ids(spark), default=-1)
 
 
 def sql_tab_total(executions: Sequence[dict[str, Any]], name: str) -> int:

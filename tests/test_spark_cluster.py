@@ -6,7 +6,6 @@ import os
 import signal
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +13,17 @@ import pytest
 
 from harness.driver import Driver
 from harness.server import free_port
-from harness.spark import ROW, Feed, differences, eventually, fast_settings, keyed, rows
+from harness.spark import (
+    ROW,
+    Feed,
+    both_modes,
+    differences,
+    eventually,
+    fast_settings,
+    keyed,
+    rows,
+    rows_received,
+)
 from questdb_sf.slots import list_slots
 
 SIZE = 400
@@ -43,11 +52,6 @@ def unacknowledged(sf_dir: Path) -> dict[str, int]:
     return found
 
 
-def batches_passed(driver: Driver, number: int) -> bool:
-    """Whether more than ``number`` micro-batches have completed."""
-    return len(driver.events("batch")) > number
-
-
 @contextmanager
 def frozen(pid: int) -> Iterator[None]:
     """Freezes a process for the duration of the block. It may be killed in the meantime."""
@@ -60,9 +64,8 @@ def frozen(pid: int) -> Iterator[None]:
 
 
 @pytest.mark.scripted
-@pytest.mark.parametrize("commit_on", ["ack", "store"])
-def test_executor_frozen_for_two_epochs(start_server: Any, tmp_path: Path, commit_on: str) -> None:
-    """An executor freezes mid-batch and resumes with unsent rows two epochs later.
+def test_executor_frozen_for_two_epochs(start_server: Any, tmp_path: Path) -> None:
+    """An executor freezes mid-batch and resumes two epochs later, with unsent rows of both modes.
 
     Meanwhile Spark reruns its task on the other executor. No row may be missing, altered or duplicated.
     """
@@ -70,31 +73,34 @@ def test_executor_frozen_for_two_epochs(start_server: Any, tmp_path: Path, commi
     source = Feed(tmp_path / "source", ROW)
     fill(source, 0, 2)
     impatient = {
+        "spark.master": "local-cluster[2,2,1024]",  # one core for each query
+        "spark.scheduler.minRegisteredResourcesRatio": "1",
+        "spark.cores.max": "4",
         "spark.executor.heartbeatInterval": "1s",
         "spark.network.timeout": "15s",
         "spark.storage.blockManagerHeartbeatTimeoutMs": "15s",
         "spark.network.timeoutInterval": "1s",
     }
-    chosen = keyed(server.addr, tmp_path / "slots", commit_on, frame_rows="50")
+    queries = both_modes(server.addr, tmp_path / "slots", frame_rows="50")
     with Driver(tmp_path / "driver", source, TWO_EXECUTORS | impatient) as driver:
-        driver.start({"t": chosen})
-        eventually("two micro-batches", lambda: len(driver.events("batch")) >= 2)
+        driver.start(queries)
+        driver.await_batches(2)
         server.script(hold_acks=True)
         fill(source, 2, 3)
         eventually(
             "rows of the third one are at the server, unacknowledged",
-            lambda: server.counters()["tables"]["t"]["rows_received"] > 2 * SIZE,
+            lambda: min(rows_received(server, queries)) > 2 * SIZE,
         )
         with frozen(driver.executors()[0]):
             server.script(hold_acks=False)
             fill(source, 3, 6)
-            eventually("two epochs more", lambda: len(driver.events("batch")) >= 5)
+            driver.await_batches(5)
         fill(source, 6, 8)
-        eventually("all micro-batches", lambda: len(driver.events("batch")) >= 8)
-        assert server.await_count("t", 8 * SIZE) == 8 * SIZE
-        assert differences(server, "t", 8 * SIZE) == []
-        if commit_on == "store":
-            eventually("all is acknowledged", lambda: unacknowledged(tmp_path / "slots") == {})
+        driver.await_batches(8)
+        for mode in queries:
+            assert server.await_count(mode, 8 * SIZE) == 8 * SIZE, mode
+            assert differences(server, mode, 8 * SIZE) == [], mode
+        eventually("all is acknowledged", lambda: unacknowledged(tmp_path / "slots") == {})
 
 
 def test_executors_that_dynamic_allocation_ends_hold_rows(new_server: Any, tmp_path: Path) -> None:
@@ -112,14 +118,14 @@ def test_executors_that_dynamic_allocation_ends_hold_rows(new_server: Any, tmp_p
     chosen = keyed(f"127.0.0.1:{port}", tmp_path / "slots", "store", sf_dir_is_persistent="true")
     with Driver(tmp_path / "driver", source, TWO_EXECUTORS | allocation) as driver:
         driver.start({"t": chosen})
-        eventually("three micro-batches", lambda: len(driver.events("batch")) >= 3)
+        driver.await_batches(3)
         eventually("no executor is left", lambda: driver.executors() == [])
         assert unacknowledged(tmp_path / "slots")
         with new_server(port=port) as server:
             # New executors adopt the slots, but may be removed before they finish.
             for batch in range(3, 20):
                 fill(source, batch, batch + 1)
-                eventually("one more", partial(batches_passed, driver, batch))
+                driver.await_batches(batch + 1)
                 total = (batch + 1) * SIZE
                 server.await_count("t", total, seconds=5)
                 if unacknowledged(tmp_path / "slots") == {}:

@@ -6,7 +6,6 @@ import json
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass
 from io import StringIO
@@ -19,9 +18,9 @@ from tests.test_spark_api import WRONG
 from harness.fixtures import NewServer
 from harness.rejections import CATEGORIES, HALTING, ROWS
 from harness.server import ServerProcess
-from harness.servers import new_server
 from harness.spark import ROW, Feed, eventually, feed, finish, rows, write_stream
 from harness.standalone import Standalone
+from harness.testserver import HostedServer
 from questdb_sf.errors import ErrorCode, QuestDBSfError, UseError
 from questdb_sf.spark import (
     SinkError,
@@ -97,16 +96,18 @@ def start(master: str, server: ServerProcess, work: Path, *more: str) -> Applica
 @pytest.fixture(scope="module")
 def applications(
     tmp_path_factory: pytest.TempPathFactory,
-) -> Iterator[dict[str, Application]]:
+) -> dict[str, Application]:
     """Runs one application per master concurrently, each with handlers and a scripted server."""
     work = tmp_path_factory.mktemp("applications")
     with ExitStack() as stack:
         running = {}
         for number, master in enumerate(MASTERS):
-            server = stack.enter_context(new_server(work / f"root-{number}"))
+            server = stack.enter_context(HostedServer(work / f"root-{number}"))
             started = start(master, server, work / f"application-{number}")
             running[master] = stack.enter_context(started)
-        yield running
+        for application in running.values():
+            application.told()
+    return running
 
 
 @pytest.mark.scripted

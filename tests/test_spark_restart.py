@@ -17,6 +17,7 @@ from harness.spark import (
     ROW,
     Feed,
     batches_done,
+    both_modes,
     differences,
     eventually,
     feed,
@@ -25,6 +26,7 @@ from harness.spark import (
     metric,
     row,
     rows,
+    rows_received,
     sink_metrics,
     write_stream,
 )
@@ -47,61 +49,65 @@ def frames_waiting(slots: Path) -> list[str]:
 
 @pytest.mark.scripted
 @pytest.mark.spark
-@BOTH_MODES
 def test_driver_killed_in_a_micro_batch(
-    spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path, commit_on: str
+    spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path
 ) -> None:
-    """Kills the driver with part of a micro-batch unacknowledged, then restarts from the checkpoint."""
+    """Kills the driver with part of a micro-batch unacknowledged in each mode, then restarts from the checkpoints."""
     server = start_server()
     source = feed(tmp_path / "source", 2, 50)
-    source.add(rows(100, 1300))
-    chosen = options(server.addr, tmp_path / "slots", commit_on)
-    driver = start_driver(source).start({"t": chosen}, hold_at=1200)
-    eventually("two micro-batches", lambda: len(driver.events("batch")) >= 2)
+    queries = both_modes(server.addr, tmp_path / "slots", frame_rows="100")
+    driver = start_driver(source).start(queries, hold_at=1200)
+    driver.await_batches(2)
     server.script(hold_acks=True)
+    source.add(rows(100, 1300))
     eventually("the third one is half read", driver.holds)
-    eventually(
-        "part of it is at the server",
-        lambda: server.counters()["tables"]["t"]["rows_received"] > 100,
-    )
+    eventually("part of it is at the server", lambda: min(rows_received(server, queries)) > 100)
     driver.kill()
-    received = server.counters()["tables"]["t"]["rows_received"]
-    assert received < 1300
+    before = rows_received(server, queries)
+    assert max(before) < 1300
     server.script(hold_acks=False)
     source.add(rows(1300, 1350))
-    query = write_stream(source.stream(spark), driver.checkpoint("t"), chosen, availableNow=True)
-    finish(query)
-    assert [p["batchId"] for p in query.recentProgress if p["numInputRows"]] == [2, 3]
-    assert server.await_count("t", 1350) == 1350
-    assert differences(server, "t", 1350) == []
-    # The whole third micro-batch was resent.
-    assert server.counters()["tables"]["t"]["rows_received"] >= received + 1250
-    if commit_on == "store":
-        eventually("the slots are empty", lambda: frames_waiting(tmp_path / "slots") == [])
+    for mode, chosen in queries.items():
+        query = write_stream(
+            source.stream(spark), driver.checkpoint(mode), chosen, availableNow=True
+        )
+        finish(query)
+        assert [p["batchId"] for p in query.recentProgress if p["numInputRows"]] == [2, 3], mode
+        assert server.await_count(mode, 1350) == 1350, mode
+        assert differences(server, mode, 1350) == [], mode
+    for then, now in zip(before, rows_received(server, queries), strict=True):
+        assert now >= then + 1250, "the whole third micro-batch was resent"
+    eventually("the slots are empty", lambda: frames_waiting(tmp_path / "slots") == [])
 
 
 @pytest.mark.scripted
-@BOTH_MODES
 def test_python_killed_with_handlers_in_use(
-    spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path, commit_on: str
+    spark: Any, start_server: Any, start_driver: StartDriver, tmp_path: Path
 ) -> None:
-    """After a SIGKILL of Python only, the JVM exits despite pending handler events. No row is lost."""
+    """After a SIGKILL of Python only, the JVM exits despite pending handler events. No row is lost in either mode."""
     server = start_server()
     source = feed(tmp_path / "source", 2, 50)
-    chosen = options(server.addr, tmp_path / "slots", commit_on)
-    driver = start_driver(source).start({"t": chosen}, handlers=True)
-    eventually("two micro-batches", lambda: len(driver.events("batch")) >= 2)
+    queries = both_modes(server.addr, tmp_path / "slots", frame_rows="100")
+    driver = start_driver(source).start(queries, handlers=True)
+    driver.await_batches(2)
     # Refuse every frame from now on, so that each retry notifies the handlers.
-    server.script(nack={"status": 9, "message": "busy", "table": "t", "times": None})
+    server.script(nack={"status": 9, "message": "No space left", "times": None})
     source.add(rows(100, 350))
-    eventually("refusals", lambda: len(driver.events("refused")) > 1)
+
+    def refusals(table: str) -> int:
+        return sum(event["table"] == table for event in driver.events("refused"))
+
+    eventually("refusals", lambda: min(map(refusals, queries)) > 1)
     assert {"started", "error"} <= {event["kind"] for event in driver.events("heard")}
     driver.kill_python()
     server.script(nack={"times": 0})
     source.add(rows(350, 360))  # executors start scanning for slots at their first row
-    finish(write_stream(source.stream(spark), driver.checkpoint("t"), chosen, availableNow=True))
-    assert server.await_count("t", 360) == 360
-    assert differences(server, "t", 360) == []
+    for mode, chosen in queries.items():
+        finish(
+            write_stream(source.stream(spark), driver.checkpoint(mode), chosen, availableNow=True)
+        )
+        assert server.await_count(mode, 360) == 360, mode
+        assert differences(server, mode, 360) == [], mode
 
 
 @pytest.mark.spark
@@ -138,7 +144,7 @@ def killed_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     source = feed(work / "source", 3, 50)
     with Driver(work / "driver", source) as driver:
         driver.start({"t": options(addr, work / "slots", "store", sender_id=FAMILY)})
-        eventually("three micro-batches", lambda: len(driver.events("batch")) >= 3)
+        driver.await_batches(3)
     assert frames_waiting(work / "slots")
     (work / "addr").write_text(addr, encoding="utf-8")
     yield work
@@ -150,6 +156,13 @@ def heir(killed_store: Path, tmp_path: Path, start_server: NewServer) -> ServerP
     shutil.copytree(killed_store / "slots", tmp_path / "slots")
     port = int((killed_store / "addr").read_text(encoding="utf-8").rsplit(":", 1)[1])
     return start_server(port=port)
+
+
+def stop_drained(query: Any) -> None:
+    """Stops a query once its rows are acknowledged. Its lane would send the rest to the next ``heir``."""
+    query.processAllAvailable()
+    eventually("all is acknowledged", lambda: counters(query).undelivered_rows == 0)
+    query.stop()
 
 
 @pytest.mark.spark
@@ -169,7 +182,7 @@ def test_slots_of_a_killed_driver_are_adopted(
     assert metric(query, "stranded_slots") == 0, sink_metrics(query)
     heir.await_count("t", 250)
     assert differences(heir, "t", 250) == []
-    query.stop()
+    stop_drained(query)
 
 
 def frames_waiting_of_others(tmp_path: Path, query: Any) -> list[str]:
@@ -223,7 +236,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
             eventually("the slots are set aside", lambda: all(path.exists() for path in marked))
         eventually("the counters", lambda: counters(query).server_errors > 0)
         dropped = counters(query).rows_dropped
-        query.stop()
+        stop_drained(query)
     for slot in left:
         for error in of(slot):
             assert (error.category, error.policy) == ("SCHEMA_MISMATCH", policy.upper())
@@ -254,7 +267,7 @@ def test_slots_of_another_target_are_left_alone(
     eventually("a stranded slot", lambda: counters(query).stranded_slots >= 1)
     assert heir.await_count("t", 100) == 100
     assert [r[0] for r in heir.sql("SELECT min(id) FROM t")] == [150]
-    query.stop()
+    stop_drained(query)
 
 
 def test_an_older_value_that_is_replayed_later_wins(
@@ -277,7 +290,7 @@ def test_an_older_value_that_is_replayed_later_wins(
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
     eventually("the replay", lambda: heir.count("t") == 200)
     assert heir.sql("SELECT value FROM t WHERE id = 3") == [[row(3)["value"]]]
-    query.stop()
+    stop_drained(query)
 
 
 def test_the_same_checkpoint_with_another_address(
