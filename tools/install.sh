@@ -10,7 +10,7 @@ shift
 pip() { "$REPO/.venv/bin/python" -m pip -q "$@"; }
 uv() { "$REPO/.venv/bin/uv" pip install -q --python "$python" "$@"; }
 
-# uv does not read pip's settings, so it must not bypass a configured mirror or proxy.
+# uv does not read pip's settings, so it must not bypass a configured index or proxy.
 if ! [[ $("$REPO/.venv/bin/python" -m pip config list) =~ index|proxy ]]; then
   if [ -x "$REPO/.venv/bin/uv" ] || pip install uv==0.13.15; then
     # Versions are pinned, so what the cache holds needs no second download.
@@ -20,5 +20,6 @@ if ! [[ $("$REPO/.venv/bin/python" -m pip config list) =~ index|proxy ]]; then
   fi
   say "setup: uv failed; trying pip"
 fi
+pip install 'pip>=22.3' # for --python
 # Most installed modules are never imported, and compiling them takes longer than the installation itself.
 pip --python "$python" install --no-compile --use-pep517 "$@"

@@ -99,7 +99,7 @@ spark_venv() {
 
 # Force the reinstall, because a rebuilt wheel has the same version as the installed one.
 install_wheel() {
-  .venv/bin/python -m pip --python "build/venvs/$1/bin/python" install -q --no-deps --no-index --force-reinstall build/dist/*.whl
+  tools/install.sh "build/venvs/$1/bin/python" --no-deps --no-index --force-reinstall build/dist/*.whl
 }
 
 [ $# -gt 0 ] || set -- system venv
