@@ -188,6 +188,8 @@ class Server:
 
     addr: str
     settle: Callable[[str, float], None]
+    one_table: bool = False
+    """Whether all rounds of a connection must write to the same table."""
 
 
 @contextmanager
@@ -201,7 +203,7 @@ def sink() -> Iterator[Server]:
     try:
         assert process.stdout is not None
         port = json.loads(process.stdout.readline())["port"]
-        yield Server(f"127.0.0.1:{port}", lambda name, rows: None)
+        yield Server(f"127.0.0.1:{port}", lambda name, rows: None, one_table=True)
     finally:
         process.kill()
         process.wait()
@@ -234,7 +236,7 @@ def compare(server: Server, rounds: int, rows: int, keys: str, store: Path) -> d
         for number in range(-WARM_ROUNDS, rounds):
             speeds = []
             for which, contender in (("arrow", ours), ("released", theirs)):
-                name = f"{which}_{number + WARM_ROUNDS}"
+                name = which if server.one_table else f"{which}_{number + WARM_ROUNDS}"
                 done = contender.round(name)
                 speeds.append(done["rows"] / done["seconds"])
                 server.settle(name, done["rows"])
