@@ -99,6 +99,14 @@ FAULTS = (
         f"{ENGINE}/slot/recovery/SlotJudge.java",
         "long published = framed.get(framed.size() - 1).scan().lastFsn();",
         "long published = framed.get(framed.size() - 1).scan().lastFsn() - 1;",
+        # A kill run loses no row to this: the witness notices, and the slot is refused.
+        (JUnit(("org.questdbsf.slot.recovery.SlotRecoveryTest",)),),
+    ),
+    Fault(
+        "recovery takes every frame as acknowledged",
+        f"{ENGINE}/slot/recovery/SlotRecovery.java",
+        "segments, decision.publishedFsn(), decision.ackedFsn(),",
+        "segments, decision.publishedFsn(), decision.publishedFsn(),",
         (EXECUTOR_KILLED,),
     ),
     Fault(

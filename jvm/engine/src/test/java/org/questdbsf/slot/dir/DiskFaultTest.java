@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.FaultyDiskIo;
 import org.questdbsf.fixture.SlotFiles;
 import org.questdbsf.fixture.SlotFixture;
@@ -353,7 +354,7 @@ class DiskFaultTest {
           }
           io.failWhere("force " + file);
           acknowledge(slot, trace, 2);
-          await(() -> slot.ring().failure().isPresent());
+          Database.assertTrueEventually(() -> slot.ring().failure().isPresent(), "force " + file);
           String message = slot.ring().failure().get().getMessage();
           assertTrue(message.contains(": " + file + ": injected"), message);
           io.failWhere(null);
