@@ -22,8 +22,6 @@ SHORT_LIVED_JVM = " ".join(
         *("-XX:+UseSerialGC", "-Xmn32m", "-XX:MaxTenuringThreshold=1", "-XX:MetaspaceSize=512m"),
         *("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"),
         "-XX:CompileThresholdScaling=3",
-        # Spark 4 otherwise spends a second of each start on registering MLlib's functions.
-        "-Dspark.sql.extensions.test.loadFromCp=false",
         *(_LINUX if sys.platform == "linux" else []),
     ]
 )
