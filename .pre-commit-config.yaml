@@ -17,7 +17,7 @@ repos:
         pass_filenames: false
       - id: links
         name: links, examples and class names of the pages
-        entry: .venv/bin/python -m pytest -q tests/test_docs.py -k "links or same_example or glossary or decision"
+        entry: .venv/bin/python -m pytest -q integration/release/test_docs.py -k "links or same_example or glossary or decision"
         language: system
         types: [markdown]
         pass_filenames: false

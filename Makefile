@@ -1,10 +1,10 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help setup build server test test-versions questdb conformance mistakes demo docker docker-stop integration kills drops torture hostile \
+.PHONY: help setup build server test test-versions conformance mistakes demo docker docker-stop integration kills drops torture hostile \
   selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
-# The server to run against: testserver, or source (built by `make questdb`).
+# The server to run against: testserver, or real (the QuestDB in QUESTDB_JAR or QUESTDB_IMAGE).
 SERVER ?= testserver
 export SERVER
 # Packages are installed without bytecode. If Python cannot cache it, every process compiles pandas and PySpark again.
@@ -29,19 +29,16 @@ test: ## run the linters and the Java and Python tests on Spark 4.3 and 3.5
 test-versions: build ## test the same jar on Spark 3.5, 4.0, 4.1, 4.2 and 4.3
 	@tools/setup.sh spark 3.5 spark 4.0 spark 4.1 spark 4.2 spark 4.3
 	@tools/setup.sh wheel 3.5 wheel 4.0 wheel 4.1 wheel 4.2 wheel 4.3
-	@.venv/bin/python tests/run_versions.py $(ARGS)
+	@.venv/bin/python integration/release/run_versions.py $(ARGS)
 
-questdb: setup ## build QuestDB and its image for SERVER=source; SRC=<git repository>
-	@tools/questdb.sh "$(SRC)"
-
-conformance: build ## run the tests that talk to a server; SERVER=source or QUESTDB_IMAGE=… selects a real QuestDB
-	@.venv/bin/python -m conformance.run $(ARGS)
+conformance: build ## run the tests that talk to a server; SERVER=real or QUESTDB_IMAGE=… selects a real QuestDB
+	@.venv/bin/python -m integration.conformance.run $(ARGS)
 
 mistakes: build ## make 51 user mistakes on Spark and count the lines of each error
-	@.venv/bin/python -m harness.mistakes
+	@.venv/bin/python -m integration.mistakes.run
 
-demo: build ## stream flights into QuestDB through an outage; SERVER=source; ARGS="--keep" keeps the files
-	@.venv/bin/python demo/run.py $(ARGS)
+demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS="--keep" keeps the files
+	@.venv/bin/python examples/demo/run.py $(ARGS)
 
 docker: build ## start Docker if needed and build the image for `make integration`
 	@tools/docker.sh image
@@ -49,26 +46,26 @@ docker: build ## start Docker if needed and build the image for `make integratio
 docker-stop: ## stop everything that `make docker` started
 	@tools/docker.sh down
 
-integration: build ## test the sink against QuestDB in a container; SERVER=source or QUESTDB_IMAGE=… selects the image
+integration: build ## test the sink against QuestDB in a container; SERVER=real or QUESTDB_IMAGE=… selects the image
 	@tools/docker.sh ready
-	@.venv/bin/python -m integration.run $(ARGS)
+	@.venv/bin/python -m integration.container.run $(ARGS)
 
-kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=source; ARGS="--scenario driver --runs 2"
-	@.venv/bin/python -m integration.kills $(ARGS)
+kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
+	@.venv/bin/python -m integration.kills.run $(ARGS)
 
-drops: build ## drop, rename, truncate and alter tables under full load; SERVER=source; ARGS="--rounds 20"
-	@.venv/bin/python -m integration.drops $(ARGS)
+drops: build ## drop, rename, truncate and alter tables under full load; SERVER=real; ARGS="--rounds 20"
+	@.venv/bin/python -m integration.drops.run $(ARGS)
 
 hostile: setup ## test against a misbehaving server; ARGS="floods" selects modes by name
 	@. tools/env.sh && run_gradle -q :questdb-sf-engine:hostile $(if $(ARGS),-Pmodes="$(ARGS)")
 
 torture: build ## damage slots and read them with both the engine and the Python package; ARGS="--each 100"
 	@. tools/env.sh && run_gradle -q :questdb-sf-engine:testClasses
-	@. tools/env.sh && PYTHONPATH=python/src .venv/bin/python -m torture.run $(ARGS)
+	@. tools/env.sh && PYTHONPATH=python/src .venv/bin/python -m integration.torture.run $(ARGS)
 
 selftest: build ## inject faults into copies of the engine and check that tests fail; ARGS="--list", "--fault CRC"
 	@tools/docker.sh ready
-	@.venv/bin/python -m integration.selftest $(ARGS)
+	@.venv/bin/python -m integration.selftest.run $(ARGS)
 
 audit: build ## check the bundled libraries for known vulnerabilities; exits 3 if OSV is unavailable
 	@.venv/bin/python tools/audit.py $(ARGS)
@@ -94,10 +91,10 @@ format: setup ## format the Java and Python sources
 	@tools/format.sh
 
 clean: ## remove build output but keep downloads
-	rm -rf jvm/*/build build/m2 build/dist build/bench build/docs build/test-results build/questdb.new out .gradle \
+	rm -rf jvm/*/build build/m2 build/dist build/bench build/docs build/test-results out .gradle \
 	  python/src/questdb_sf/jars python/dist spark-warehouse metastore_db derby.log
 	rm -rf .pytest_cache .mypy_cache .ruff_cache .hypothesis
-	find python tests torture conformance integration harness demo tools -name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true
+	find python tests integration examples tools -name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true
 
 distclean: clean docker-stop ## also remove .venv and build/, and stop the engine that `make docker` started
 	rm -rf .venv build

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from harness.server import QuestDb
-from harness.spark import Feed
 from questdb_sf import frames, slots
+from tests.harness.server import QuestDb
+from tests.harness.spark import Feed
 
 SCHEMA = "id LONG, sym STRING, name STRING, value DOUBLE, number INT, flag BOOLEAN, ts TIMESTAMP"
 COLUMNS = ("id", "sym", "name", "value", "number", "flag", "ts")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-REPO = Path(__file__).resolve().parents[1]
+REPO = Path(__file__).resolve().parents[2]
 NAME = re.compile(r"\b(?:test_\w+|[A-Z]\w*Test|[a-z]+[A-Z]\w*)\b(?!\.py)")
 """Matches Python test names, Java test classes and Java methods."""
 

@@ -38,7 +38,7 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
-from harness.servers import new_server
+from tests.harness.servers import new_server
 
 BAR = 10.0
 TABLE_ROWS = 2_000_000

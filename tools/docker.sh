@@ -1,22 +1,21 @@
 #!/bin/bash
-# docker.sh up|image|source|ready|name|down
+# docker.sh up|image|ready|name|down
 # Manages the Docker engine and builds server images from local files. Every command is idempotent.
 #   up      starts the engine if it is not running, and installs it with apt if it is missing
 #   image   builds the test server image from a jlink JRE, busybox and the jar; pulls no base image
-#   source  builds the same kind of image for the server from `make questdb`
-#   ready   prepares the image for `make integration`: QUESTDB_IMAGE, which must exist, or the image for SERVER
+#   ready   prepares the image for `make integration`: QUESTDB_IMAGE, which must exist, or the image for SERVER.
+#           SERVER=real puts QUESTDB_JAR into an image, with a JRE from the JDK of QUESTDB_JAVA
 #   name    prints the name of that image
 #   down    removes this checkout's test containers and volumes, and stops the engine if `up` started it
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
 
-TEST_IMAGE=questdb-sf/testserver:0.1.0
-SOURCE_IMAGE=questdb-sf/questdb:source
+TEST_IMAGE=questdb-sf/testserver:0.2.0
+REAL_IMAGE=questdb-sf/questdb:real
 LABEL=questdb-sf-made-from
 STATE=build/docker
-TEST_JAR=jvm/testserver/build/libs/questdb-sf-testserver-0.1.0-all.jar
-QUESTDB=${QUESTDB_SOURCE_BUILD:-build/questdb}
+TEST_JAR=jvm/testserver/build/libs/questdb-sf-testserver-0.2.0-all.jar
 mkdir -p "$STATE"
 
 install() { # PACKAGE...
@@ -64,6 +63,12 @@ up() {
   die "dockerd does not answer: see $STATE/dockerd.log"
 }
 
+# Builds a JRE with only the modules that QuestDB needs.
+make_jre() { # JDK DIRECTORY
+  "$1/bin/jlink" --strip-debug --no-header-files --no-man-pages --output "$2" \
+    --add-modules java.base,java.desktop,java.logging,java.management,java.naming,java.sql,jdk.crypto.ec,jdk.management,jdk.unsupported,jdk.zipfs
+}
+
 # Copies the shared libraries that the JRE and QuestDB's native code need, as resolved by ldd.
 copy_libraries() { # ROOT JAR TEMP-DIRECTORY
   local root=$1 jar=$2 native=$3 file
@@ -84,8 +89,8 @@ copy_libraries() { # ROOT JAR TEMP-DIRECTORY
 }
 
 # Builds an image from scratch with a JRE, a jar and busybox. Its entry point runs Java with the given arguments.
-build_image() { # NAME JAR COMMAND-THAT-MAKES-A-JRE-IN-A-DIRECTORY JAVA-ARGUMENTS-AS-JSON
-  local name=$1 jar=$2 jre=$3 arguments=$4 stamp root applet id
+build_image() { # NAME JAR JDK JAVA-ARGUMENTS-AS-JSON
+  local name=$1 jar=$2 jdk=$3 arguments=$4 stamp root applet id
   [ "$(uname -m)" = x86_64 ] || die "the image can only be built on x86_64: set QUESTDB_IMAGE to another image"
   stamp=$(cat "$jar" "$0" | sha256sum | cut -c1-64)
   if [ "$(docker image inspect -f "{{index .Config.Labels \"$LABEL\"}}" "$name" 2>/dev/null)" = "$stamp" ]; then
@@ -98,7 +103,7 @@ build_image() { # NAME JAR COMMAND-THAT-MAKES-A-JRE-IN-A-DIRECTORY JAVA-ARGUMENT
   root=$work/root
   mkdir -p "$root"/{bin,etc,tmp,proc,sys,dev,opt,lib64,var/lib/questdb}
   chmod 1777 "$root/tmp"
-  $jre "$root/opt/jre"
+  make_jre "$jdk" "$root/opt/jre"
   cp "$jar" "$root/opt/server.jar"
   copy_libraries "$root" "$(readlink -f "$jar")" "$work/native"
   cp /bin/busybox "$root/bin/busybox"
@@ -117,13 +122,16 @@ build_image() { # NAME JAR COMMAND-THAT-MAKES-A-JRE-IN-A-DIRECTORY JAVA-ARGUMENT
 
 test_image() {
   [ -f "$TEST_JAR" ] || die "no $TEST_JAR: run \`make build\` first"
-  build_image "$TEST_IMAGE" "$TEST_JAR" "make_jre $JAVA_HOME" \
+  build_image "$TEST_IMAGE" "$TEST_JAR" "$JAVA_HOME" \
     '"-jar","/opt/server.jar","--host","0.0.0.0","--port","9000","--root","/var/lib/questdb"'
 }
 
-source_image() {
-  [ -f "$QUESTDB/questdb.jar" ] || die "no $QUESTDB/questdb.jar: run \`make questdb SRC=<git repository>\` first"
-  build_image "$SOURCE_IMAGE" "$QUESTDB/questdb.jar" "cp -r $QUESTDB/jre" \
+real_image() {
+  local jdk=${QUESTDB_JAVA:-$JAVA_HOME}
+  [ -f "${QUESTDB_JAR:-}" ] || die "SERVER=real needs QUESTDB_JAR, the path of a questdb.jar that speaks QWP, or QUESTDB_IMAGE"
+  [ -d "$jdk" ] || jdk=$(dirname "$(dirname "$(readlink -f "$(command -v "$jdk")")")")
+  [ -x "$jdk/bin/jlink" ] || die "no $jdk/bin/jlink: set QUESTDB_JAVA to a whole JDK, or QUESTDB_IMAGE to an image"
+  build_image "$REAL_IMAGE" "$QUESTDB_JAR" "$jdk" \
     '"--enable-native-access=ALL-UNNAMED","--add-exports=java.base/jdk.internal.vm=ALL-UNNAMED","-cp","/opt/server.jar","io.questdb.ServerMain","-d","/var/lib/questdb"'
 }
 
@@ -131,8 +139,8 @@ name() {
   [ -z "${QUESTDB_IMAGE:-}" ] || { echo "$QUESTDB_IMAGE"; return; }
   case ${SERVER:-testserver} in
     testserver) echo "$TEST_IMAGE" ;;
-    source) echo "$SOURCE_IMAGE" ;;
-    *) die "SERVER=$SERVER: must be one of testserver, source" ;;
+    real) echo "$REAL_IMAGE" ;;
+    *) die "SERVER=$SERVER: must be one of testserver, real" ;;
   esac
 }
 
@@ -141,7 +149,7 @@ ready() {
   image=$(name)
   case $image in
     "$TEST_IMAGE") test_image ;;
-    "$SOURCE_IMAGE") source_image ;;
+    "$REAL_IMAGE") real_image ;;
     *) docker image inspect "$image" >/dev/null 2>&1 ||
       die "image $image not found, and this script does not pull: run docker pull $image" ;;
   esac
@@ -166,9 +174,8 @@ down() {
 case ${1:-} in
   up) up ;;
   image) up; test_image ;;
-  source) up; source_image ;;
   ready) up; ready ;;
   name) name ;;
   down) down ;;
-  *) die "docker.sh up|image|source|ready|name|down" ;;
+  *) die "docker.sh up|image|ready|name|down" ;;
 esac

@@ -5,22 +5,16 @@ export REPO
 say() { printf '%s\n' "$*" >&2; }
 die() { say "error: $*"; exit 1; }
 
-# Prints the home of a JDK of at least VERSION: JAVA_HOME, the one on the path, or the lowest one installed.
-find_jdk() { # [VERSION, 17 by default]
-  local home version least=${1:-17}
+# Prints the home of a JDK of at least 17: JAVA_HOME, the one on the path, or the lowest one installed.
+find_jdk() {
+  local home version
   for home in "${JAVA_HOME:-}" "$(readlink -f "$(command -v javac || true)" | sed 's,/bin/javac$,,')" \
     $(ls -d /usr/lib/jvm/*17* /usr/lib/jvm/*2[0-9]* 2>/dev/null); do
     [ -n "$home" ] && [ -x "$home/bin/javac" ] || continue
     version=$("$home/bin/javac" -version 2>&1 | sed -n 's/^javac \([0-9]*\).*/\1/p')
-    [ "${version:-0}" -ge "$least" ] && { printf '%s' "$home"; return 0; }
+    [ "${version:-0}" -ge 17 ] && { printf '%s' "$home"; return 0; }
   done
   return 1
-}
-
-# Builds a JRE with only the modules that QuestDB needs.
-make_jre() { # JDK DIRECTORY
-  "$1/bin/jlink" --strip-debug --no-header-files --no-man-pages --output "$2" \
-    --add-modules java.base,java.desktop,java.logging,java.management,java.naming,java.sql,jdk.crypto.ec,jdk.management,jdk.unsupported,jdk.zipfs
 }
 
 if jdk=$(find_jdk); then

@@ -1,4 +1,4 @@
-"""Runs ruff (format and lint) and mypy on all Python in the repository. `--fix` applies ruff's fixes."""
+"""Runs ruff (format and lint) on all Python, and mypy on the source. `--fix` applies ruff's fixes."""
 
 from __future__ import annotations
 
@@ -9,12 +9,9 @@ from pathlib import Path
 
 REPO = Path(__file__).resolve().parent.parent
 CONFIG = "python/pyproject.toml"
-PLACES = (
-    *("python", "harness", "demo", "tools", "tests", "torture", "conformance", "integration"),
-    *("examples", "monitoring"),
-)
-FOLDERS = [folder for folder in PLACES if (REPO / folder).is_dir()]
-TYPED = ["python/src" if folder == "python" else folder for folder in FOLDERS]
+FOLDERS = ("python", "tools", "examples", "tests", "integration")
+TYPED = ("python/src", "tools", "examples")
+"""Tests are linted, but need no types."""
 
 
 def commands(fix: bool) -> dict[str, list[str]]:

@@ -26,11 +26,11 @@ import python_lint
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from harness.reports import REPOSITORY as REPO
-from harness.reports import Tally, end_all, read_reports, run, say
+from tests.harness.reports import REPOSITORY as REPO
+from tests.harness.reports import Tally, end_all, read_reports, run, say
 
 RESULTS = REPO / "build/test-results"
-JUNIT_COMMANDS = "jvm/*/build/junit-command.json"
+JUNIT_COMMANDS = "jvm/*/build/*-command.json"
 OLDEST_SPARK = "3.5"
 PYTHON = Path(sys.executable)
 SPARK_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
@@ -46,7 +46,7 @@ def java(tally: Tally) -> None:
     """Linters, Error Prone, compilation without warnings, jars, the local Maven repository, in one call of Gradle."""
     for stale in REPO.glob(JUNIT_COMMANDS):
         stale.unlink()
-    tasks = "lint errorProne assemble publishToMavenLocal testClasses junitCommand"
+    tasks = "lint errorProne assemble publishToMavenLocal testCommand"
     status, output = gradle(f"-Dmaven.repo.local={REPO}/build/m2 {tasks}", 1200)
     failed = sorted(set(re.findall(r"Execution failed for task '(:[^']+)'", output)))
     tally.failures += [f"gradle {task}" for task in failed]
@@ -88,7 +88,11 @@ def junit_module(module: Mapping[str, Any]) -> int:
 
 def class_archive(python: Path, program: str) -> None:
     """Writes a class archive. A failure only makes the tests slower."""
-    run([python, "-m", "harness.class_archives", program], 300, label=f"archive of {program}: ")
+    run(
+        [python, "-m", "tests.harness.class_archives", program],
+        300,
+        label=f"archive of {program}: ",
+    )
 
 
 def venvs(tally: Tally) -> None:
@@ -203,7 +207,7 @@ def main(names: Sequence[str]) -> int:
     # Without the part "venv", the other parts still need the packages of .venv.
     if names and "venv" not in names and run(["tools/setup.sh", "venv"], 1200)[0]:
         return 1
-    if "junit" in names and "java" not in names and gradle("junitCommand", 600)[0]:
+    if "junit" in names and "java" not in names and gradle("testCommand", 600)[0]:
         return 1
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # Its threads spin at each import of NumPy.
     if sys.platform == "linux":

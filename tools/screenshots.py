@@ -26,14 +26,14 @@ from playwright.sync_api import sync_playwright
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from harness import servers
-from harness.reports import REPOSITORY, say
-from harness.server import free_port
-from harness.spark import eventually
 from questdb_sf.spark import jar_path
+from tests.harness import servers
+from tests.harness.reports import REPOSITORY, say
+from tests.harness.server import free_port
+from tests.harness.spark import eventually
 
 IMAGES = REPOSITORY / "docs/images"
-MONITORING = REPOSITORY / "monitoring"
+MONITORING = REPOSITORY / "examples/monitoring"
 DASHBOARD = MONITORING / "grafana-dashboard.json"
 DRIVER = "spark:4040"
 """The driver's address in compose.yaml, and its name in the legends."""

@@ -1,0 +1,53 @@
+# QuestDB, a Spark stream with the sink, Prometheus and Grafana, to try an outage on one machine:
+#
+#   make docker                    builds the sink's jar and the image of the test server
+#   cd examples/monitoring
+#   docker compose up -d
+#   docker compose stop questdb    rows wait on Spark's disk
+#   docker compose start questdb   they arrive
+#
+# What was run: questdb, spark and prometheus, with local stand-ins for the last two images (Spark 4.3.0, Prometheus 2.42).
+# Grafana 12.2.0 was run outside Docker, with the files mounted below.
+# The public images below were not pulled. See docs/monitoring.md, "Try it with Compose".
+name: questdb-sf
+
+services:
+  questdb:
+    image: ${QUESTDB_IMAGE:-questdb-sf/testserver:0.2.0}
+    ports: ["127.0.0.1:9000:9000"]
+    volumes: ["questdb:/var/lib/questdb"]
+
+  spark:
+    image: ${SPARK_IMAGE:-apache/spark:4.0.1}
+    command: [/opt/spark/bin/spark-submit, --properties-file, /app/spark.conf, --jars, /jars/questdb-sf-bundle-0.2.0.jar, /app/stream.py]
+    working_dir: /opt/spark/work-dir
+    environment:
+      QUESTDB_ADDR: questdb:9000
+    ports: ["127.0.0.1:4040:4040"]
+    volumes:
+      - ./compose:/app:ro
+      - ../../jvm/bundle/build/libs:/jars:ro
+      # The checkpoint and the slots must outlive the container.
+      - spark:/opt/spark/work-dir
+
+  prometheus:
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.54.1}
+    ports: ["127.0.0.1:9090:9090"]
+    volumes:
+      - ./compose/prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ./prometheus-alerts.yml:/etc/prometheus/alerts.yml:ro
+
+  grafana:
+    image: ${GRAFANA_IMAGE:-grafana/grafana:12.2.0}
+    environment:
+      GF_AUTH_ANONYMOUS_ENABLED: "true"
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/questdb-sf.json
+    ports: ["127.0.0.1:3000:3000"]
+    volumes:
+      - ./compose/grafana-datasource.yml:/etc/grafana/provisioning/datasources/prometheus.yml:ro
+      - ./compose/grafana-dashboards.yml:/etc/grafana/provisioning/dashboards/questdb-sf.yml:ro
+      - ./grafana-dashboard.json:/etc/grafana/dashboards/questdb-sf.json:ro
+
+volumes:
+  questdb:
+  spark:

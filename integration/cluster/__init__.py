@@ -1,0 +1,1 @@
+"""Tests that start Spark applications of their own, or run for hundreds of micro-batches."""

@@ -1,0 +1,207 @@
+"""Writes the rows of :mod:`integration.conformance.events` at full rate, from sender threads or a Spark stream."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+import pyarrow as pa
+
+from integration.conformance.events import DAY_MICROS, row
+from questdb_sf.sender import Sender
+from questdb_sf.slots import list_slots
+from tests.harness.sending import DRAIN_SECONDS, START, open_sender
+from tests.harness.server import ServerProcess
+from tests.harness.spark import eventually, write_stream
+
+ARROW = pa.schema(
+    {
+        "n": pa.int64(),
+        "v": pa.int32(),
+        "s": pa.string(),
+        "w": pa.string(),
+        "ts": pa.timestamp("us"),
+    }
+)
+LANES = 3
+LANE_ROWS = 1_000_000
+"""Lane n's row numbers start at n times this value."""
+WRITE_ROWS, FRAME_ROWS = 200, 50
+BATCH_ROWS = 1_000
+SPARK_ROW = (
+    "value AS n",
+    "CAST(value * 7 AS INT) AS v",
+    "concat('s', value % 5) AS s",
+    "concat('word ', value, ' ä') AS w",
+    f"{START} + value % 2 * {DAY_MICROS} + value AS ts",
+)
+"""The columns of :func:`integration.conformance.events.row` as expressions of ``value``."""
+SPARK_OPTIONS = {
+    "timestamp": "ts",
+    "timestamp_unit": "us",
+    "symbols": "s",
+    "create_table": "true",
+    "on_missing_table": "create",
+    "frame_rows": "100",
+}
+FIRST_FRAMES_ROWS = 2 * 100
+"""The rows in the first frames that a stream's two lanes send after an event."""
+
+
+class Lane:
+    """A sender and the thread that continuously writes to it."""
+
+    def __init__(self, number: int, sender: Sender, table: str) -> None:
+        self.sender = sender
+        self.first = self.next = self.after = number * LANE_ROWS
+        """``next`` is the next row to write, and ``after`` is the first row written after the event."""
+        self._error: BaseException | None = None
+        self._table = table
+        self._lock = threading.Lock()
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._run)
+        self._thread.start()
+
+    def _run(self) -> None:
+        try:
+            while not self._stop.is_set():
+                with self._lock:
+                    numbers = range(self.next, self.next + WRITE_ROWS)
+                    self.next = numbers.stop
+                self.sender.write(arrow(numbers), table=self._table, timestamp="ts", symbols=["s"])
+            assert self.sender.drain(DRAIN_SECONDS), self.sender.state
+            assert self.sender.counters().frames_dropped == 0
+        except BaseException as error:
+            self._error = error
+
+    def written(self, since: int, writes: int) -> bool:
+        """Whether ``writes`` writes have started since row ``since``. Raises if the lane failed."""
+        self.check()
+        return self.next >= since + writes * WRITE_ROWS
+
+    def event_is_over(self) -> None:
+        """Marks all further rows as written after the event."""
+        with self._lock:
+            self.after = self.next
+
+    def stop(self) -> None:
+        """Stops writing and waits until all rows are acknowledged or the lane fails."""
+        self._stop.set()
+        self._thread.join()
+
+    def check(self) -> None:
+        """Raises the lane's error, if any."""
+        if self._error is not None:
+            raise self._error
+
+
+class Lanes:
+    """Several lanes that write to one table."""
+
+    def __init__(self, senders: list[Sender], table: str) -> None:
+        self.each = [Lane(number, sender, table) for number, sender in enumerate(senders)]
+
+    def await_writes(self, writes: int) -> None:
+        """Waits until each lane has started ``writes`` more writes."""
+        since = {lane: lane.next for lane in self.each}
+        eventually("writes", lambda: all(x.written(first, writes) for x, first in since.items()))
+
+    def event_is_over(self) -> None:
+        """See :meth:`Lane.event_is_over`."""
+        for lane in self.each:
+            lane.event_is_over()
+
+    def stop(self) -> None:
+        """Stops all lanes, ignoring their errors."""
+        for lane in self.each:
+            lane.stop()
+
+    def finish(self) -> None:
+        """Stops all lanes and raises the first error."""
+        self.stop()
+        for lane in self.each:
+            lane.check()
+
+    @property
+    def before(self) -> set[int]:
+        """Rows that were written before the event was over."""
+        return {n for lane in self.each for n in range(lane.first, lane.after)}
+
+    @property
+    def after(self) -> set[int]:
+        """Rows that were written afterwards."""
+        return {n for lane in self.each for n in range(lane.after, lane.next)}
+
+    @property
+    def first_frames(self) -> set[int]:
+        """Rows that may be in a connection's first frame after the event."""
+        return {n for lane in self.each for n in range(lane.after, lane.after + WRITE_ROWS)}
+
+
+@contextmanager
+def lanes(server: ServerProcess, table: str, store: Path | None, **keys: Any) -> Iterator[Lanes]:
+    """Yields lanes that write until stopped. ``store`` is their ``sf_dir``, or None for memory rings."""
+    with ExitStack() as stack:
+        senders = []
+        for number in range(LANES):
+            named = {"sender_id": f"lane-{number}", "sf_min_free_bytes": "64m"} if store else {}
+            sender = open_sender(server, store, frame_rows=FRAME_ROWS, **named, **keys)
+            senders.append(stack.enter_context(sender))
+        running = Lanes(senders, table)
+        stack.callback(running.stop)
+        yield running
+
+
+def arrow(numbers: range) -> pa.Table:
+    """Rows as an Arrow table."""
+    return pa.Table.from_pylist([row(n) for n in numbers], ARROW)
+
+
+class Stream:
+    """A two-task streaming query that writes as fast as the sink allows."""
+
+    def __init__(
+        self, spark: Any, addr: str, table: str, work: Path, commit_on: str, **options: str
+    ) -> None:
+        self._slots = work / "slots"
+        chosen = {**SPARK_OPTIONS, "addr": addr, "table": table, "commit_on": commit_on, **options}
+        if commit_on == "store":
+            chosen |= {"sf_dir": str(self._slots), "sf_min_free_bytes": "64m"}
+        rows = (
+            spark.readStream.format("rate-micro-batch")
+            .option("rowsPerBatch", BATCH_ROWS)
+            .option("numPartitions", 2)
+            .load()
+        )
+        self.query = write_stream(rows.selectExpr(*SPARK_ROW), work / "checkpoint", chosen)
+
+    @property
+    def done(self) -> int:
+        """The last completed micro-batch, or -1. Raises if the query failed."""
+        if (error := self.query.exception()) is not None:
+            raise error
+        progress = self.query.lastProgress
+        return progress["batchId"] if progress else -1
+
+    def await_batch(self, number: int) -> None:
+        """Waits until this micro-batch completes."""
+        eventually(f"micro-batch {number}", lambda: self.done >= number)
+
+    def finish(self) -> None:
+        """Stops the query and waits until its slots are drained."""
+        self.query.stop()
+        if self._slots.exists():
+            eventually("slots are drained", lambda: drained(self._slots))
+
+    @staticmethod
+    def rows(first: int, last: int) -> range:
+        """Returns the row numbers of micro-batches ``first`` to ``last``, inclusive."""
+        return range(first * BATCH_ROWS, (last + 1) * BATCH_ROWS)
+
+
+def drained(sf_dir: Path) -> bool:
+    """Whether every frame in every slot is acknowledged."""
+    return all(slot.acked_fsn == slot.published_fsn for slot in list_slots(sf_dir))

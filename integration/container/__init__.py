@@ -1,0 +1,1 @@
+"""``make integration``: the sink against a QuestDB in a container that fails. Needs Docker."""

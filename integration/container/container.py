@@ -1,0 +1,179 @@
+"""Runs QuestDB in a container on a fixed port of 127.0.0.1. The image must already exist locally.
+
+The default is the test server's image (``make docker``). ``SERVER=real`` selects an image of ``QUESTDB_JAR``, and
+``QUESTDB_IMAGE`` selects any other. No scenario scripts the server, so all of them run on every image.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import uuid
+from collections.abc import Mapping
+from pathlib import Path
+from types import TracebackType
+from typing import Any
+
+import docker
+import requests
+from testcontainers.core.config import testcontainers_config
+from testcontainers.core.container import DockerContainer
+
+from tests.harness import servers
+from tests.harness.server import QuestDb, free_port
+from tests.harness.spark import eventually
+
+IMAGES = {"testserver": "questdb-sf/testserver:0.2.0", "real": "questdb-sf/questdb:real"}
+IMAGE = os.environ.get("QUESTDB_IMAGE") or IMAGES[servers.kind()]
+ROOT = "/var/lib/questdb"
+LABELS = {"questdb-sf-tests": str(Path(__file__).resolve().parents[2])}
+"""`make docker-stop` finds this checkout's containers and volumes by these labels."""
+READY_SECONDS = 120
+
+# The reaper would have to pull an image, so cleanup relies on the labels instead.
+testcontainers_config.ryuk_disabled = True
+
+
+class Container(QuestDb):
+    """A container and its volume, which a successor can reuse. Use as a context manager.
+
+    :param tmpfs_megabytes: store the data in a tmpfs of this size instead of a volume
+    :param environment: QuestDB settings as ``QDB_...`` variables
+    """
+
+    def __init__(
+        self,
+        *,
+        volume: str | None = None,
+        tmpfs_megabytes: int | None = None,
+        environment: Mapping[str, str] | None = None,
+    ) -> None:
+        self.port = free_port()
+        self._client = docker.from_env()
+        self._own_volume = volume is None and tmpfs_megabytes is None
+        self.volume = volume or f"questdb-sf-{uuid.uuid4().hex[:12]}"
+        self._tmpfs = tmpfs_megabytes
+        self._environment = dict(environment or {})
+        self._container: Any = None
+
+    def start(self) -> Container:
+        """Starts or restarts the container and waits until it answers SQL. Removes it on failure."""
+        try:
+            if self._container is None:
+                self._container = self._run()
+            else:
+                self._container.start()
+            self.await_ready()
+        except BaseException:
+            self.remove()
+            raise
+        return self
+
+    def _run(self) -> Any:
+        self._client.images.get(IMAGE)  # fail on a missing image instead of pulling it
+        container = DockerContainer(IMAGE)
+        container.ports["9000/tcp"] = ("127.0.0.1", self.port)  # with_bind_ports takes no address
+        container.with_kwargs(labels=LABELS)
+        container.with_envs(**self._environment)
+        if self._tmpfs:
+            container.tmpfs[ROOT] = f"size={self._tmpfs}m"
+        else:
+            self._client.volumes.create(self.volume, labels=LABELS)
+            container.with_volume_mapping(self.volume, ROOT, "rw")
+        return container.start().get_wrapped_container()
+
+    def await_ready(self) -> None:
+        """Waits until the server answers SQL. A failure includes the server's output."""
+        try:
+            eventually("the container answers SQL", self._answers, READY_SECONDS, 0.2)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; it printed: {self.logs()}") from None
+
+    def _answers(self) -> bool:
+        self._container.reload()
+        if self._container.status == "exited":
+            raise AssertionError("the server in the container ended")
+        try:
+            return bool(
+                requests.get(f"{self.http}/exec", params={"query": "SELECT 1"}, timeout=5).ok
+            )
+        except requests.RequestException:
+            return False
+
+    def stop(self) -> None:
+        """Stops the container with SIGTERM."""
+        self._container.stop(timeout=30)
+
+    def kill(self) -> None:
+        """Kills the container with SIGKILL."""
+        self._container.kill()
+        self._container.wait()
+
+    def restart(self) -> None:
+        """Restarts the container and waits until it is ready."""
+        self._container.restart(timeout=30)
+        self.await_ready()
+
+    def pause(self) -> None:
+        """Freezes the container. Connections stay open."""
+        self._container.pause()
+
+    def unpause(self) -> None:
+        """Unfreezes the container."""
+        self._container.unpause()
+
+    def disconnect(self) -> None:
+        """Takes the container off its network."""
+        self._client.networks.get("bridge").disconnect(self._container)
+
+    def connect(self) -> None:
+        """Reconnects the container to its network."""
+        self._client.networks.get("bridge").connect(self._container)
+
+    def remove(self) -> None:
+        """Removes the container but keeps the volume."""
+        if self._container is not None:
+            self._container.remove(force=True)
+            self._container = None
+
+    def successor(self) -> Container:
+        """Returns a new container with the same volume and port. Remove this one first."""
+        heir = Container(volume=self.volume)
+        heir.port = self.port
+        return heir
+
+    def shell(self, command: str) -> str:
+        """Runs a command in the container and returns its output."""
+        code, output = self._container.exec_run(["/bin/sh", "-c", command])
+        text = str(output, "utf-8", "replace")
+        if code:
+            raise RuntimeError(f"{command}: exit status {code}: {text}")
+        return text
+
+    def logs(self) -> str:
+        """Returns the tail of the server's output."""
+        return str(self._container.logs(tail=40), "utf-8", "replace")
+
+    def __enter__(self) -> Container:
+        try:
+            return self.start()
+        except BaseException:
+            self._remove_volume()
+            raise
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        if error is not None and self._container is not None:
+            print(f"the container printed: {self.logs()}")  # pytest shows this on failure
+        self.remove()
+        self._remove_volume()
+        self._client.close()
+
+    def _remove_volume(self) -> None:
+        with contextlib.suppress(docker.errors.NotFound):  # the volume was never created
+            if self._own_volume:
+                self._client.volumes.get(self.volume).remove(force=True)

@@ -1,0 +1,99 @@
+"""A scenario's two streams. They write the same rows to one table with dedup keys and one without."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from tests.harness.spark import Feed, eventually, files_logged, live_metrics, metric, write_stream
+
+KEYED, PLAIN = "with_keys", "without_keys"
+FRAME_ROWS = 5
+PACE = "java_method('java.lang.Thread', 'sleep', 10L) = 'null'"
+"""Delays each row, so that frames are in flight most of the time."""
+
+
+class Streams:
+    """A scenario's two queries and their sink metrics."""
+
+    def __init__(self, spark: Any, source: Feed, work: Path, addr: str, commit_on: str) -> None:
+        self._spark = spark
+        self._checkpoints = {table: work / f"checkpoint-{table}" for table in (KEYED, PLAIN)}
+        self.queries = {
+            table: write_stream(
+                source.stream(spark).where(PACE),
+                self._checkpoints[table],
+                options,
+                processingTime="200 milliseconds",
+            )
+            for table, options in sink_options(addr, work, commit_on).items()
+        }
+
+    def alive(self) -> bool:
+        """Returns True, or raises the error of a failed query."""
+        for query in self.queries.values():
+            if (error := query.exception()) is not None:
+                raise error
+        return True
+
+    def metric(self, name: str) -> int:
+        """Sums a metric over both queries."""
+        return sum(metric(query, name) for query in self.queries.values())
+
+    def moving(self, files: int) -> bool:
+        """Whether any of the first ``files`` files is uncommitted or undelivered. Raises if a query failed."""
+        return self.alive() and (
+            any(files_logged(path, "commits") < files for path in self._checkpoints.values())
+            or self.metric("undelivered_rows") > 0
+        )
+
+    def begun(self) -> int:
+        """Counts the files that both queries have started to process."""
+        return min(files_logged(path, "offsets") for path in self._checkpoints.values())
+
+    def await_unacked(self) -> int:
+        """Waits for unacknowledged frames during an outage and returns their count."""
+        return int(
+            eventually(
+                "frames wait",
+                lambda: self.alive() and live_metrics(self._spark, "unacked_frames")[0],
+                pause=0.5,
+            )
+        )
+
+    def on_their_way(self) -> int:
+        """Counts the frames in flight."""
+        sent, acked = live_metrics(self._spark, "frames_sent", "frames_acked")
+        return sent - acked
+
+    def quiet(self) -> bool:
+        """Whether every written frame is acknowledged. Raises if a query failed."""
+        return self.alive() and live_metrics(self._spark, "unacked_frames") == [0]
+
+    def stop(self) -> None:
+        """Waits until all rows are acknowledged, then stops both queries."""
+        eventually(
+            "nothing is undelivered", lambda: self.metric("undelivered_rows") == 0, pause=0.5
+        )
+        for query in self.queries.values():
+            query.stop()
+
+
+def sink_options(addr: str, work: Path, commit_on: str) -> dict[str, dict[str, Any]]:
+    """Returns the options of both queries, by table."""
+    options = {
+        "addr": addr,
+        "timestamp": "ts",
+        "symbols": "sym",
+        "create_table": "true",
+        "commit_on": commit_on,
+        "frame_rows": str(FRAME_ROWS),
+        "ack_timeout_millis": "5000",
+        "reconnect_max_backoff_millis": "500",
+    }
+    if commit_on == "store":
+        options |= {"sf_dir": str(work / "slots"), "sf_min_free_bytes": "64m"}
+    return {
+        KEYED: {**options, "table": KEYED, "dedup_keys": "ts,id"},
+        PLAIN: {**options, "table": PLAIN},
+    }

@@ -1,0 +1,1 @@
+"""``make drops``: tables are dropped, renamed, truncated and altered under full load."""

@@ -1,0 +1,1 @@
+"""``make kills``: the driver, an executor or the server gets SIGKILL in mid-stream."""

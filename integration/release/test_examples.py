@@ -1,0 +1,203 @@
+"""Runs the examples unmodified. Environment variables supply the server address and the slot directory."""
+
+from __future__ import annotations
+
+import os
+import runpy
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from integration.release.pages import ANY_BLOCK, Reader, block
+from tests.harness.server import ServerProcess
+
+REPO = Path(__file__).resolve().parents[2]
+EXAMPLES = REPO / "examples"
+PAGE = EXAMPLES / "README.md"
+NOT_HERE = {"README.md", "notebook.ipynb", "pipeline.py", "stream.scala", "Batch.java"}
+"""Files that cannot run as plain Python scripts. Each has a dedicated test below."""
+
+
+def example(
+    name: str, spark: Any, server: ServerProcess, monkeypatch: pytest.MonkeyPatch
+) -> dict[str, Any]:
+    """Runs an example, which picks up the tests' Spark session. Returns its globals."""
+    monkeypatch.setenv("QUESTDB_ADDR", server.addr)
+    ran = runpy.run_path(str(EXAMPLES / name), run_name="__main__")
+    assert ran["spark"].sparkContext is spark.sparkContext
+    return ran
+
+
+def test_every_example_has_a_test_and_a_row_in_the_index() -> None:
+    there = {path.name for path in EXAMPLES.iterdir() if path.is_file()}
+    text = Path(__file__).read_text(encoding="utf-8")
+    for name in there - NOT_HERE:
+        assert f'example("{name}"' in text, name
+    assert there >= NOT_HERE
+    index = PAGE.read_text(encoding="utf-8")
+    for name in there - {"README.md"}:
+        assert f"[{name}]({name})" in index, name
+    assert len(ANY_BLOCK.findall(index)) == 4, "each block is run below; the first as its example"
+
+
+@pytest.mark.spark
+def test_messages_like_kafkas(
+    spark: Any,
+    server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    example("from_kafka.py", spark, server, monkeypatch)
+    said = capsys.readouterr().out.splitlines()
+    assert said == [
+        "attempt 1 sent 900 messages",
+        "attempt 2 sent 900 messages",
+        "900 rows; highest fares:",
+        "['taxi-3', 'Lyon', 224.75]",
+        "['taxi-2', 'Lyon', 224.5]",
+        "['taxi-1', 'Lyon', 224.25]",
+    ]
+    server.await_applied("rides")
+    assert server.sql(
+        "SELECT count(), count_distinct(3 * offset + partition), sum(fare) FROM rides"
+    ) == [[900, 900, 899 * 900 / 8]]
+
+
+@pytest.mark.spark
+def test_update_mode(
+    spark: Any,
+    server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    example("update_mode.py", spark, server, monkeypatch)
+    said = capsys.readouterr().out
+    assert said.index("'Lyon', 100]") < said.index("'Lyon', 200]"), "a later batch replaced it"
+    first, second = "2026-01-01T00:00:00.000000Z", "2026-01-01T00:01:00.000000Z"
+    cities = ("Lyon", "Nice", "Paris")
+    assert server.sql("SELECT ts, city, rides FROM ride_counts ORDER BY ts, city") == [
+        *([first, city, 200] for city in cities),
+        *([second, city, 100] for city in cities),
+    ]
+
+
+@pytest.mark.spark
+def test_a_backfill_goes_on_where_it_was(
+    spark: Any,
+    server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    example("backfill.py", spark, server, monkeypatch)
+    said = capsys.readouterr().out.splitlines()
+    assert said[0] == "0 of 5 days are done; continuing with 2026-01-01"
+    assert said[1].startswith("killed in 2026-01-03")
+    assert said[2] == "2 of 5 days are done; continuing with 2026-01-03"
+    server.await_applied("backfill")
+    days = server.sql("SELECT ts, count(), sum(fare) FROM backfill SAMPLE BY 1d")
+    assert days == [
+        [f"2026-01-0{day}T00:00:00.000000Z", 1000, 999 * 1000 / 8] for day in range(1, 6)
+    ]
+
+
+@pytest.mark.spark
+def test_many_tables(
+    spark: Any,
+    server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    example("many_tables.py", spark, server, monkeypatch)
+    assert capsys.readouterr().out.splitlines() == [
+        "readings_oven 200 0 597",
+        "readings_press 200 1 598",
+        "readings_saw 200 2 599",
+    ]
+    (columns,) = server.sql("SELECT string_agg(\"column\", ',') FROM table_columns('readings_saw')")
+    assert "machine" not in columns[0]
+
+
+@pytest.mark.spark
+def test_dead_letters_are_replayed(
+    spark: Any,
+    server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    example("dead_letters.py", spark, server, monkeypatch)
+    said = capsys.readouterr().out.splitlines()
+    assert said[0] == "10 dead letters, for example: VALUE_INVALID"
+    assert "column 'client'" in said[1]
+    rows = server.sql("SELECT id, client, ts FROM requests ORDER BY id")
+    assert [row[:2] for row in rows] == [[n, f"10.0.0.{n + 1}"] for n in range(100)]
+    assert rows[10][2] == "2026-01-01T00:00:10.000000Z", "repaired, with its own time"
+
+
+def test_the_notebook(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Runs in its own kernel and JVM. The committed file must have no outputs."""
+    nbclient = pytest.importorskip("nbclient")
+    nbformat = pytest.importorskip("nbformat")
+    notebook = nbformat.read(EXAMPLES / "notebook.ipynb", as_version=4)
+    code = [cell for cell in notebook.cells if cell.cell_type == "code"]
+    assert [cell.outputs for cell in code] == [[]] * len(code)
+    assert {cell.execution_count for cell in code} == {None}
+    monkeypatch.setenv("QUESTDB_ADDR", server.addr)
+    nbclient.NotebookClient(
+        notebook, timeout=240, kernel_name="python3", resources={"metadata": {"path": EXAMPLES}}
+    ).execute()
+    options, written, read = (
+        output["data"]["text/plain"]
+        for cell in code
+        for output in cell.outputs
+        if output["output_type"] == "execute_result"
+    )
+    assert options.startswith("SinkOptions(")
+    assert written == "1000"
+    assert read.startswith("(1000,")
+    assert server.count("notebook_readings") == 1000
+
+
+@pytest.fixture
+def checkout(tmp_path: Path) -> Path:
+    """A directory in which to run the page's commands, with a temporary `build` folder."""
+    (tmp_path / "examples").symlink_to(EXAMPLES)
+    (tmp_path / "build").mkdir()
+    (tmp_path / "build/m2").symlink_to(REPO / "build/m2")
+    return tmp_path
+
+
+@pytest.fixture
+def reader(server: ServerProcess, checkout: Path) -> Reader:
+    return Reader(server, checkout)
+
+
+@pytest.fixture
+def new_home(checkout: Path) -> str:
+    """Java options that change Spark's home directory, to bypass the user's Ivy cache."""
+    return f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={checkout}"
+
+
+def test_scala_in_the_shell(
+    reader: Reader, checkout: Path, server: ServerProcess, new_home: str
+) -> None:
+    command = block(PAGE, "stream.scala")
+    done = reader.run(["bash", "-eu", "-c", command], JDK_JAVA_OPTIONS=new_home)
+    assert "1000 rows in scala_readings" in done.stdout, f"{done.stdout}\n{done.stderr}"
+    assert server.count("scala_readings") == 1000
+    assert any((checkout / "sf").iterdir()), "the slots were in SF_DIR"
+
+
+def test_java_from_source(reader: Reader, server: ServerProcess) -> None:
+    done = reader.run(["bash", "-eu", "-c", block(PAGE, "Batch.java")])
+    assert '"dataset":[[1000]]' in done.stdout
+    assert server.count("java_rides") == 1000
+
+
+@pytest.mark.usefixtures("connect_port")
+def test_a_declarative_pipeline(reader: Reader, server: ServerProcess, new_home: str) -> None:
+    pytest.importorskip("yaml")
+    command = block(PAGE, "spark-pipelines")
+    reader.run(["bash", "-eu", "-c", command], JDK_JAVA_OPTIONS=new_home)
+    assert server.await_count("pipeline_machines", 1000) == 1000
+    assert server.sql("SELECT min(value), max(value) FROM pipeline_machines") == [[0, 999]]

@@ -1,0 +1,1 @@
+"""``make selftest``: faults planted in the engine, which the other proofs must detect."""

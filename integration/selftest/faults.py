@@ -1,0 +1,212 @@
+"""The faults that ``make selftest`` injects, and the proofs (test runs) that must fail with each.
+
+A fault replaces a snippet that occurs exactly once in a source file. If you change that code, update the snippet here.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from integration.kills.scenario import Blow, Plan
+
+ENGINE = "jvm/engine/src/main/java/org/questdbsf"
+
+
+@dataclass(frozen=True)
+class Demo:
+    """``examples/demo/run.py``."""
+
+
+@dataclass(frozen=True)
+class Scenario:
+    """One scenario of ``make integration``."""
+
+    name: str
+    commit_on: str
+
+
+@dataclass(frozen=True)
+class Drops:
+    """The first rounds of ``make drops`` with a seed."""
+
+    rounds: int
+    seed: int
+
+
+@dataclass(frozen=True)
+class JUnit:
+    """Engine test classes, of which at least one must fail."""
+
+    classes: tuple[str, ...]
+
+
+Proof = Plan | Scenario | Demo | Drops | JUnit
+
+
+@dataclass(frozen=True)
+class Fault:
+    """Replaces ``old`` with ``new`` in ``file``. All of ``proofs`` must then fail."""
+
+    name: str
+    file: str
+    old: str
+    new: str
+    proofs: tuple[Proof, ...]
+
+
+def kill(scenario: str, mode: str, cut: float = 0, pause: float = 0, more: int = 0) -> Plan:
+    """Returns a plan with a single kill, timed so that data is at risk."""
+    blow = Blow(after=5, wait=0.1, cut=cut, heal=0.5, pause=pause, down=0.2, more=more)
+    return Plan(scenario, mode, 0, 0, (blow,), 0)
+
+
+# Frames sent to the frozen server are lost when it is killed.
+SERVER_KILLED = kill("server", "ack", pause=1.0)
+SERVER_KILLED_LATE = kill("server", "store", pause=0.5, more=4)
+# Rows written while the server is unreachable exist only in the slots.
+DRIVER_KILLED = kill("driver", "store", cut=0.5, more=3)
+EXECUTOR_KILLED = kill("executor", "store", cut=0.5, more=3)
+CONTAINER_KILLED = Scenario("sigkill", "ack")
+CONTAINER_KILLED_LATE = Scenario("sigkill", "store")
+SPARK_KILLED = Scenario("spark_killed_in_outage", "store")
+# The server discards acknowledged rows in these rounds.
+TABLES_DROPPED = Drops(rounds=200, seed=1)
+
+FAULTS = (
+    Fault(
+        "a frame is left out at a reconnect",
+        f"{ENGINE}/deliver/FrameTransmitter.java",
+        "inFlight.begin(ring.ackedFsn() + 1);",
+        "inFlight.begin(ring.ackedFsn() + (highestSent > ring.ackedFsn() ? 2 : 1));",
+        (SERVER_KILLED, CONTAINER_KILLED),
+    ),
+    Fault(
+        "a frame counts as acknowledged when it is sent",
+        f"{ENGINE}/deliver/FrameTransmitter.java",
+        "    keepalive.sent(now);\n",
+        "    keepalive.sent(now);\n    ring.acknowledge(fsn);\n",
+        (SERVER_KILLED_LATE, CONTAINER_KILLED_LATE),
+    ),
+    Fault(
+        "the watermark is written before the acknowledgement",
+        f"{ENGINE}/slot/log/RingMaintenance.java",
+        "Marks marks = state.marks(state.ackedFsn);\n    if (marks.equals(written)",
+        "Marks marks = state.marks(state.publishedFsn());\n    if (marks.equals(written)",
+        (DRIVER_KILLED, SPARK_KILLED),
+    ),
+    Fault(
+        "recovery forgets the last frame",
+        f"{ENGINE}/slot/recovery/SlotJudge.java",
+        "long published = framed.get(framed.size() - 1).scan().lastFsn();",
+        "long published = framed.get(framed.size() - 1).scan().lastFsn() - 1;",
+        # A kill run loses no row to this: the witness notices, and the slot is refused.
+        (JUnit(("org.questdbsf.slot.recovery.SlotRecoveryTest",)),),
+    ),
+    Fault(
+        "recovery takes every frame as acknowledged",
+        f"{ENGINE}/slot/recovery/SlotRecovery.java",
+        "segments, decision.publishedFsn(), decision.ackedFsn(),",
+        "segments, decision.publishedFsn(), decision.publishedFsn(),",
+        (EXECUTOR_KILLED,),
+    ),
+    Fault(
+        "a byte of a replayed frame is altered",
+        f"{ENGINE}/deliver/FrameTransmitter.java",
+        "      message.writerIndex(message.writerIndex() + length);\n",
+        "      if (fsn <= highestSent) {\n        message.array()[offset + length - 8] ^= 1;\n      }\n"
+        "      message.writerIndex(message.writerIndex() + length);\n",
+        (Demo(),),
+    ),
+    Fault(
+        "an acknowledgement counts for one frame too many",
+        f"{ENGINE}/deliver/AckTracker.java",
+        "long fsn = context.plan().boundary(inFlight.fsnOf(sequence));\n      if",
+        "long fsn = context.plan().boundary(inFlight.fsnOf(sequence)) + 1;\n      if",
+        (JUnit(("org.questdbsf.deliver.RandomScriptTest",)),),
+    ),
+    Fault(
+        "the dictionary is not sent again on a new connection",
+        f"{ENGINE}/deliver/FrameTransmitter.java",
+        "if (catchUp != null && inFlight.fresh()) {",
+        "if (catchUp != null && inFlight.fresh() && highestSent < 0) {",
+        (JUnit(("org.questdbsf.deliver.CutsTest",)),),
+    ),
+    Fault(
+        "the CRC is not checked where a frame is read",
+        f"{ENGINE}/slot/log/RingReader.java",
+        "good = (int) crc.getValue() == expectedCrc;",
+        "good = true;",
+        (JUnit(("org.questdbsf.slot.dir.SlotTest",)),),
+    ),
+    Fault(
+        "the CRC is not checked where a segment is scanned",
+        f"{ENGINE}/slot/recovery/SegmentScanner.java",
+        "return (int) crc.getValue() == expected ? length : 0;",
+        "return length;",
+        (JUnit(("org.questdbsf.slot.recovery.SegmentScannerTest",)),),
+    ),
+    Fault(
+        "torn bytes are not zeroed",
+        f"{ENGINE}/slot/recovery/SlotRecovery.java",
+        "if (last.scan().tornBytes() > 0) {",
+        "if (last.scan().tornBytes() < 0) {",
+        (JUnit(("org.questdbsf.slot.recovery.SlotRecoveryTest",)),),
+    ),
+    Fault(
+        "frames are not forced",
+        f"{ENGINE}/slot/log/RingMaintenance.java",
+        "          storage.force(at);\n",
+        "          storage.usableBytes();\n",
+        (JUnit(("org.questdbsf.slot.dir.DiskFaultTest",)),),
+    ),
+    Fault(
+        "names of new segments are not forced",
+        f"{ENGINE}/slot/log/RingMaintenance.java",
+        "if (!namesDirty || forceNames()) {",
+        "if (!namesDirty || storage.durable()) {",
+        (JUnit(("org.questdbsf.slot.dir.DiskFaultTest",)),),
+    ),
+    Fault(
+        "a segment is unlinked before the watermark is forced",
+        f"{ENGINE}/slot/log/RingMaintenance.java",
+        "if (storage.durable() && !forceMarks(acked)) {",
+        "if (storage.durable() && state.diskFailed()) {",
+        (JUnit(("org.questdbsf.slot.dir.DiskFaultTest",)),),
+    ),
+    Fault(
+        "no audit: every OK settles its frames",
+        f"{ENGINE}/deliver/AckTracker.java",
+        "OkAudit.Verdict verdict = audit.judge(ok.sequence(), tables, now);",
+        "OkAudit.Verdict verdict = OkAudit.Verdict.PROVEN;",
+        (TABLES_DROPPED, JUnit(("org.questdbsf.deliver.AckAuditTest",))),
+    ),
+    Fault(
+        "a rejected OK still releases its frames",
+        f"{ENGINE}/deliver/AckTracker.java",
+        "    context.counters().acksRejected.increment();\n",
+        "    context.counters().acksRejected.increment();\n    context.ring().acknowledge(last);\n",
+        (TABLES_DROPPED,),
+    ),
+    Fault(
+        "an OK of several frames needs one transaction",
+        f"{ENGINE}/ack/OkAudit.java",
+        "long least = table.transaction + table.commits;",
+        "long least = table.transaction + 1;",
+        (JUnit(("org.questdbsf.deliver.AckAuditTest", "org.questdbsf.ack.OkAuditTest")),),
+    ),
+    Fault(
+        "an OK that may be for another table counts without a lookup",
+        f"{ENGINE}/deliver/AckTracker.java",
+        "if (context.admission().identifiesTables(admitted.endpoint())) {",
+        "if (durable) {",
+        (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
+    ),
+    Fault(
+        "a replaced table is written to through the old connection",
+        f"{ENGINE}/deliver/FrameTransmitter.java",
+        "        case REPLACED -> {\n",
+        "        case REPLACED -> {\n          if (!stopSignal.stopping()) {\n            onUnchanged.run();\n"
+        "            return;\n          }\n",
+        (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
+    ),
+)

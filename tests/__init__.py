@@ -1,0 +1,1 @@
+"""The everyday tests, which `make test` runs on one Spark session and one server."""

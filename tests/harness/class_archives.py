@@ -1,0 +1,104 @@
+"""Makes the JVMs of tests start faster, with options for short runs and archives of their classes (class data sharing).
+
+``python -m tests.harness.class_archives spark server`` writes the archives to ``build/class-archives``, for the Spark
+of that Python and the current jars. An archive saves a third to a half of the start-up time. A JVM ignores an archive
+that was made for other jars or another Java, and tests run without one too.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+ARCHIVES = REPOSITORY / "build/class-archives"
+_LINUX = ["-XX:+UseTransparentHugePages", "-Djdk.lang.Process.launchMechanism=VFORK"]
+SHORT_LIVED_JVM = " ".join(
+    [
+        *("-XX:TieredStopAtLevel=1", "-XX:-Inline", "-XX:ReservedCodeCacheSize=256m"),
+        *("-XX:+UseSerialGC", "-Xmn32m", "-XX:MaxTenuringThreshold=1", "-XX:MetaspaceSize=512m"),
+        *("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"),
+        "-XX:CompileThresholdScaling=3",
+        *(_LINUX if sys.platform == "linux" else []),
+    ]
+)
+"""For Spark and servers, which live for seconds here: the cheapest compilation, fewer page faults, cheaper forks."""
+_QUIET = ["-Xlog:cds=off", "-Xlog:cds+dynamic=off"]
+
+
+def options(name: str) -> list[str]:
+    """The Java options that use the archive ``server`` or ``spark``; none if it does not exist."""
+    archive = _archive(name)
+    return [f"-XX:SharedArchiveFile={archive}", *_QUIET] if archive.is_file() else []
+
+
+def use_in_children() -> None:
+    """Gives Java programs that this process starts the options for short runs, unless the environment has others."""
+    os.environ.setdefault("JDK_JAVA_OPTIONS", " ".join([SHORT_LIVED_JVM, *options("spark")]))
+    os.environ.setdefault("QUESTDB_SF_JVM_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
+
+
+def _archive(name: str) -> Path:
+    """The archive's file. Each virtual environment has its own Spark."""
+    return ARCHIVES / (f"spark-{Path(sys.prefix).name}.jsa" if name == "spark" else f"{name}.jsa")
+
+
+def make(name: str) -> None:
+    """Runs the program with a typical workload. At exit, its JVM archives the classes that it loaded."""
+    archive = _archive(name)
+    archive.parent.mkdir(parents=True, exist_ok=True)
+    archive.unlink(missing_ok=True)
+    with tempfile.TemporaryDirectory() as work:
+        _PROGRAMS[name](Path(work), " ".join([f"-XX:ArchiveClassesAtExit={archive}", *_QUIET]))
+    if not archive.is_file():
+        raise SystemExit(f"{archive} was not written: tests start their JVMs without it")
+
+
+def _server(work: Path, recorded: str) -> None:
+    from tests.harness.testserver import TestServer
+
+    settings = {"JDK_JAVA_OPTIONS": f"{SHORT_LIVED_JVM} {recorded}"}
+    with TestServer(work / "root", environment=settings) as server:
+        server.sql("CREATE TABLE t (ts TIMESTAMP, x INT) TIMESTAMP(ts) PARTITION BY DAY WAL")
+        server.sql("INSERT INTO t VALUES (0, 1)")
+        server.await_count("t", 1)
+
+
+def _spark(work: Path, recorded: str) -> None:
+    """Does not load the sink, so that it can run while the jars are built."""
+    from pyspark import SparkContext
+    from pyspark.sql import SparkSession
+
+    os.environ["JDK_JAVA_OPTIONS"] = SHORT_LIVED_JVM
+    os.environ["PYSPARK_PYTHON"] = sys.executable
+    settings = {
+        "spark.driver.extraJavaOptions": recorded,
+        "spark.driver.host": "127.0.0.1",
+        "spark.ui.port": "0",
+        "spark.ui.showConsoleProgress": "false",
+        "spark.sql.shuffle.partitions": "2",
+        "spark.sql.warehouse.dir": str(work / "warehouse"),
+    }
+    spark = SparkSession.builder.master("local[2]").config(map=settings).getOrCreate()
+    rows = spark.range(100).selectExpr("id", "string(id) AS text", "timestamp_seconds(id) AS ts")
+    rows.groupBy("text").count().collect()
+    rows.repartition(2).write.format("noop").mode("append").save()
+    rows.write.json(str(work / "json"))
+    stream = spark.readStream.schema(rows.schema).json(str(work / "json")).writeStream
+    stream.option("checkpointLocation", str(work / "checkpoint")).format("noop")
+    stream.trigger(availableNow=True).start().awaitTermination()
+    spark.stop()
+    gateway = SparkContext._gateway
+    gateway.shutdown()
+    gateway.proc.stdin.close()  # The JVM exits when its input ends.
+    gateway.proc.wait(120)
+
+
+_PROGRAMS: dict[str, Callable[[Path, str], None]] = {"server": _server, "spark": _spark}
+
+if __name__ == "__main__":
+    for program in sys.argv[1:]:
+        make(program)

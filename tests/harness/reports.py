@@ -1,0 +1,160 @@
+"""Runs test programs with a time limit and reads their JUnit reports."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import threading
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TextIO
+from xml.etree import ElementTree
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+
+
+OUTCOMES = {"skipped": "skipped", "failure": "failed", "error": "failed"}
+"""Maps a child element of a JUnit XML test case to its outcome. A passing test has none of them."""
+
+LONGEST_REASON = 500
+"""Maximum length of a failure message in a summary, in characters."""
+
+
+@dataclass
+class Tally:
+    """The pass and skip counts and the failures of one part of a run."""
+
+    passed: int = 0
+    skipped: int = 0
+    failures: list[str] = field(default_factory=list)
+
+    def check(self, name: str, good: bool) -> None:
+        """Counts a check that is not a test."""
+        if good:
+            self.passed += 1
+        else:
+            self.failures.append(name)
+
+
+@dataclass(frozen=True)
+class Case:
+    """One test case in a report."""
+
+    where: str
+    """Its class or module."""
+    name: str
+    outcome: str
+    """``passed``, ``failed`` or ``skipped``."""
+    reason: str
+    """Why it failed or was skipped; empty when it passed."""
+    seconds: float
+
+
+def cases(folder: Path) -> Iterator[Case]:
+    """Yields the test cases of all JUnit XML reports in a folder."""
+    for report in sorted(folder.glob("*.xml")):
+        for case in ElementTree.parse(report).getroot().iter("testcase"):
+            outcome, reason = "passed", ""
+            for element in case:
+                if element.tag in OUTCOMES:
+                    outcome, reason = OUTCOMES[element.tag], element.get("message", "")
+            yield Case(
+                case.get("classname", ""),
+                case.get("name", ""),
+                outcome,
+                reason,
+                float(case.get("time", 0)),
+            )
+
+
+def short(reason: str) -> str:
+    """Collapses a failure message to one line and truncates it."""
+    return " ".join(reason.split())[:LONGEST_REASON]
+
+
+def read_reports(folder: Path, what: str, tally: Tally) -> int:
+    """Adds all test cases in a folder to ``tally`` and returns their count."""
+    count = 0
+    for case in cases(folder):
+        count += 1
+        if case.outcome == "failed":
+            tally.failures.append(f"{what} {case.where}.{case.name}: {short(case.reason)}")
+        elif case.outcome == "skipped":
+            tally.skipped += 1
+        else:
+            tally.passed += 1
+    return count
+
+
+def say(text: str, out: TextIO | None = None) -> None:
+    """Prints a progress line and flushes it, to keep it in order with the output of child processes."""
+    print(f"{text}\n", end="", file=out, flush=True)  # One write: threads must not mix lines.
+
+
+_RUNNING: set[subprocess.Popen[str]] = set()
+"""The processes that :func:`run` is waiting for."""
+
+
+def end_all() -> None:
+    """Kills every process that :func:`run` is waiting for, including its children."""
+    for process in list(_RUNNING):
+        os.killpg(process.pid, signal.SIGKILL)
+
+
+def run(
+    command: Sequence[str | Path],
+    limit_seconds: float,
+    keep_output: bool = False,
+    out: TextIO | None = None,
+    label: str = "",
+    directory: Path = REPOSITORY,
+) -> tuple[int, str]:
+    """Runs a program and its children with a time limit. Returns the exit status and, if kept, the output.
+
+    Any thread may call this. For calls outside the main thread, use :func:`end_all` to stop the program on Ctrl-C.
+
+    :param out: output stream, stdout by default
+    :param label: prefix for each output line, for programs that run in parallel
+    :param directory: working directory
+    """
+    out = out or sys.stdout
+    read = keep_output or bool(label)
+    process = subprocess.Popen(
+        [str(part) for part in command],
+        cwd=directory,
+        stdout=subprocess.PIPE if read else out,
+        stderr=subprocess.STDOUT,
+        text=True,
+        start_new_session=True,
+    )
+    output: list[str] = []
+    killed = False
+
+    def end() -> None:
+        nonlocal killed
+        killed = True
+        os.killpg(process.pid, signal.SIGKILL)
+
+    timer = threading.Timer(limit_seconds, end)
+    timer.daemon = True
+    timer.start()
+    _RUNNING.add(process)
+    try:
+        for line in process.stdout or ():
+            if keep_output:
+                output.append(line)
+            out.write(label + line)
+            out.flush()
+        status = process.wait()
+    except BaseException:
+        end()
+        raise
+    finally:
+        timer.cancel()
+        _RUNNING.discard(process)
+    if killed:
+        say(f"{label}stopped: not done within {limit_seconds:.0f} s", out)
+    return status, "".join(output)

@@ -1,0 +1,1 @@
+"""The sender and the command line against a server, without Spark."""

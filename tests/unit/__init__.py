@@ -1,0 +1,1 @@
+"""Tests that start neither a server nor a JVM."""
