@@ -44,7 +44,7 @@ COVERED = (
     "jvm/spark/src/main",
     "jvm/testserver/src/main",
     "python/src/questdb_sf/frames.py",
-    "python/src/questdb_sf/slots.py",
+    "python/src/questdb_sf/slots",
     "python/src/questdb_sf/spark",
 )
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from questdb_sf import __version__
-from questdb_sf._jvm import jar_path
+from questdb_sf._engine.jar import jar_path
 from questdb_sf.errors import (
     QuestDBSfError,
     SetupError,
@@ -62,7 +62,7 @@ def test_imports_bring_nothing_with_them() -> None:
             "JAVA_HOME",
         ),
         (
-            "from questdb_sf import _jvm; _jvm.MIN_JAVA = 99",
+            "from questdb_sf.sender import _jvm; _jvm.MIN_JAVA = 99",
             "JAVA_MISSING",
             "99 or newer",
         ),

@@ -11,7 +11,7 @@ from pathlib import Path
 import google_crc32c
 
 from questdb_sf import slots
-from questdb_sf._side_files import Witness
+from questdb_sf.slots._side_files import Witness
 
 HEADER_BYTES = slots.HEADER_BYTES
 FRAME_BYTES = 1200  # three fit in a 4096-byte segment

@@ -27,7 +27,7 @@ from integration.torture import damage, readers
 from integration.torture.damage import Fault, Whole
 from integration.torture.readers import Engine, Reading
 from questdb_sf import slots
-from questdb_sf._jvm import jar_path
+from questdb_sf._engine.jar import jar_path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 TESTS = REPOSITORY / "jvm/engine/build/classes/java/test"

@@ -12,7 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from questdb_sf import _side_files, frames, slots
+from questdb_sf import frames, slots
+from questdb_sf.slots import _side_files
 
 REPO = Path(__file__).resolve().parents[2]
 PROTOCOL = (REPO / "docs/protocol.md").read_text(encoding="utf-8")

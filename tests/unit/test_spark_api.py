@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from questdb_sf import __version__
-from questdb_sf._times import moment
+from questdb_sf._text.times import moment
 from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError, UseError
 from questdb_sf.spark import (
     PLUGIN,

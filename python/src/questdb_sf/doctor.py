@@ -15,9 +15,12 @@ from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import _engine, _jvm, _side_files, _times, slots
-from questdb_sf._version import MIN_JAVA
+from questdb_sf import slots
+from questdb_sf._engine import commands, jar
+from questdb_sf._engine.jar import MIN_JAVA
+from questdb_sf._text import times
 from questdb_sf.errors import SetupError
+from questdb_sf.slots import _side_files
 
 OK = "ok"
 WARNING = "warning"
@@ -112,12 +115,12 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
 
 def environment() -> list[Finding]:
     """Checks that Java, pyspark and the jars are installed."""
-    return [_java(), _pyspark(), _jar("engine", _jvm.jar_path), _jar("sink", _sink_jar)]
+    return [_java(), _pyspark(), _jar("engine", jar.jar_path), _jar("sink", _sink_jar)]
 
 
 def _java() -> Finding:
     try:
-        java = _engine.java()
+        java = commands.java()
     except SetupError as error:
         return Finding(WARNING, "Java", "not found", error.message)
     result = subprocess.run([java, "-version"], capture_output=True, text=True, check=False)
@@ -233,14 +236,14 @@ def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
 def _describe_outage(outage: dict[str, str]) -> str:
     """Formats the content of an ``.outage`` file."""
     now = datetime.now(timezone.utc)
-    age = _times.ago(outage.get("waiting_since"), now)
-    since = _times.clock(outage.get("since"))
+    age = times.ago(outage.get("waiting_since"), now)
+    since = times.clock(outage.get("since"))
     attempts = outage.get("attempts", "0")
     tried = "" if attempts == "0" else f", {attempts} attempts"
     state = outage.get("state", "?").lower().replace("ok", "connected, no acknowledgement")
     return (
         f"the oldest for {age}: {state}, server {outage.get('host', '?')}, since {since}{tried}: "
-        f"{outage.get('cause', '?')} (as of {_times.clock(outage.get('noted_at'))})"
+        f"{outage.get('cause', '?')} (as of {times.clock(outage.get('noted_at'))})"
     )
 
 

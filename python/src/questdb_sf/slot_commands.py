@@ -18,9 +18,11 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import TextIO
 
-from questdb_sf import _engine, _judge, _side_files, frames, slots
-from questdb_sf._segments import in_order
-from questdb_sf._side_files import Witness
+from questdb_sf import frames, slots
+from questdb_sf._engine import commands
+from questdb_sf.slots import _judge, _side_files
+from questdb_sf.slots._segments import in_order
+from questdb_sf.slots._side_files import Witness
 
 FAILED = ".failed"
 _LOCK_DIR = ".slot-locks"
@@ -337,7 +339,7 @@ def drain(
     :param any_target: send even if the slot's ``.target`` does not name this server
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
-    status, _ = _engine.drain(Path(slot), connect_string, any_target)
+    status, _ = commands.drain(Path(slot), connect_string, any_target)
     return status
 
 

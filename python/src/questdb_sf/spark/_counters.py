@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, fields
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, TextIO
 
-from questdb_sf._output import coloured
+from questdb_sf._text.output import coloured
 from questdb_sf.errors import ErrorCode, UseError
 from questdb_sf.spark._display import render, render_html
 from questdb_sf.spark._fields import MetricFields

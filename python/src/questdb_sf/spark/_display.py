@@ -8,8 +8,8 @@ import textwrap
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from questdb_sf import _times
-from questdb_sf._output import aligned, html_rows, paint
+from questdb_sf._text import times
+from questdb_sf._text.output import aligned, html_rows, paint
 from questdb_sf.spark._options import tables
 
 if TYPE_CHECKING:
@@ -73,7 +73,7 @@ def _readable(text: str, now: datetime) -> str:
     """The text with its instants to the second, and without their date if it is today's."""
 
     def clock(found: re.Match[str]) -> str:
-        at = _times.moment(found[0])
+        at = times.moment(found[0])
         return f"{at:%H:%M:%S} UTC" if at.date() == now.date() else f"{at:%Y-%m-%d %H:%M:%S} UTC"
 
     return _INSTANT.sub(clock, text)
@@ -90,7 +90,7 @@ def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
     behind = "nothing pending"
     if now.unacked_frames:
         behind = (
-            f"{_times.duration(now.oldest_unacked_millis / 1000)}   {now.unacked_frames:,} frames, "
+            f"{times.duration(now.oldest_unacked_millis / 1000)}   {now.unacked_frames:,} frames, "
             f"{now.unacked_bytes:,} bytes pending"
         )
     return [

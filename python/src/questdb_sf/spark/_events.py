@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from questdb_sf._times import moment
+from questdb_sf._text.times import moment
 from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.spark._counters import Counters, of_metrics
 from questdb_sf.spark._session import connector, context_of

@@ -8,7 +8,7 @@ from collections import deque
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
-from questdb_sf._times import moment
+from questdb_sf._text.times import moment
 from questdb_sf.errors import ErrorCode, SetupError, UseError
 from questdb_sf.spark._counters import METRIC_NAMES, progress_dict
 from questdb_sf.spark._events import register

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
-from questdb_sf._output import aligned, html_rows
+from questdb_sf._text.output import aligned, html_rows
 from questdb_sf.spark._failures import failure
 from questdb_sf.spark._options import SinkOptions
 from questdb_sf.spark._session import connector, context_of

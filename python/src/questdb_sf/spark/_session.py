@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf import __version__
-from questdb_sf._version import MIN_JAVA, mismatch
+from questdb_sf._engine.jar import MIN_JAVA, mismatch
 from questdb_sf.errors import ErrorCode, SetupError, UseError
 from questdb_sf.spark._failures import shorten_errors
 

@@ -22,8 +22,9 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Literal
 
-from questdb_sf._jvm import Jvm, jvm
-from questdb_sf._rows import (
+from questdb_sf.errors import ErrorCode, QuestDBSfError, UseError
+from questdb_sf.sender._jvm import Jvm, jvm
+from questdb_sf.sender._rows import (
     SERVER_TIMESTAMP,
     Micros,
     Nanos,
@@ -32,7 +33,7 @@ from questdb_sf._rows import (
     check_columns,
     check_table,
 )
-from questdb_sf._status import (
+from questdb_sf.sender._status import (
     Counters,
     ErrorEvent,
     State,
@@ -41,7 +42,6 @@ from questdb_sf._status import (
     event_of,
     state_of,
 )
-from questdb_sf.errors import ErrorCode, QuestDBSfError, UseError
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -178,7 +178,7 @@ class Sender:
         or a value that it cannot hold; its ``rows_written`` is the number of leading rows that were written
         nevertheless, so ``data.slice(error.rows_written)`` is the rest.
         """
-        from questdb_sf import _arrow
+        from questdb_sf.sender import _arrow
 
         with self._writing():
             check_table(table)

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import _jvm
+from questdb_sf._engine import jar
 from questdb_sf.errors import ConfigError, ErrorCode, SetupError
 
 CONNECT_STRING_VARIABLE = "QDB_CLIENT_CONF"
@@ -55,7 +55,7 @@ def drain(
     slot: Path, server: str | None, any_target: bool, silent: bool = False
 ) -> tuple[int, dict[str, Any]]:
     """Drains a slot; progress goes to standard error. Returns the exit status and the last report."""
-    command = ["-jar", str(_jvm.jar_path()), "drain", str(slot)]
+    command = ["-jar", str(jar.jar_path()), "drain", str(slot)]
     result = _run([*command, *(["--any-target"] if any_target else [])], server, silent)
     return result.returncode, _report(result)
 
@@ -66,7 +66,7 @@ def check(server: str, *tables: str) -> dict[str, Any]:
 
 
 def _main_class(name: str) -> list[str]:
-    return [_FAST_START, "-cp", str(_jvm.jar_path()), name]
+    return [_FAST_START, "-cp", str(jar.jar_path()), name]
 
 
 def check_schema(server: str, table: str, schema: Path, options: Sequence[str]) -> dict[str, Any]:

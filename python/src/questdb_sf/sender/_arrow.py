@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from questdb_sf._jvm import Jvm, missing
-from questdb_sf._rows import find_duplicate
 from questdb_sf.errors import DataError, ErrorCode
+from questdb_sf.sender._jvm import Jvm, missing
+from questdb_sf.sender._rows import find_duplicate
 
 try:
     import pyarrow as pa
@@ -18,8 +18,8 @@ try:
 except ImportError as _error:
     raise missing("pyarrow", "arrow") from _error
 
-from questdb_sf._buffers import Buffers
-from questdb_sf._write_args import ColumnChoices, as_table
+from questdb_sf.sender._buffers import Buffers
+from questdb_sf.sender._write_args import ColumnChoices, as_table
 
 __all__ = ["ColumnChoices", "TablePlan", "as_table"]
 

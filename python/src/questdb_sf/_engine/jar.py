@@ -1,12 +1,28 @@
-"""Checks that a jar has this package's version. Their interface is stable only within one version."""
+"""Finds the engine's jar, and checks that a jar has this package's version: only then do the two fit."""
 
 from __future__ import annotations
 
+import os
+from pathlib import Path
 from typing import Any
 
 from questdb_sf import UNINSTALLED, __version__
+from questdb_sf.errors import ErrorCode, SetupError
 
 MIN_JAVA = 17
+
+
+def jar_path() -> Path:
+    """The engine's jar for this version: ``QUESTDB_SF_STANDALONE_JAR``, or the one in the package."""
+    bundled = Path(__file__).parents[1] / "jars" / f"questdb-sf-standalone-{__version__}.jar"
+    jar = Path(os.environ.get("QUESTDB_SF_STANDALONE_JAR") or bundled)
+    if not jar.is_file():
+        raise SetupError(
+            ErrorCode.JAR_MISSING,
+            f"cannot find {jar}; install the wheel (pip install 'questdb-sf[jpype,arrow]'), or run `make build` in the "
+            "source tree",
+        )
+    return jar
 
 
 def mismatch(build_info: Any, advice: str) -> str | None:

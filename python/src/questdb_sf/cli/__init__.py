@@ -16,7 +16,8 @@ from collections.abc import Callable, Sequence
 from typing import Any, NoReturn
 
 import questdb_sf
-from questdb_sf import _cli_server, _cli_slots, errors, frames, slot_commands
+from questdb_sf import errors, frames, slot_commands
+from questdb_sf.cli import _server, _slots
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
@@ -114,7 +115,7 @@ def _parser() -> argparse.ArgumentParser:
     check = _command(
         topics,
         "check",
-        _cli_server.check,
+        _server.check,
         "check that rows can reach a server and a table",
         _SERVER,
         "questdb-sf check localhost:9000 trips --schema schema.json --option timestamp=ts",
@@ -135,7 +136,7 @@ def _parser() -> argparse.ArgumentParser:
     doctor = _command(
         topics,
         "doctor",
-        _cli_server.diagnose,
+        _server.diagnose,
         "find problems on this host and suggest fixes",
         None,
         "questdb-sf doctor /data/sf",
@@ -143,13 +144,13 @@ def _parser() -> argparse.ArgumentParser:
     doctor.add_argument(
         _SF_DIR[0], nargs="?", help=_SF_DIR[1] + "; if omitted, checks only Java, pyspark and jars"
     )
-    _slots(_topic(topics, "slots", "inspect, drain and repair slots"))
-    _dlq(_topic(topics, "dlq", "inspect and replay dead letters (rejected rows and frames)"))
+    _add_slots(_topic(topics, "slots", "inspect, drain and repair slots"))
+    _add_dlq(_topic(topics, "dlq", "inspect and replay dead letters (rejected rows and frames)"))
     frame = _topic(topics, "frame", "inspect a single QWP message")
     _command(
         frame,
         "decode",
-        _cli_slots.decode,
+        _slots.decode,
         "decode a QWP message",
         ("hex", "the message in hexadecimal; - reads it from standard input"),
         "xxd -p FILE.qwp | questdb-sf frame decode -",
@@ -157,20 +158,20 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _slots(slot: _Topics) -> None:
+def _add_slots(slot: _Topics) -> None:
     read_only = (
-        ("list", _cli_slots.list_slots, "list the slots in a directory", _SF_DIR),
-        ("show", _cli_slots.show, "show what recovery would find in a slot", _SLOT),
-        ("verify", _cli_slots.verify, "check every slot in a directory for damage", _SF_DIR),
+        ("list", _slots.list_slots, "list the slots in a directory", _SF_DIR),
+        ("show", _slots.show, "show what recovery would find in a slot", _SLOT),
+        ("verify", _slots.verify, "check every slot in a directory for damage", _SF_DIR),
     )
     for name, run, summary, argument in read_only:
         _command(slot, name, run, summary, argument)
-    dump = _command(slot, "dump", _cli_slots.dump, "list the readable frames of a slot", _SLOT)
+    dump = _command(slot, "dump", _slots.dump, "list the readable frames of a slot", _SLOT)
     dump.add_argument("--rows", action="store_true", help="also print the rows")
     extract = _command(
         slot,
         "extract",
-        _cli_slots.extract,
+        _slots.extract,
         "save all readable frames and their rows to a file",
         _SLOT,
         "questdb-sf slots extract /data/sf/spark-trips-0 saved.jsonl",
@@ -181,7 +182,7 @@ def _slots(slot: _Topics) -> None:
     drain = _command(
         slot,
         "drain",
-        _cli_slots.drain,
+        _slots.drain,
         "send all pending frames of a slot to a server",
         _SLOT,
         "QDB_CLIENT_CONF='ws::addr=host:9000;' questdb-sf slots drain /data/sf/spark-trips-0",
@@ -196,25 +197,21 @@ def _slots(slot: _Topics) -> None:
         action="store_true",
         help="send even if the slot was written for another server",
     )
-    repair = _command(slot, "repair", _cli_slots.repair, "keep the frames before the damage", _SLOT)
+    repair = _command(slot, "repair", _slots.repair, "keep the frames before the damage", _SLOT)
     repair.add_argument(
         "--yes", action="store_true", help="apply the repair; the default is a dry run"
     )
-    _command(
-        slot, "quarantine", _cli_slots.quarantine, "rename a slot so that it is not sent", _SLOT
-    )
-    _command(
-        slot, "clear-failed", _cli_slots.clear_failed, "allow a failed slot to be retried", _SLOT
-    )
+    _command(slot, "quarantine", _slots.quarantine, "rename a slot so that it is not sent", _SLOT)
+    _command(slot, "clear-failed", _slots.clear_failed, "allow a failed slot to be retried", _SLOT)
 
 
-def _dlq(dlq: _Topics) -> None:
-    _command(dlq, "list", _cli_server.list_letters, "list dead-letter files", _DEAD_LETTERS)
-    _command(dlq, "show", _cli_server.show_letters, "print the rows of dead letters", _DEAD_LETTERS)
+def _add_dlq(dlq: _Topics) -> None:
+    _command(dlq, "list", _server.list_letters, "list dead-letter files", _DEAD_LETTERS)
+    _command(dlq, "show", _server.show_letters, "print the rows of dead letters", _DEAD_LETTERS)
     replay = _command(
         dlq,
         "replay",
-        _cli_server.replay_letters,
+        _server.replay_letters,
         "send dead letters again",
         _DEAD_LETTERS,
         "questdb-sf dlq replay /data/dead-letters --to localhost:9000",
@@ -243,7 +240,3 @@ def _command(
     parser.add_argument("--json", action="store_true", help="print JSON")
     parser.set_defaults(run=run)
     return parser
-
-
-if __name__ == "__main__":
-    sys.exit(main())

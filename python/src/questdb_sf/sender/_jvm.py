@@ -16,11 +16,10 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
 from questdb_sf import __version__
-from questdb_sf._version import MIN_JAVA, mismatch
+from questdb_sf._engine.jar import MIN_JAVA, jar_path, mismatch
 from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError, UseError, error_of
 
 T = TypeVar("T")
@@ -39,19 +38,6 @@ class Closeable(Protocol):
 
     def close(self) -> None:
         """Closes it."""
-
-
-def jar_path() -> Path:
-    """The engine's jar for this version: ``QUESTDB_SF_STANDALONE_JAR``, or the one in the package."""
-    bundled = Path(__file__).parent / "jars" / f"questdb-sf-standalone-{__version__}.jar"
-    jar = Path(os.environ.get("QUESTDB_SF_STANDALONE_JAR") or bundled)
-    if not jar.is_file():
-        raise SetupError(
-            ErrorCode.JAR_MISSING,
-            f"cannot find {jar}; install the wheel (pip install 'questdb-sf[jpype,arrow]'), or run `make build` in the "
-            "source tree",
-        )
-    return jar
 
 
 def missing(package: str, extra: str) -> SetupError:

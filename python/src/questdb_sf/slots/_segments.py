@@ -17,7 +17,8 @@ from typing import Final
 
 import google_crc32c
 
-from questdb_sf import _side_files, frames
+from questdb_sf import frames
+from questdb_sf.slots import _side_files
 
 SEGMENT_SUFFIX: Final = ".sfa"
 HEADER_BYTES: Final = 24

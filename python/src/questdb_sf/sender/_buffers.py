@@ -6,8 +6,8 @@ from typing import Any
 
 import pyarrow as pa
 
-from questdb_sf._jvm import Jvm
 from questdb_sf.errors import DataError, ErrorCode
+from questdb_sf.sender._jvm import Jvm
 
 _LARGE = (pa.types.is_large_string, pa.types.is_large_binary, pa.types.is_large_list)
 

@@ -8,8 +8,9 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import _engine, dead_letters, doctor
-from questdb_sf._output import print_findings, print_table
+from questdb_sf import dead_letters, doctor
+from questdb_sf._engine import commands
+from questdb_sf._text.output import print_findings, print_table
 from questdb_sf.errors import ConfigError, ErrorCode
 
 _SETTINGS = "settings"
@@ -18,17 +19,17 @@ _SETTINGS = "settings"
 
 def check(options: argparse.Namespace) -> int:
     """Returns 0 if rows can reach their table, 1 if they cannot, 2 if the check could not run."""
-    server = _engine.connect_string(options.server)
+    server = commands.connect_string(options.server)
     if options.schema is None:
         if options.option:
             raise _usage("--option requires --schema")
-        report = _engine.check(server, *([options.table] if options.table else []))
+        report = commands.check(server, *([options.table] if options.table else []))
     else:
         if options.table is None:
             raise _usage("--schema needs a table: questdb-sf check ADDR TABLE --schema FILE")
         if bad := [one for one in options.option if "=" not in one]:
             raise _usage(f"--option {bad[0]} has no value; write --option {bad[0]}=...")
-        report = _engine.check_schema(server, options.table, Path(options.schema), options.option)
+        report = commands.check_schema(server, options.table, Path(options.schema), options.option)
     found = report["findings"]
     if options.json:
         print(json.dumps(report))

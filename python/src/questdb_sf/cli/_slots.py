@@ -10,9 +10,11 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
 
-from questdb_sf import _engine, _side_files, doctor, frames, slot_commands, slots
-from questdb_sf._output import print_table
-from questdb_sf._times import TIMESTAMP, readable
+from questdb_sf import doctor, frames, slot_commands, slots
+from questdb_sf._engine import commands
+from questdb_sf._text.output import print_table
+from questdb_sf._text.times import TIMESTAMP, readable
+from questdb_sf.slots import _side_files
 
 
 def list_slots(options: argparse.Namespace) -> int:
@@ -136,7 +138,7 @@ def extract(options: argparse.Namespace) -> int:
 
 def drain(options: argparse.Namespace) -> int:
     # Progress, and why it ended, went to standard error.
-    status, report = _engine.drain(Path(options.slot), options.connect_string, options.any_target)
+    status, report = commands.drain(Path(options.slot), options.connect_string, options.any_target)
     if options.json:
         print(json.dumps(report))
     return status

@@ -12,9 +12,9 @@ from decimal import Decimal
 from enum import Enum
 from typing import Any, Final
 
-from questdb_sf._jvm import Jvm
-from questdb_sf._times import EPOCH
+from questdb_sf._text.times import EPOCH
 from questdb_sf.errors import DataError, ErrorCode
+from questdb_sf.sender._jvm import Jvm
 
 
 @dataclass(frozen=True)

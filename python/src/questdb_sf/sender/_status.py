@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from enum import Enum
 from typing import Any
 
-from questdb_sf._times import EPOCH
+from questdb_sf._text.times import EPOCH
 
 
 class StateKind(str, Enum):

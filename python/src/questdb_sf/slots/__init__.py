@@ -15,8 +15,9 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
-from questdb_sf import _judge, _side_files, frames
-from questdb_sf._segments import (
+from questdb_sf import frames
+from questdb_sf.slots import _judge, _side_files
+from questdb_sf.slots._segments import (
     FRAME_HEADER_BYTES,
     HEADER_BYTES,
     SEGMENT_SUFFIX,
@@ -25,7 +26,7 @@ from questdb_sf._segments import (
     in_order,
     scan,
 )
-from questdb_sf._side_files import DICTIONARY, MANIFEST, WATERMARK, WITNESS, watermark
+from questdb_sf.slots._side_files import DICTIONARY, MANIFEST, WATERMARK, WITNESS, watermark
 
 __all__ = [
     "CLEAN",

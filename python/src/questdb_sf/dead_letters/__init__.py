@@ -20,7 +20,10 @@ from typing import Any, Final
 
 import google_crc32c
 
-from questdb_sf import _engine, _insert, _times, frames, slots
+from questdb_sf import frames, slots
+from questdb_sf._engine import commands
+from questdb_sf._text import times
+from questdb_sf.dead_letters import _insert
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 from questdb_sf.slot_commands import unused_name
 
@@ -143,7 +146,7 @@ def show(letter: DeadLetter) -> Iterator[dict[str, Any]]:
         yield from _lines(letter.file)
         return
     for table in _decoded(letter.file).to_json()["tables"]:
-        for row in _times.readable(table):
+        for row in times.readable(table):
             yield {"table": table["table"], "reason": letter.reason, "row": row}
 
 
@@ -160,9 +163,9 @@ def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
     letters = find(directory)
     if not letters:
         return []
-    target = _engine.connect_string(server)
+    target = commands.connect_string(server)
     tables = sorted({table for letter in letters for table in letter.tables if table != "None"})
-    report = _engine.check(target, *tables)
+    report = commands.check(target, *tables)
     for finding in report["findings"]:
         if finding["level"] == "error" and not finding["about"].startswith("table "):
             raise DeliveryError(
@@ -170,7 +173,7 @@ def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
                 f"{finding['what']} ({finding['about']}); nothing was sent",
             )
     found = {name.lower(): table for name, table in report["tables"].items()}
-    with _engine.Sql(target) as sql:
+    with commands.Sql(target) as sql:
         outcomes = [_replay_rows(one.file, found, sql) for one in letters if one.kind == ROWS]
     ready = []
     for letter in (one for one in letters if one.kind == FRAME):
@@ -181,7 +184,7 @@ def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
     return outcomes + (_replay_frames(ready, target) if ready else [])
 
 
-def _replay_rows(file: Path, tables: dict[str, Any], sql: _engine.Sql) -> Replay:
+def _replay_rows(file: Path, tables: dict[str, Any], sql: commands.Sql) -> Replay:
     outcome = Replay(str(file))
     unsent = []
     outage = ""
@@ -202,7 +205,7 @@ def _replay_rows(file: Path, tables: dict[str, Any], sql: _engine.Sql) -> Replay
     return outcome
 
 
-def _send(line: dict[str, Any], tables: dict[str, Any], sql: _engine.Sql) -> str | None:
+def _send(line: dict[str, Any], tables: dict[str, Any], sql: commands.Sql) -> str | None:
     """Sends one row; returns why it was not sent."""
     table = tables.get(str(line.get("table")).lower())
     if table is None:
@@ -243,7 +246,7 @@ def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
         (slot / ".lock").touch()
         for fsn, letter in enumerate(letters):
             _write_segment(slot, fsn, letter.file.read_bytes())
-        _, report = _engine.drain(
+        _, report = commands.drain(
             slot, f"{target.rstrip(';')};{drops}", any_target=True, silent=True
         )
         outcomes = []

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from questdb_sf._segments import Segment, in_order
-from questdb_sf._side_files import MANIFEST, WITNESS, Witness
+from questdb_sf.slots._segments import Segment, in_order
+from questdb_sf.slots._side_files import MANIFEST, WITNESS, Witness
 
 _GENERATION = re.compile(r"sf-([0-9a-f]{16})\.sfa")
 

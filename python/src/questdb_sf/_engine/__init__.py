@@ -1,0 +1,1 @@
+"""Finds the engine, and runs its commands in JVMs of their own."""

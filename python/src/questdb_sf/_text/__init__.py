@@ -1,0 +1,1 @@
+"""Tables, colours and times as text, for the command line and for notebooks."""
