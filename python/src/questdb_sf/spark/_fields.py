@@ -214,7 +214,9 @@ class OptionFields:
     """
 
     frame_rows: int | None = None
-    """Maximum number of rows per frame. Default: 65536."""
+    """Maximum number of rows per frame. A value above 999999 counts as 999999, with a warning in
+    the log. Default: 65536.
+    """
 
     frame_bytes: int | str | None = None
     """Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known.
@@ -321,8 +323,8 @@ class OptionFields:
     """Size of the error queue. If full, it drops the oldest error. Default: 256."""
 
     max_symbols_per_slot: int | None = None
-    """Number of distinct symbol values after which a lane starts a new connection or slot.
-    Default: 200000.
+    """Number of distinct symbol values after which a lane starts a new connection or slot. A
+    value above 900000 counts as 900000, with a warning in the log. Default: 200000.
     """
 
     max_name_len: int | None = None

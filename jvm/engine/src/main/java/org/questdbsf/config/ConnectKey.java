@@ -20,7 +20,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.questdbsf.qwp.QwpLimits;
 
 /**
  * The table of connect-string keys (docs/options.md): aliases, type, range, default and doc. The
@@ -81,10 +80,16 @@ public enum ConnectKey {
   MAX_BUF_SIZE(size(1), is("100m"), "Maximum capacity of the encode buffer."),
   MAX_NAME_LEN(
       ints(16, 127), is("127"), "Maximum length of table and column names in UTF-8 bytes."),
-  FRAME_ROWS(ints(1, QwpLimits.MAX_FRAME_ROWS), is("65536"), "Maximum number of rows per frame."),
+  FRAME_ROWS(
+      ints(1, 1_000_000),
+      is("65536"),
+      "Maximum number of rows per frame." + SafeMaximum.FRAME_ROWS.doc()),
   FRAME_BYTES(size(1024), is("1m"), "Maximum frame size, capped at 90% of the server's limit."),
   MAX_SYMBOLS_PER_SLOT(
-      ints(1, 900_000), is("200000"), "Start a new dictionary after this many distinct symbols."),
+      ints(1, 1_000_000),
+      is("200000"),
+      "Start a new dictionary after this many distinct symbols."
+          + SafeMaximum.MAX_SYMBOLS_PER_SLOT.doc()),
   CLOSE_FLUSH_TIMEOUT_MILLIS(
       millis(Integer.MIN_VALUE),
       is("5000"),

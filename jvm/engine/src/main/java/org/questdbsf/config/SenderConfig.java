@@ -25,7 +25,7 @@ import org.questdbsf.slot.log.RingSettings.Durability;
  * unset {@link ConnectKey}. Immutable and serializable, so the sink parses it once on the driver.
  * {@link #toString} hides secrets. Secret references are resolved at each connect, not here.
  */
-public final class SenderConfig implements Serializable {
+public class SenderConfig implements Serializable {
   /** Environment variable with a connect string, as in the other clients. */
   public static final String ENVIRONMENT_VARIABLE = "QDB_CLIENT_CONF";
 
@@ -50,6 +50,11 @@ public final class SenderConfig implements Serializable {
     }
     this.endpoints = endpoints != null ? endpoints : Addresses.parse(strings(ConnectKey.ADDR));
     ConfigRules.check(this);
+  }
+
+  /** Copies the settings. Only for the subclass that keeps this class's old name. */
+  protected SenderConfig(SenderConfig other) {
+    this(other.set, other.preset, other.endpoints);
   }
 
   /** Parses the settings of a plain sender from a connect string. */
@@ -254,16 +259,18 @@ public final class SenderConfig implements Serializable {
     return (int) number(ConnectKey.MAX_NAME_LEN);
   }
 
+  /** {@code frame_rows}, or the most that is safe if that is less. */
   public int frameRows() {
-    return (int) number(ConnectKey.FRAME_ROWS);
+    return SafeMaximum.FRAME_ROWS.clamp(this);
   }
 
   public long frameBytes() {
     return number(ConnectKey.FRAME_BYTES);
   }
 
+  /** {@code max_symbols_per_slot}, or the most that is safe if that is less. */
   public int maxSymbolsPerSlot() {
-    return (int) number(ConnectKey.MAX_SYMBOLS_PER_SLOT);
+    return SafeMaximum.MAX_SYMBOLS_PER_SLOT.clamp(this);
   }
 
   /** How long close() waits for acknowledgements; 0 or less means no wait. */

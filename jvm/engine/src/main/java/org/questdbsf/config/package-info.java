@@ -4,7 +4,8 @@
  * org.questdbsf.config.ConnectString} (the grammar), {@link org.questdbsf.config.SenderConfig}
  * (checked and typed, by {@code ConfigRules}). {@link org.questdbsf.config.Policy} says how to
  * handle a refused frame, {@link org.questdbsf.config.SecretRef} is a secret or a reference to one,
- * {@link org.questdbsf.config.ClearCredentials} warns of credentials without TLS.
+ * {@link org.questdbsf.config.ClearCredentials} warns of credentials without TLS, and {@link
+ * org.questdbsf.config.SafeMaximum} clamps two keys.
  *
  * <p>May depend on: {@code error}, {@code runtime} (for warnings), the limits of {@code qwp}, and
  * the settings of {@code net} and {@code slot.log}. Must not depend on: anything that acts on

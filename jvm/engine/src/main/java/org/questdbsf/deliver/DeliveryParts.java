@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
+import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.qwp.encode.SymbolDictionary;
@@ -159,6 +160,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
    */
   protected final Delivery open(AdmissionCheck check) throws InterruptedException {
     ClearCredentials.warn(config, context.warnOnce());
+    SafeMaximum.warn(config, context.warnOnce());
     Slot slot = this.slot != null ? this.slot : openSlot();
     SegmentRing ring =
         slot == null ? SegmentRing.memory(config.ringSettings(), share(), keeper()) : slot.ring();

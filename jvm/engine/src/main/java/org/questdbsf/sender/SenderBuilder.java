@@ -26,6 +26,12 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     return this;
   }
 
+  // Compiled programs may call this method with SenderBuilder as its return type.
+  @Override
+  public SenderBuilder name(String name) {
+    return super.name(name);
+  }
+
   /**
    * Opens the ring and starts the send loop. With {@code initial_connect_retry=off} or {@code on}
    * it returns when a server is connected, with {@code async} at once.

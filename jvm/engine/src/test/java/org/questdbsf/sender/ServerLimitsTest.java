@@ -8,13 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.Database;
+import org.questdbsf.fixture.Logs;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
@@ -26,18 +29,42 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.ReplayPlan.RecoveredSymbols;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.io.DiskIo;
 
 /** Frames stay small enough for every server to accept them and name their tables in the ack. */
 @Timeout(300)
 class ServerLimitsTest {
   @ParameterizedTest
   @CsvSource({"frame_rows, 999999", "max_symbols_per_slot, 900000"})
-  void keysEndWhereServersDo(String key, int most) {
-    ConnectKey known = ConnectKey.named(key).orElseThrow();
-    assertEquals(most, known.type().parse(key, Integer.toString(most)));
-    SfException e =
-        assertThrows(SfException.class, () -> known.type().parse(key, Integer.toString(most + 1)));
-    assertTrue(e.getMessage().contains("to " + most), e.getMessage());
+  void aMillionIsClampedWithOneWarning(String key, int most) throws Exception {
+    ToIntFunction<Integer> inEffect =
+        value -> {
+          SenderConfig config = SenderConfig.parse("ws::addr=h;" + key + "=" + value + ";");
+          return key.equals("frame_rows") ? config.frameRows() : config.maxSymbolsPerSlot();
+        };
+    assertEquals(most - 1, inEffect.applyAsInt(most - 1));
+    assertEquals(most, inEffect.applyAsInt(1_000_000));
+    SfException e = assertThrows(SfException.class, () -> inEffect.applyAsInt(1_000_001));
+    assertEquals(ErrorCode.CONFIG_INVALID_VALUE, e.code());
+
+    try (EngineContext context = new EngineContext(Clock.SYSTEM, DiskIo.PRODUCTION);
+        ScriptServer server = new ScriptServer(new Database().acceptAll())) {
+      String log =
+          Logs.of(
+              () -> {
+                for (int value : new int[] {most, 1_000_000, 1_000_000}) {
+                  Senders.builder(server.address(), key + "=" + value + ";")
+                      .context(context)
+                      .build()
+                      .close();
+                }
+              });
+      List<String> warnings = log.lines().filter(line -> line.contains(key + "=")).toList();
+      assertEquals(1, warnings.size(), log);
+      assertTrue(warnings.get(0).matches(".*=1000000\\D+" + most + "\\D*"), log);
+    }
   }
 
   /** A server's acknowledgement of a frame with a million rows of a table does not name it. */
@@ -59,7 +86,7 @@ class ServerLimitsTest {
         };
     try (ScriptServer server = new ScriptServer(script);
         Sender sender =
-            Senders.open(server, "frame_rows=999999;frame_bytes=1m;sf_max_segment_bytes=2m;")) {
+            Senders.open(server, "frame_rows=1000000;frame_bytes=1m;sf_max_segment_bytes=2m;")) {
       Senders.publish(sender, "first", 0, 1);
       assertTrue(sender.drain(120_000), "the server has said how large a frame may be");
       TableBlock block = sender.newBlock("t");

@@ -81,7 +81,7 @@ public final class TaskRows {
     this.task = task;
     this.encoder = new RowEncoder(settings.plan(), settings.options());
     this.tableOrdinal = settings.plan().tableOrdinal();
-    this.frameRows = settings.options().number(SfOption.FRAME_ROWS).orElseThrow().intValue();
+    this.frameRows = sender.frameRows();
     this.frameBytes = settings.options().number(SfOption.FRAME_BYTES).orElseThrow();
     this.firstFsn = sender.publishedFsn() + 1;
     this.only =

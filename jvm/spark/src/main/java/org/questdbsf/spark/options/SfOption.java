@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.config.Setting;
 import org.questdbsf.config.ValueType;
 
@@ -244,7 +245,8 @@ public enum SfOption {
   ERROR_INBOX_CAPACITY(ConnectKey.ERROR_INBOX_CAPACITY),
   MAX_SYMBOLS_PER_SLOT(
       ConnectKey.MAX_SYMBOLS_PER_SLOT,
-      "Number of distinct symbol values after which a lane starts a new connection or slot."),
+      "Number of distinct symbol values after which a lane starts a new connection or slot."
+          + SafeMaximum.MAX_SYMBOLS_PER_SLOT.doc()),
   MAX_NAME_LEN(ConnectKey.MAX_NAME_LEN);
 
   /** The scope of an option. Setting it outside its scope is an error. */

@@ -1,0 +1,53 @@
+package org.questdbsf.config;
+
+import java.util.List;
+import org.questdbsf.qwp.QwpLimits;
+import org.questdbsf.runtime.WarnOnce;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The keys that accept more than is safe with a server. A higher value is clamped. */
+public enum SafeMaximum {
+  /** See {@link QwpLimits#MAX_FRAME_ROWS}. */
+  FRAME_ROWS(QwpLimits.MAX_FRAME_ROWS),
+  /** Leaves room below {@link QwpLimits#MAX_SYMBOLS} for the rows that are already buffered. */
+  MAX_SYMBOLS_PER_SLOT(900_000);
+
+  private static final Logger LOG = LoggerFactory.getLogger(SafeMaximum.class);
+
+  private final int most;
+
+  SafeMaximum(int most) {
+    this.most = most;
+  }
+
+  /** A sentence for the key's documentation. */
+  public String doc() {
+    return " A value above " + most + " counts as " + most + ", with a warning in the log.";
+  }
+
+  int clamp(SenderConfig config) {
+    return Math.min(most, (Integer) config.value(key()));
+  }
+
+  private ConnectKey key() {
+    return switch (this) {
+      case FRAME_ROWS -> ConnectKey.FRAME_ROWS;
+      case MAX_SYMBOLS_PER_SLOT -> ConnectKey.MAX_SYMBOLS_PER_SLOT;
+    };
+  }
+
+  /** Warns once per context of each value that is clamped. */
+  public static void warn(SenderConfig config, WarnOnce warnOnce) {
+    for (SafeMaximum limit : values()) {
+      int asked = (Integer) config.value(limit.key());
+      if (asked > limit.most && warnOnce.isFirst(SafeMaximum.class, List.of(limit, asked))) {
+        LOG.warn(
+            "{}={} is more than is safe with a server; using {}.",
+            limit.key().key(),
+            asked,
+            limit.most);
+      }
+    }
+  }
+}
