@@ -134,6 +134,11 @@ final class Adopter implements DrainListener {
     return new ArrayList<>(drained);
   }
 
+  /** Stops sending and releases the slots. */
+  void close() {
+    drainers.close();
+  }
+
   boolean isDraining() {
     return drainers.active() > 0;
   }

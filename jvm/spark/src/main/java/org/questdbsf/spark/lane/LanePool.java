@@ -41,6 +41,7 @@ public final class LanePool {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition laneFree = lock.newCondition();
+  private final Condition settled = lock.newCondition(); // a lane has opened or closed
   private final ArrayDeque<Lane> idle = new ArrayDeque<>();
   private final Set<Lane> lent = new LinkedHashSet<>();
 
@@ -146,6 +147,7 @@ public final class LanePool {
     lock.lock();
     try {
       opening--;
+      settled.signalAll();
       if (asIdle) {
         lane.idleFrom(clock.nanoTime());
         idle.addLast(lane);
@@ -162,6 +164,7 @@ public final class LanePool {
     lock.lock();
     try {
       opening--;
+      settled.signalAll();
       laneFree.signal();
     } finally {
       lock.unlock();
@@ -215,6 +218,7 @@ public final class LanePool {
     try {
       closing.remove(lane);
       telemetry.departed(lane);
+      settled.signalAll();
     } finally {
       lock.unlock();
     }
@@ -222,7 +226,7 @@ public final class LanePool {
 
   /** Closes a failed lane. On disk its rows were committed, so the failure must be reported. */
   private void closeFailed(Lane lane) {
-    telemetry.departed(lane);
+    closing.add(lane);
     SfException error = lane.terminal();
     if (settings.options().commitOn().onDisk() && error != null) {
       failedSlots++;
@@ -232,13 +236,13 @@ public final class LanePool {
       unreportedFailures.addLast(new SfException(error.code(), message, error));
       Housekeeper.runAsync(() -> closeAndWatch(lane));
     } else {
-      Housekeeper.runAsync(lane::closeFailed);
+      Housekeeper.runAsync(() -> end(lane, lane::closeFailed));
     }
   }
 
   private void closeAndWatch(Lane failed) {
     try {
-      failed.closeFailed();
+      end(failed, failed::closeFailed);
     } finally {
       watch(Path.of(failed.slot(), MetadataFile.FAILED));
     }
@@ -274,12 +278,12 @@ public final class LanePool {
     } finally {
       lock.unlock();
     }
-    ended.forEach(lane -> Housekeeper.runAsync(() -> end(lane)));
+    ended.forEach(lane -> Housekeeper.runAsync(() -> end(lane, lane::end)));
   }
 
-  private void end(Lane lane) {
+  private void end(Lane lane, Runnable how) {
     try {
-      lane.end();
+      how.run();
     } finally {
       onClosed(lane);
     }
@@ -310,6 +314,37 @@ public final class LanePool {
       }
       closed = closed || empty() && nowNanos - lastUsed > UNUSED_NANOS;
       return closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Refuses further loans and starts closing all lanes, lent ones too, without draining them. */
+  void beginClose() {
+    lock.lock();
+    try {
+      closed = true;
+      for (Lane lane : all()) {
+        closing.add(lane);
+        Runnable how = lane.failed() ? lane::closeFailed : lane.sender()::discard;
+        Housekeeper.runAsync(() -> end(lane, how));
+      }
+      idle.clear();
+      lent.clear();
+      retired.clear();
+      laneFree.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits until all lanes are closed, including those that were still being opened. */
+  void awaitClosed() {
+    lock.lock();
+    try {
+      for (beginClose(); !empty(); beginClose()) {
+        settled.awaitUninterruptibly();
+      }
     } finally {
       lock.unlock();
     }

@@ -33,7 +33,31 @@ public final class LanePools {
   private static final long PUBLISH_MILLIS = 3000;
   private static final long DRAIN_STEP_MILLIS = 20;
 
+  private static final LanePools SHARED = new LanePools();
+
   private LanePools() {}
+
+  /** The pools of this JVM. */
+  public static LanePools shared() {
+    return SHARED;
+  }
+
+  /**
+   * Closes every pool and adopter without draining, and returns when their connections and slot
+   * locks are released. Frames in slots stay there. Later tasks get new pools.
+   */
+  public void closeLanes() {
+    Map<String, Adopter> adopters = ExecutorJvm.here().adopters;
+    List.copyOf(adopters.keySet()).forEach(key -> adopters.remove(key).close());
+    Map<String, LanePool> open = Map.copyOf(pools());
+    open.values().forEach(LanePool::beginClose);
+    open.forEach(
+        (key, pool) -> {
+          pool.awaitClosed();
+          TelemetryPublisher.publish(pool);
+          forget(key, pool);
+        });
+  }
 
   /** Starts with the first pool, not on class load, when the JVM may already be shutting down. */
   private static void startHousekeeping() {
@@ -170,10 +194,16 @@ public final class LanePools {
     for (Map.Entry<String, LanePool> entry : pools().entrySet()) {
       LanePool pool = entry.getValue();
       pool.evict();
-      if (pool.closeIfUnused(now) && pools().remove(entry.getKey(), pool)) {
-        for (SfMetric metric : SfMetric.values()) {
-          ExecutorJvm.here().countedByClosedPools.addAndGet(metric.ordinal(), count(pool, metric));
-        }
+      if (pool.closeIfUnused(now)) {
+        forget(entry.getKey(), pool);
+      }
+    }
+  }
+
+  private static void forget(String key, LanePool pool) {
+    if (pools().remove(key, pool)) {
+      for (SfMetric metric : SfMetric.values()) {
+        ExecutorJvm.here().countedByClosedPools.addAndGet(metric.ordinal(), count(pool, metric));
       }
     }
   }
