@@ -1,5 +1,6 @@
 package org.questdbsf;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -47,7 +48,8 @@ class RoomsTest {
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .withImportOption(location -> location.contains(engine()))
-          .importPackages(ROOT);
+          .importPackages(ROOT)
+          .that(JavaClass.Predicates.resideOutsideOfPackage(ROOT)); // only annotations are there
 
   private static final RoomRules RULES = new RoomRules(ROOT, ROOMS, MOST_CLASSES, ENGINE);
 

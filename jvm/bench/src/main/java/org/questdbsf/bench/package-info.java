@@ -7,4 +7,5 @@
  * counts the table queries of many lanes. This package is not part of the product and needs neither
  * Spark nor QuestDB.
  */
+@org.questdbsf.Internal
 package org.questdbsf.bench;

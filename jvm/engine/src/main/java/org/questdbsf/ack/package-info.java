@@ -6,4 +6,5 @@
  * <p>Bookkeeping for one connection, on the loop's thread. May depend on: {@code qwp}, {@code
  * replay}, values of {@code net.ws}. Must not depend on: a ring, a socket.
  */
+@org.questdbsf.Internal
 package org.questdbsf.ack;

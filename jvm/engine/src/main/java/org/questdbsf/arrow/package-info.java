@@ -11,4 +11,5 @@
  * <p>May depend on: {@code sender}, {@code status}, {@code qwp}, {@code qwp.encode}. Nothing in the
  * engine depends on it.
  */
+@org.questdbsf.Internal
 package org.questdbsf.arrow;

@@ -7,4 +7,5 @@
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: slots,
  * a loop.
  */
+@org.questdbsf.Internal
 package org.questdbsf.check;

@@ -1,6 +1,9 @@
 package org.questdbsf.config;
 
+import org.questdbsf.Stable;
+
 /** How to handle a refused frame. */
+@Stable
 public enum Policy {
   /** The sender fails. The frame and all later frames stay in the ring. */
   HALT,

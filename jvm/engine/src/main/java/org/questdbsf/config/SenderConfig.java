@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectSettings;
@@ -25,6 +26,7 @@ import org.questdbsf.slot.log.RingSettings.Durability;
  * unset {@link ConnectKey}. Immutable and serializable, so the sink parses it once on the driver.
  * {@link #toString} hides secrets. Secret references are resolved at each connect, not here.
  */
+@Stable
 public class SenderConfig implements Serializable {
   /** Environment variable with a connect string, as in the other clients. */
   public static final String ENVIRONMENT_VARIABLE = "QDB_CLIENT_CONF";

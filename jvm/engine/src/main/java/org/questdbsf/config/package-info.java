@@ -11,4 +11,5 @@
  * the settings of {@code net} and {@code slot.log}. Must not depend on: anything that acts on
  * settings.
  */
+@org.questdbsf.Internal
 package org.questdbsf.config;

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import org.questdbsf.Stable;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
@@ -37,6 +38,7 @@ import org.questdbsf.target.SlotTargetFile;
  *
  * @param <B> the builder itself
  */
+@Stable
 public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private static final PerContext<AtomicLong> UNNAMED = PerContext.of(AtomicLong::new);
 

@@ -12,4 +12,5 @@
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: rows,
  * {@code Sender}, an adopter of orphans.
  */
+@org.questdbsf.Internal
 package org.questdbsf.deliver;

@@ -1,10 +1,13 @@
 package org.questdbsf.error;
 
+import org.questdbsf.Stable;
+
 /**
  * Stable codes of every error this project raises, each with its meaning and what to do; the page
  * {@code docs/errors.md} is generated from them. A code never changes its meaning; new ones are
  * added at the end of their group.
  */
+@Stable
 public enum ErrorCode {
   // Settings
   CONFIG_UNKNOWN_KEY(

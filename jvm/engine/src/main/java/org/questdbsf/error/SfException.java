@@ -1,11 +1,14 @@
 package org.questdbsf.error;
 
+import org.questdbsf.Stable;
+
 /**
  * The project's exception type: a stable {@link ErrorCode}, and a message that says what went
  * wrong, the value, where (table, column, slot, segment, offset, FSN) and what to do next. Messages
  * never hold a secret. Code that rethrows the error with a longer message uses {@link #detail} or
  * {@link #fault} instead of parsing the message.
  */
+@Stable
 public class SfException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -10,4 +10,5 @@
  *
  * <p>May depend on: {@code runtime}; Netty, but only what 4.1.96 and 4.2 have in common.
  */
+@org.questdbsf.Internal
 package org.questdbsf.net;

@@ -7,4 +7,5 @@
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). It delivers frames that
  * are already in a ring. Must not depend on: rows.
  */
+@org.questdbsf.Internal
 package org.questdbsf.orphan;

@@ -9,4 +9,5 @@
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.qwp;

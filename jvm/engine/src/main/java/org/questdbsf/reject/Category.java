@@ -1,9 +1,12 @@
 package org.questdbsf.reject;
 
+import org.questdbsf.Stable;
+
 /**
  * The category of a refusal (docs/protocol.md, "Replies") or client-side failure. Unrecognised
  * statuses map to {@link #UNKNOWN}.
  */
+@Stable
 public enum Category {
   /** Status 0x03: the rows do not fit the table. */
   SCHEMA_MISMATCH(0x03),

@@ -3,6 +3,7 @@ package org.questdbsf.reject;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Objects;
+import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
 
 /**
@@ -22,6 +23,7 @@ import org.questdbsf.config.Policy;
  * @param at when it was received
  * @param deadLetter where the dropped frame was kept, for display, or null
  */
+@Stable
 public record SenderError(
     Category category,
     Policy policy,

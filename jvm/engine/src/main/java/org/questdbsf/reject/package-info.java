@@ -9,4 +9,5 @@
  * <p>Rules and values only. May depend on: {@code config}, {@code runtime}, {@code slot.io}, values
  * of {@code net} and {@code net.ws}. Must not depend on: a ring, a connection, a loop.
  */
+@org.questdbsf.Internal
 package org.questdbsf.reject;

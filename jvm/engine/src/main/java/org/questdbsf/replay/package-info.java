@@ -6,4 +6,5 @@
  * <p>May depend on: {@code error}, {@code slot.log}, {@code qwp}, {@code qwp.encode}. Must not
  * depend on: a connection.
  */
+@org.questdbsf.Internal
 package org.questdbsf.replay;

@@ -9,4 +9,5 @@
  * <p>May depend on: {@code slot.io}. Must not depend on: the types that it holds for other
  * packages.
  */
+@org.questdbsf.Internal
 package org.questdbsf.runtime;

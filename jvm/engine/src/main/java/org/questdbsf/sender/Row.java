@@ -4,6 +4,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.UUID;
+import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
@@ -17,6 +18,7 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
  * null reference means null. Setters throw {@link SfException} with NAME_INVALID, TYPE_CONFLICT or
  * VALUE_INVALID; the row then stays open, so you can correct or cancel it.
  */
+@Stable
 public final class Row {
   private final Sender sender;
   private final RowWriter writer;

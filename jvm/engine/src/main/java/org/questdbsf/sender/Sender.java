@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Optional;
+import org.questdbsf.Stable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.SendLoopContext;
@@ -33,6 +34,7 @@ import org.questdbsf.table.TableTypes;
  * #discard} and {@link #close} may be called from any thread; the producer must have stopped before
  * {@code close}, which publishes the remaining rows.
  */
+@Stable
 public final class Sender implements AutoCloseable {
   private static final long STALL_MILLIS = 100;
 

@@ -1,5 +1,6 @@
 package org.questdbsf.sender;
 
+import org.questdbsf.Stable;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.SenderConfig.DrainOrphans;
@@ -15,6 +16,7 @@ import org.questdbsf.table.TableCheck;
  * Builds a {@link Sender}. Everything except the settings has a default. The default admission
  * check is a {@link TableCheck}, which verifies that the tables store the rows unchanged.
  */
+@Stable
 public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
 
   SenderBuilder(SenderConfig config) {

@@ -1,11 +1,14 @@
 package org.questdbsf.sender;
 
+import org.questdbsf.Stable;
+
 /**
  * The settings of a sender under their old name.
  *
  * @deprecated import {@link org.questdbsf.config.SenderConfig}
  */
 @Deprecated
+@Stable
 public final class SenderConfig extends org.questdbsf.config.SenderConfig {
   private static final long serialVersionUID = 1L;
 

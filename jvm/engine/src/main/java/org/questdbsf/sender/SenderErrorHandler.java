@@ -1,5 +1,7 @@
 package org.questdbsf.sender;
 
+import org.questdbsf.Stable;
+
 /**
  * The error handler under its old name.
  *
@@ -7,4 +9,5 @@ package org.questdbsf.sender;
  */
 @Deprecated
 @FunctionalInterface
+@Stable
 public interface SenderErrorHandler extends org.questdbsf.status.SenderErrorHandler {}

@@ -4,9 +4,10 @@
  * that {@code drain_orphans} enables), then the classes that write rows to the ring: {@link
  * org.questdbsf.sender.Row}, {@code RowWriter}, {@code FramePublisher}, {@code PlainTables}
  * (registers tables for checking). {@link org.questdbsf.sender.BuildInfo} reports the running
- * version.
+ * version. The deprecated types are the old names of those in {@code config} and {@code status}.
  *
  * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: {@code
  * arrow}, Spark.
  */
+@org.questdbsf.Internal
 package org.questdbsf.sender;

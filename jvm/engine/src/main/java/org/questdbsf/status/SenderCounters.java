@@ -4,11 +4,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.ConcurrentHistogram;
+import org.questdbsf.Stable;
 
 /**
  * A sender's cumulative counters. They only grow. Any thread may read them without a lock; each
  * value is recent, but they do not form an atomic snapshot.
  */
+@Stable
 public final class SenderCounters {
   private static final long LONGEST_LATENCY_MILLIS = 24L * 3600 * 1000;
 

@@ -1,5 +1,6 @@
 package org.questdbsf.status;
 
+import org.questdbsf.Stable;
 import org.questdbsf.reject.SenderError;
 
 /**
@@ -8,6 +9,7 @@ import org.questdbsf.reject.SenderError;
  * the oldest errors are dropped and counted. Exceptions from the handler are logged.
  */
 @FunctionalInterface
+@Stable
 public interface SenderErrorHandler {
   /** Called once for each error that was not dropped from the inbox. */
   void onError(SenderError error);

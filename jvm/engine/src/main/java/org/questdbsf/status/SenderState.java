@@ -1,6 +1,7 @@
 package org.questdbsf.status;
 
 import java.time.Instant;
+import org.questdbsf.Stable;
 
 /**
  * A snapshot of a sender's health, available from any thread.
@@ -12,8 +13,10 @@ import java.time.Instant;
  *     attempt
  * @param attempts attempts to connect since the connection was lost; 0 while connected
  */
+@Stable
 public record SenderState(Kind kind, Instant since, String cause, String host, int attempts) {
   /** The states, from best to worst. */
+  @Stable
   public enum Kind {
     /** Connected, or the first connection attempt has not finished. */
     OK,

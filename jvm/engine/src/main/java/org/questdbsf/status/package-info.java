@@ -8,4 +8,5 @@
  * <p>May depend on: {@code error}, {@code runtime}, {@code config}, {@code reject}. Must not depend
  * on: anything that does the work.
  */
+@org.questdbsf.Internal
 package org.questdbsf.status;

@@ -14,4 +14,5 @@
  * <p>May depend on: {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code error},
  * {@code runtime}. Must not depend on: settings, slots, a loop.
  */
+@org.questdbsf.Internal
 package org.questdbsf.table;

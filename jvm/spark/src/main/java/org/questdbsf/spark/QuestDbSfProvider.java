@@ -7,11 +7,13 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.sources.DataSourceRegister;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 
 /** The write-only data source behind {@code format("questdb-sf")}. */
+@Stable
 public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
 
   /** The name for {@code format(..)}. */

@@ -11,6 +11,7 @@ import org.apache.spark.api.plugin.DriverPlugin;
 import org.apache.spark.api.plugin.ExecutorPlugin;
 import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.api.plugin.SparkPlugin;
+import org.questdbsf.Stable;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.TelemetryPublisher;
@@ -23,6 +24,7 @@ import org.questdbsf.spark.report.TelemetryMessage;
  * system: the driver has the total over all queries, and each executor its part. Without the plugin
  * the sink works the same, and the driver gets a report with each commit.
  */
+@Stable
 public final class SfPlugin implements SparkPlugin {
 
   @Override

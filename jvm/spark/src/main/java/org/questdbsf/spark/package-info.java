@@ -25,5 +25,8 @@
  *
  * <p>Only classes that implement a Spark interface belong here; the logic is in the rooms. None of
  * them depends on this package. {@code abort} never throws.
+ *
+ * <p>The deprecated types are the old names of those in {@code driver} and {@code report}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark;

@@ -1,65 +1,43 @@
 package org.questdbsf.spark;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
-import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.questdbsf.config.SenderConfig;
-import org.questdbsf.deliver.DeliveryParts;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
-import org.questdbsf.reject.Category;
-import org.questdbsf.reject.SenderError;
-import org.questdbsf.sender.BuildInfo;
-import org.questdbsf.sender.Row;
+import org.questdbsf.Stable;
 import org.questdbsf.sender.Sender;
-import org.questdbsf.sender.SenderBuilder;
-import org.questdbsf.spark.driver.SfEventHandler;
-import org.questdbsf.spark.driver.SfHandlers;
-import org.questdbsf.spark.driver.SfRegistration;
-import org.questdbsf.spark.report.SfErrorEvent;
-import org.questdbsf.spark.report.SfEvent;
-import org.questdbsf.status.SenderCounters;
-import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.status.SenderState;
 
 /**
- * The stable Java API, as listed in {@code docs/api.txt}. Other classes are public only for use by
- * other rooms. They may change at any time, as may members that refer to them.
+ * Writes {@code docs/api.txt}: the types marked {@link Stable}, without the members that name other
+ * types of this library. {@code tools/gradle/api.gradle} reads the same format.
  */
 final class PublicApi {
-  private static final List<Class<?>> CLASSES =
-      List.of(
-          Sender.class,
-          SenderBuilder.class,
-          DeliveryParts.class,
-          SenderConfig.class,
-          Row.class,
-          SenderState.class,
-          SenderState.Kind.class,
-          SenderCounters.class,
-          SenderErrorHandler.class,
-          SenderError.class,
-          Category.class,
-          SfException.class,
-          ErrorCode.class,
-          BuildInfo.class,
-          QuestDbSfProvider.class,
-          SfPlugin.class,
-          SfHandlers.class,
-          SfEventHandler.class,
-          SfRegistration.class,
-          SfEvent.class,
-          SfEvent.Kind.class,
-          SfErrorEvent.class);
+  /** All classes of the engine and the sink. */
+  static final JavaClasses LIBRARY =
+      new ClassFileImporter()
+          .importUrls(
+              Stream.of(Sender.class, SfPlugin.class)
+                  .map(c -> c.getProtectionDomain().getCodeSource().getLocation())
+                  .toList());
 
-  /** A class of ours that is not in the list: what names it is for other rooms. */
+  private static final List<Class<?>> CLASSES =
+      LIBRARY.stream()
+          .filter(c -> c.isAnnotatedWith(Stable.class))
+          .sorted(Comparator.comparing(JavaClass::getName))
+          .<Class<?>>map(JavaClass::reflect)
+          .toList();
+
+  /** Matches the name of an internal type. */
   private static final Pattern OTHERS =
       Pattern.compile(
           CLASSES.stream()
@@ -89,6 +67,7 @@ final class PublicApi {
     return c.toGenericString()
         + (parent.equals(" : java.lang.Object") ? "" : parent)
         + interfaces
+        + note(c)
         + "\n";
   }
 
@@ -99,7 +78,7 @@ final class PublicApi {
                 .map(Constructor::toGenericString),
             Arrays.stream(c.getDeclaredMethods())
                 .filter(PublicApi::visible)
-                .map(Method::toGenericString),
+                .map(method -> method.toGenericString() + note(method)),
             Arrays.stream(c.getDeclaredFields())
                 .filter(PublicApi::visible)
                 .map(Field::toGenericString))
@@ -108,6 +87,10 @@ final class PublicApi {
         .map(line -> "  " + line.replace("java.lang.", "").replace("synchronized ", "") + "\n")
         .sorted()
         .collect(Collectors.joining());
+  }
+
+  private static String note(AnnotatedElement element) {
+    return element.isAnnotationPresent(Deprecated.class) ? "  # deprecated" : "";
   }
 
   private static boolean visible(Member member) {

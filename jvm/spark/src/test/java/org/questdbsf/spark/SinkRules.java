@@ -78,6 +78,8 @@ final class SinkRules {
         .areTopLevelClasses()
         .and()
         .doNotHaveSimpleName("package-info")
+        .and()
+        .areNotAnnotatedWith(Deprecated.class) // old names of types that have moved
         .should()
         .beAssignableTo(ofSpark())
         .check(classes);

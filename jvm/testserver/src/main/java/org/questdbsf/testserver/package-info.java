@@ -22,4 +22,5 @@
  * server that shares the client's transport code proves less. Only {@code qwp} (decoder) and {@code
  * net.sql.JsonReader} are used.
  */
+@org.questdbsf.Internal
 package org.questdbsf.testserver;

@@ -5,4 +5,5 @@
  *
  * <p>May depend on: {@code net}, {@code runtime}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.net.sql;

@@ -10,4 +10,5 @@
  * <p>May depend on: {@code net}, {@code runtime}. This room does not know what a message contains,
  * what a slot is, or who sends.
  */
+@org.questdbsf.Internal
 package org.questdbsf.net.ws;

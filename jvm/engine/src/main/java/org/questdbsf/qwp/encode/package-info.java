@@ -15,4 +15,5 @@
  * <p>No disk, no network, no threads. May depend on: {@code qwp}, {@code error}. Must not depend
  * on: {@code qwp.decode}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.qwp.encode;

@@ -7,4 +7,5 @@
  * <p>May depend on: {@code error}, {@code runtime}, the other rooms of {@code slot}. A slot knows
  * nothing about the contents or the sender of its frames.
  */
+@org.questdbsf.Internal
 package org.questdbsf.slot.dir;

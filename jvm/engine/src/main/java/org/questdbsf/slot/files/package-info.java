@@ -5,4 +5,5 @@
  *
  * <p>May depend on: {@code slot.log}, {@code slot.io}, the clock of {@code runtime}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.slot.files;

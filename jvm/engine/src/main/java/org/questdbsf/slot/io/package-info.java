@@ -6,4 +6,5 @@
  *
  * <p>Must not depend on: any other room.
  */
+@org.questdbsf.Internal
 package org.questdbsf.slot.io;

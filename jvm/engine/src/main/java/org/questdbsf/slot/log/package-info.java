@@ -12,4 +12,5 @@
  * <p>This package does not parse frames. May depend on: {@code error}, {@code runtime}, and only
  * {@code DiskFullException} from {@code slot.io}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.slot.log;

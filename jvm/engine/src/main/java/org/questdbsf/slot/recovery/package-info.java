@@ -6,4 +6,5 @@
  *
  * <p>May depend on: {@code slot.files}, {@code slot.log}, {@code slot.io}, {@code error}.
  */
+@org.questdbsf.Internal
 package org.questdbsf.slot.recovery;

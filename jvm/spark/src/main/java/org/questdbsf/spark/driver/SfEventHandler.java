@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import org.questdbsf.Stable;
 import org.questdbsf.spark.report.SfEvent;
 
 /**
@@ -7,6 +8,7 @@ import org.questdbsf.spark.report.SfEvent;
  * thread, so it may be slow, throw, and use Spark.
  */
 @FunctionalInterface
+@Stable
 public interface SfEventHandler {
   /** Called once for each event that was not dropped from the handler's queue. */
   void onEvent(SfEvent event);

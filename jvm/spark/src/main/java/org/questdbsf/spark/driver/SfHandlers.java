@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import org.apache.spark.SparkEnv;
+import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.report.SfEvent;
@@ -10,6 +11,7 @@ import org.questdbsf.spark.report.SfEvent;
  * handler blocks neither queries nor other handlers. A registration never outlives its Spark
  * application. Thread-safe.
  */
+@Stable
 public final class SfHandlers {
   private SfHandlers() {}
 

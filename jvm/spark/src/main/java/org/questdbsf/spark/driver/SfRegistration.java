@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import java.util.ArrayDeque;
+import org.questdbsf.Stable;
 import org.questdbsf.spark.report.SfEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -9,6 +10,7 @@ import org.slf4j.LoggerFactory;
  * One handler with its queue and daemon thread. A full queue drops its oldest event, since counters
  * only grow and newer events supersede it. Thread-safe.
  */
+@Stable
 public final class SfRegistration implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SfRegistration.class);
 

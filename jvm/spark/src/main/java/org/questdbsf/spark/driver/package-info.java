@@ -23,4 +23,5 @@
  *
  * <p>Must not depend on: lanes. This room sees only their reports, even in local mode.
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark.driver;

@@ -10,4 +10,5 @@
  *
  * <p>Must not depend on: anything that knows where a block goes (a lane, a sender, a slot).
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark.encode;

@@ -17,4 +17,5 @@
  *
  * <p>Must not depend on: driver state (a session, a query's ledger, handlers).
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark.lane;

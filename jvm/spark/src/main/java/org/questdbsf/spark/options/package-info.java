@@ -8,4 +8,5 @@
  * <p>Must not depend on: a schema, a server, a running Spark. Validation must give the same result
  * everywhere.
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark.options;

@@ -10,4 +10,5 @@
  *
  * <p>Must not depend on: anything that holds a connection, a file or a thread.
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark.plan;

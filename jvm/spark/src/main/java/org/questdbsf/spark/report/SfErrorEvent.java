@@ -2,6 +2,7 @@ package org.questdbsf.spark.report;
 
 import java.io.Serializable;
 import java.time.Instant;
+import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
@@ -19,6 +20,7 @@ import org.questdbsf.runtime.EngineContext;
  * @param rows the affected rows and the task that wrote them
  * @param executor where the error occurred
  */
+@Stable
 public record SfErrorEvent(
     String category, SenderError cause, String slot, RowRange rows, ExecutorId executor)
     implements Serializable {

@@ -3,6 +3,7 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Locale;
+import org.questdbsf.Stable;
 import org.questdbsf.runtime.EngineContext;
 
 /**
@@ -17,6 +18,7 @@ import org.questdbsf.runtime.EngineContext;
  * @param error the error; null unless {@code kind} is ERROR
  * @param write the summary of a finished batch write; otherwise null
  */
+@Stable
 public record SfEvent(
     Kind kind,
     Instant at,
@@ -29,6 +31,7 @@ public record SfEvent(
     implements Serializable {
 
   /** The types of event. */
+  @Stable
   public enum Kind {
     /** A query began to write; the message says what its {@code commit_on} survives. */
     STARTED,

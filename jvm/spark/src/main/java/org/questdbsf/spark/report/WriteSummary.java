@@ -2,6 +2,7 @@ package org.questdbsf.spark.report;
 
 import java.io.Serializable;
 import java.util.Map;
+import org.questdbsf.Stable;
 
 /**
  * The outcome of a finished batch write.
@@ -15,6 +16,7 @@ import java.util.Map;
  * @param millis from the first task's start to the end
  * @param metrics counters, gauges, health and commit_on, as a query's progress has them
  */
+@Stable
 public record WriteSummary(
     String target,
     String streamId,

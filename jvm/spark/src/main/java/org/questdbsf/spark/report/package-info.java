@@ -13,4 +13,5 @@
  * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this room
  * depends on neither.
  */
+@org.questdbsf.Internal
 package org.questdbsf.spark.report;

@@ -8,4 +8,5 @@
  * <p>No disk, no network, no threads. May depend on: {@code qwp}. Must not depend on: {@code
  * qwp.encode}. The encoder and decoder stay independent so that each checks the other.
  */
+@org.questdbsf.Internal
 package org.questdbsf.qwp.decode;
