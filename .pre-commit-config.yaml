@@ -16,8 +16,8 @@ repos:
         types_or: [java, xml]
         pass_filenames: false
       - id: links
-        name: links, examples and class names of the pages
-        entry: .venv/bin/python -m pytest -q integration/release/test_docs.py -k "links or same_example or glossary or decision"
+        name: links, options and class names of the pages
+        entry: .venv/bin/python -m pytest -q tests/lint
         language: system
         types: [markdown]
         pass_filenames: false

@@ -1,6 +1,6 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help setup build server test test-versions conformance mistakes demo docker docker-stop integration kills drops torture hostile \
+.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills drops torture hostile \
   selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
@@ -22,9 +22,18 @@ build: setup ## build the jars, build/m2 and the wheel, and print their paths as
 server: setup ## run the test server on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
 	@tools/server.sh $(ARGS)
 
-test: ## run the linters and the Java and Python tests on Spark 4.3 and 3.5
+test: ## the everyday tests: linters, types, JUnit, and pytest on one Spark and one server; ARGS="junit" selects parts
 	@tools/setup.sh system python
-	@.venv/bin/python tools/run_tests.py $(ARGS)
+	@.venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
+
+test-slow: ## the tests that `make test` leaves out: clusters, Spark 3.5, docs, packaging, samples of the long proofs
+	@$(MAKE) --no-print-directory test ARGS=slow
+
+test-all: ## both tiers
+	@$(MAKE) --no-print-directory test ARGS="fast slow"
+
+lint: ## formatters, linters, types, and the wording and links of the pages
+	@$(MAKE) --no-print-directory test ARGS="venv java lint"
 
 test-versions: build ## test the same jar on Spark 3.5, 4.0, 4.1, 4.2 and 4.3
 	@tools/setup.sh spark 3.5 spark 4.0 spark 4.1 spark 4.2 spark 4.3

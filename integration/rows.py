@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from questdb_sf import frames, slots
-from tests.harness.server import QuestDb
+from tests.harness.database import QuestDb
 from tests.harness.spark import Feed
 
 SCHEMA = "id LONG, sym STRING, name STRING, value DOUBLE, number INT, flag BOOLEAN, ts TIMESTAMP"

@@ -215,9 +215,7 @@ def database(root: Path) -> Iterator[Server]:
     with new_server(root) as server:
 
         def settle(name: str, rows: float) -> None:
-            found = server.await_count(name, int(rows))
-            if found != rows:
-                raise SystemExit(f"{found} of {rows:.0f} rows are in the table {name}")
+            server.assert_count(name, int(rows))
             server.sql(f"DROP TABLE '{name}'")
 
         yield Server(server.addr, settle)

@@ -1,4 +1,7 @@
-"""Copies the jars into the Python package, builds the wheel and sdist, and prints the artifact paths as JSON."""
+"""Copies the jars into the Python package, builds the wheel and sdist, and prints the artifact paths as JSON.
+
+With ``--jars`` it only copies the jars.
+"""
 
 from __future__ import annotations
 
@@ -62,6 +65,8 @@ def make_wheel() -> Path:
 def main() -> None:
     """Builds the package and prints the JSON line."""
     copy_jars()
+    if "--jars" in sys.argv:
+        return
     places = {
         "bundle": jar("bundle"),
         "standalone": jar("standalone"),

@@ -28,9 +28,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from questdb_sf.spark import jar_path
 from tests.harness import servers
+from tests.harness.ports import free_port
 from tests.harness.reports import REPOSITORY, say
-from tests.harness.server import free_port
-from tests.harness.spark import eventually
+from tests.harness.waiting import eventually
 
 IMAGES = REPOSITORY / "docs/images"
 MONITORING = REPOSITORY / "examples/monitoring"

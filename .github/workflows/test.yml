@@ -16,8 +16,8 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # Linters, JUnit and packaging, once for each Java.
-  java:
+  # Linters, JUnit and pytest of the fast tier, once for each Java.
+  fast:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     strategy:
@@ -33,19 +33,19 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
-      - run: make test ARGS="java package lint"
+      - run: make test
 
-  # The whole of pytest on the newest Spark, the Spark tests again on the oldest.
-  pytest:
+  # The slow tier. Spark 3.5 does not run on Java 21.
+  slow:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        spark: ["3.5", "4.3"]
+        part: [junit-integration, pytest-integration, pytest-3.5]
         java: ["17", "21"]
         exclude:
-          - spark: "3.5"
+          - part: pytest-3.5
             java: "21"
     steps:
       - uses: actions/checkout@v4
@@ -56,10 +56,9 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
-      - run: make build
-      - run: make test ARGS="venv package pytest-${{ matrix.spark }}"
+      - run: make test ARGS=${{ matrix.part }}
 
-  # One jar on every Spark: 100,000 rows of many types by batch and by stream.
+  # One jar on every Spark: 100,000 rows of every type by batch and by stream.
   versions:
     runs-on: ubuntu-latest
     timeout-minutes: 90

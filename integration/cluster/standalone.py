@@ -10,7 +10,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import IO
 
-from tests.harness.server import free_port
+from tests.harness.ports import free_port
 
 
 def await_port(port: int, seconds: float = 60) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
 from collections.abc import Iterator
@@ -13,18 +14,18 @@ import pytest
 
 from questdb_sf.slots import list_slots
 from tests.harness.driver import Driver
-from tests.harness.server import free_port
+from tests.harness.ports import free_port
 from tests.harness.spark import (
     ROW,
     Feed,
+    assert_written,
     both_modes,
-    differences,
-    eventually,
     fast_settings,
     keyed,
     rows,
     rows_received,
 )
+from tests.harness.waiting import eventually
 
 SIZE = 400
 TWO_EXECUTORS = {
@@ -98,8 +99,7 @@ def test_executor_frozen_for_two_epochs(start_server: Any, tmp_path: Path) -> No
         fill(source, 6, 8)
         driver.await_batches(8)
         for mode in queries:
-            assert server.await_count(mode, 8 * SIZE) == 8 * SIZE, mode
-            assert differences(server, mode, 8 * SIZE) == [], mode
+            assert_written(server, mode, 8 * SIZE)
         eventually("all is acknowledged", lambda: unacknowledged(tmp_path / "slots") == {})
 
 
@@ -127,9 +127,9 @@ def test_executors_that_dynamic_allocation_ends_hold_rows(new_server: Any, tmp_p
                 fill(source, batch, batch + 1)
                 driver.await_batches(batch + 1)
                 total = (batch + 1) * SIZE
-                server.await_count("t", total, seconds=5)
+                with contextlib.suppress(AssertionError):  # the next executor may be needed
+                    server.await_count("t", total, seconds=5)
                 if unacknowledged(tmp_path / "slots") == {}:
                     break
-            assert server.await_count("t", total) == total
-            assert differences(server, "t", total) == []
+            assert_written(server, "t", total)
             assert unacknowledged(tmp_path / "slots") == {}

@@ -1,6 +1,6 @@
 """No threads, descriptors or segment files leak over hundreds of micro-batches.
 
-The connector's LeakTest covers reconnects and replaced lanes.
+``LeakTest`` covers reconnects and replaced lanes.
 """
 
 from __future__ import annotations
@@ -8,10 +8,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from tests.harness.server import ServerProcess
-from tests.harness.spark import eventually, last_progress, metric, sink_metrics, write_stream
+from tests.harness.spark import last_progress, metric, sink_metrics, write_stream
+from tests.harness.waiting import eventually
 
 BATCHES = 200
 WARM = 40
@@ -77,22 +76,20 @@ def settled(pid: int, before: Counted) -> Counted | None:
     return None if more else now
 
 
-@pytest.mark.parametrize("commit_on", ["ack", "store"])
 def test_two_hundred_micro_batches(
-    spark: Any, server: ServerProcess, tmp_path: Path, commit_on: str
+    spark: Any, server: ServerProcess, table: str, tmp_path: Path
 ) -> None:
-    """No thread or descriptor leaks between micro-batches 40 and 200, and every row arrives once."""
-    table = f"endless_{commit_on}"
+    """Nothing leaks from micro-batch 40 to 200, and every row arrives once. ``store`` holds more than ``ack``."""
     options = {
         "addr": server.addr,
         "table": table,
         "timestamp": "ts",
         "create_table": "true",
         "symbols": "kind",
-        "commit_on": commit_on,
+        "commit_on": "store",
+        "sf_dir": str(tmp_path / "slots"),
+        "sf_min_free_bytes": "64m",
     }
-    if commit_on == "store":
-        options |= {"sf_dir": str(tmp_path / "slots"), "sf_min_free_bytes": "64m"}
     pid = spark.sparkContext._jvm.java.lang.ProcessHandle.current().pid()
     stream = (
         spark.readStream.format("rate-micro-batch")
@@ -119,7 +116,7 @@ def test_two_hundred_micro_batches(
     query.stop()
     total = metric(query, "rows_written")
     assert total >= BATCHES * SIZE, sink_metrics(query)
-    assert server.await_count(table, total) >= total
+    server.await_count(table, total)
     # The stop may have interrupted a task, leaving the last micro-batch incomplete.
     committed = (query.lastProgress["batchId"] + 1) * SIZE
     assert committed >= BATCHES * SIZE

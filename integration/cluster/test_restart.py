@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Callable, Iterator
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,14 +12,14 @@ import pytest
 from questdb_sf.spark import SinkError, counters, on_error
 from tests.harness.driver import Driver
 from tests.harness.fixtures import NewServer
-from tests.harness.server import ServerProcess, free_port
+from tests.harness.ports import free_port
+from tests.harness.server import ServerProcess
 from tests.harness.spark import (
     ROW,
     Feed,
+    assert_written,
     batches_done,
     both_modes,
-    differences,
-    eventually,
     feed,
     finish,
     keyed,
@@ -31,6 +30,7 @@ from tests.harness.spark import (
     sink_metrics,
     write_stream,
 )
+from tests.harness.waiting import eventually
 
 BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", "store"])
 StartDriver = Callable[[Feed], Driver]
@@ -73,8 +73,7 @@ def test_driver_killed_in_a_micro_batch(
         )
         finish(query)
         assert [p["batchId"] for p in query.recentProgress if p["numInputRows"]] == [2, 3], mode
-        assert server.await_count(mode, 1350) == 1350, mode
-        assert differences(server, mode, 1350) == [], mode
+        assert_written(server, mode, 1350)
     for then, now in zip(before, rows_received(server, queries), strict=True):
         assert now >= then + 1250, "the whole third micro-batch was resent"
     eventually("the slots are empty", lambda: frames_waiting(tmp_path / "slots") == [])
@@ -106,8 +105,7 @@ def test_python_killed_with_handlers_in_use(
         finish(
             write_stream(source.stream(spark), driver.checkpoint(mode), chosen, availableNow=True)
         )
-        assert server.await_count(mode, 360) == 360, mode
-        assert differences(server, mode, 360) == [], mode
+        assert_written(server, mode, 360)
 
 
 @pytest.mark.spark
@@ -129,8 +127,7 @@ def test_last_entry_of_the_commit_log_lost(
     finish(query)
     assert [p["batchId"] for p in query.recentProgress if p["numInputRows"]] == [2, 3]
     assert metric(query, "rows_written") == 100  # the third micro-batch again, and the fourth
-    server.await_count("t", 200)
-    assert differences(server, "t", 200) == []
+    assert_written(server, "t", 200)
 
 
 @pytest.fixture(scope="module")
@@ -158,13 +155,6 @@ def heir(killed_store: Path, tmp_path: Path, start_server: NewServer) -> ServerP
     return start_server(port=port)
 
 
-def stop_drained(query: Any) -> None:
-    """Stops a query once its rows are acknowledged. Its lane would send the rest to the next ``heir``."""
-    query.processAllAvailable()
-    eventually("all is acknowledged", lambda: counters(query).undelivered_rows == 0)
-    query.stop()
-
-
 @pytest.mark.spark
 def test_slots_of_a_killed_driver_are_adopted(
     spark: Any, heir: ServerProcess, tmp_path: Path
@@ -174,15 +164,14 @@ def test_slots_of_a_killed_driver_are_adopted(
     source.add(rows(150, 200))
     chosen = options(heir.addr, tmp_path / "slots", "store", sender_id=FAMILY)
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
-    assert heir.await_count("t", 200) == 200
+    heir.assert_count("t", 200)
     eventually("the old slots are empty", lambda: frames_waiting_of_others(tmp_path, query) == [])
     source.add(rows(200, 250))
     eventually("the second micro-batch", lambda: batches_done(query) == 2)
     eventually("a drainer has ended", lambda: counters(query).drainers_succeeded >= 1)
     assert metric(query, "stranded_slots") == 0, sink_metrics(query)
-    heir.await_count("t", 250)
-    assert differences(heir, "t", 250) == []
-    stop_drained(query)
+    assert_written(heir, "t", 250)
+    query.stop()
 
 
 def frames_waiting_of_others(tmp_path: Path, query: Any) -> list[str]:
@@ -236,7 +225,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
             eventually("the slots are set aside", lambda: all(path.exists() for path in marked))
         eventually("the counters", lambda: counters(query).server_errors > 0)
         dropped = counters(query).rows_dropped
-        stop_drained(query)
+        query.stop()
     for slot in left:
         for error in of(slot):
             assert (error.category, error.policy) == ("SCHEMA_MISMATCH", policy.upper())
@@ -248,7 +237,7 @@ def test_what_goes_wrong_with_adopted_slots_reaches_a_handler(
         assert policy == "drop" or len(of(slot)) == 1, "told once"
     assert {error.category for error in of(str(damaged))} == {"SLOT_REFUSED"}
     assert dropped == (150 if policy == "drop" else 0)
-    assert heir.await_count("u", 10) == 10
+    heir.assert_count("u", 10)
 
 
 def test_slots_of_another_target_are_left_alone(
@@ -265,9 +254,9 @@ def test_slots_of_another_target_are_left_alone(
     source.add(rows(200, 250))
     eventually("the second micro-batch", lambda: batches_done(query) == 2)
     eventually("a stranded slot", lambda: counters(query).stranded_slots >= 1)
-    assert heir.await_count("t", 100) == 100
+    heir.assert_count("t", 100)
     assert [r[0] for r in heir.sql("SELECT min(id) FROM t")] == [150]
-    stop_drained(query)
+    query.stop()
 
 
 def test_an_older_value_that_is_replayed_later_wins(
@@ -282,15 +271,14 @@ def test_an_older_value_that_is_replayed_later_wins(
     ).selectExpr("id", "name", "value", f"timestamp'{row(3)['ts'][:-1]}' AS ts")
     ack = options(heir.addr, tmp_path / "slots", "ack")
     later.write.format("questdb-sf").mode("append").options(**ack).save()
-    heir.await_count("t", 1)
-    assert heir.sql("SELECT value FROM t WHERE id = 3") == [[15.0]]
+    heir.assert_rows("t", "id, value", [[3, 15.0]])
     source = Feed(tmp_path / "source", ROW)
     source.add(rows(150, 200))
     chosen = options(heir.addr, tmp_path / "slots", "store", sender_id=FAMILY)
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
-    eventually("the replay", lambda: heir.count("t") == 200)
+    heir.assert_count("t", 200)
     assert heir.sql("SELECT value FROM t WHERE id = 3") == [[row(3)["value"]]]
-    stop_drained(query)
+    query.stop()
 
 
 def test_the_same_checkpoint_with_another_address(
@@ -305,8 +293,8 @@ def test_the_same_checkpoint_with_another_address(
             write_stream(source.stream(spark), tmp_path / "checkpoint", chosen, availableNow=True)
         )
         source.add(rows(100, 150))
-        eventually("the rows", partial(server.await_count, "t", 50))
-    assert old.await_count("t", 100) == 100
-    assert new.await_count("t", 50) == 50
+        server.await_count("t", 50)
+    old.assert_count("t", 100)
+    new.assert_count("t", 50)
     assert old.sql("SELECT min(id), max(id) FROM t") == [[0, 99]]
     assert new.sql("SELECT min(id), max(id) FROM t") == [[100, 149]]

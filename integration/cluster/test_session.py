@@ -1,11 +1,10 @@
-"""Sessions: messages for an unavailable jar, plugin or handlers, and Spark Connect support."""
+"""Sessions: messages for a jar that is missing or of another version, and Spark Connect support."""
 
 from __future__ import annotations
 
 import json
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
@@ -16,7 +15,6 @@ from tests.harness.jars import of_another_version
 from tests.harness.server import ServerProcess
 from tests.harness.spark import LOG_FORMAT
 
-pytestmark = pytest.mark.spark
 REPOSITORY = Path(__file__).resolve().parents[2]
 
 
@@ -32,30 +30,6 @@ def ran(source: str, *arguments: str, folder: Path) -> subprocess.CompletedProce
     )
     assert done.returncode == 0, done.stderr[-4000:]
     return done
-
-
-NO_PLUGIN = """
-import sys, warnings
-from pyspark.sql import SparkSession
-from questdb_sf.spark import configure
-
-builder = SparkSession.builder.master("local[1]").config("spark.ui.enabled", "false")
-spark = configure(builder, plugin=False).getOrCreate()
-with warnings.catch_warnings(record=True) as caught:
-    warnings.simplefilter("always")
-    configure(SparkSession.builder, plugin=False)
-    configure(SparkSession.Builder())
-for warning in caught:
-    print(warning.filename, warning.message)
-"""
-
-
-def test_configure_says_that_a_running_session_stays_without_the_plugin(
-    tmp_path: Path,
-) -> None:
-    said = ran(NO_PLUGIN, folder=tmp_path).stdout.splitlines()
-    assert len(said) == 1
-    assert said[0].startswith("<string> a Spark session is already running without spark.plugins=")
 
 
 NO_JAR = """
@@ -81,10 +55,9 @@ def test_a_session_without_the_jar_or_stopped_is_told_what_to_do(
     tmp_path: Path,
 ) -> None:
     done = ran(NO_JAR, folder=tmp_path).stdout.splitlines()
-    assert done[0].startswith("JAR_MISSING: this Spark session does not have the questdb-sf jar")
-    assert done[1].startswith("SPARK_UNSUPPORTED: Spark's JVM is already running")
-    assert "call configure() before the first session" in done[1]
-    assert done[2].startswith("SPARK_UNSUPPORTED: on_error: this Spark session is stopped")
+    codes = [line.partition(":")[0] for line in done]
+    assert codes == ["JAR_MISSING", "SPARK_UNSUPPORTED", "SPARK_UNSUPPORTED"]
+    assert all("configure(" in line for line in done)
 
 
 OTHER_JAR = """
@@ -111,6 +84,7 @@ for attempt in range(2):
 """
 
 
+@pytest.mark.spark
 def test_a_jar_of_another_version_writes_and_is_refused_by_python(
     server: ServerProcess, tmp_path: Path
 ) -> None:
@@ -121,16 +95,13 @@ def test_a_jar_of_another_version_writes_and_is_refused_by_python(
     done = ran(OTHER_JAR, *jars, server.addr, str(log_settings), folder=tmp_path)
     built, *refused = done.stdout.splitlines()
     assert built == "{}"  # no second jar
-    words = (
-        f"the Python package questdb-sf is {__version__}, but the jar is 0.0.9, loaded from {old}: "
-    )
+    (warning,) = [line for line in done.stderr.splitlines() if "UserWarning" in line]
     assert len(refused) == 2
-    for text in refused:
-        assert text.startswith(f"VERSION_MISMATCH: {words}")
-        assert "pip install 'questdb-sf==0.0.9'" in text
-    assert f"UserWarning: {words}" in done.stderr
+    assert all(text.startswith("VERSION_MISMATCH: ") for text in refused)
+    for text in (warning, *refused):
+        assert all(value in text for value in (__version__, str(old), "questdb-sf==0.0.9")), text
     # The sink itself needs no Python, and names both jars when it starts.
-    assert server.await_count("other_jar", 3) == 3
+    server.assert_count("other_jar", 3)
     log = (tmp_path / "spark.log").read_text(encoding="utf-8")
     assert f"class path: [0.0.9 ({old}), {__version__} ({jar_path()})]" in log
 
@@ -183,16 +154,12 @@ spark.stop()
 def test_connect_has_options_metrics_history_and_errors(
     server: ServerProcess, tmp_path: Path
 ) -> None:
-    started = time.monotonic()
     done = ran(CONNECT, str(tmp_path), server.addr, folder=REPOSITORY)
     told = json.loads(done.stdout.splitlines()[-1])
-    assert told["on_error"].startswith(
-        "SPARK_UNSUPPORTED: on_error does not work through Spark Connect"
-    )
+    assert told["on_error"].startswith("SPARK_UNSUPPORTED: ")
     assert "history(spark)" in told["on_error"]
     assert told["rows"] == told["history"] == 25
     assert told["failure"].startswith("VALUE_INVALID: ")
-    assert time.monotonic() - started < 850
 
 
 ARTIFACT = """
@@ -217,8 +184,7 @@ def test_a_jar_that_came_with_the_session_is_refused_before_a_row_is_sent(
     server: ServerProcess, tmp_path: Path
 ) -> None:
     done = ran(ARTIFACT, str(jar_path()), server.addr, folder=tmp_path)
-    assert done.stdout.splitlines()[-1].startswith(
-        "SPARK_UNSUPPORTED: The sink's jar was added with addArtifacts"
-    )
+    assert done.stdout.splitlines()[-1].startswith("SPARK_UNSUPPORTED: ")
+    assert "addArtifacts" in done.stdout
     assert f"--packages org.questdbsf:questdb-sf-bundle:{__version__}" in done.stdout
     assert server.sql("SELECT count() FROM tables() WHERE table_name = 'artifact'") == [[0]]

@@ -8,16 +8,8 @@ from typing import Any
 from integration.cluster.standalone import Standalone
 from questdb_sf.slots import list_slots
 from tests.harness.driver import Driver
-from tests.harness.spark import (
-    ROW,
-    Feed,
-    differences,
-    eventually,
-    fast_settings,
-    keyed,
-    missing,
-    rows,
-)
+from tests.harness.spark import ROW, Feed, differences, fast_settings, keyed, missing, rows
+from tests.harness.waiting import eventually
 
 SIZE = 4000
 BATCHES = 2

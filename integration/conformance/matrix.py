@@ -22,7 +22,7 @@ from typing import Any
 
 from integration.conformance.connection import Connection, Reply, Status
 from integration.conformance.wire import Wire, column, designated, message, table
-from tests.harness.server import QuestDb
+from tests.harness.database import QuestDb
 
 RECORD = Path(__file__).with_name("matrix.tsv")
 

@@ -1,7 +1,7 @@
 """``make conformance``: runs every test that talks to a server. ``SERVER`` or ``QUESTDB_IMAGE`` selects the server.
 
-This covers the tests here, the server tests in ``tests``, and the demo. Tests that the server cannot support, such as
-scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
+This covers the tests here, all other tests that need a server, and the demo. Tests that the server cannot support, such
+as scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
 ``ARGS="-k matrix"``.
 
 Prints progress and a table to stderr, and one JSON line to stdout. Exits 0 if nothing fails.
@@ -26,6 +26,7 @@ from tests.harness.reports import REPOSITORY, Case, cases, run, say, short
 RESULTS = REPOSITORY / "build/test-results/conformance"
 WORKERS = 3
 """More workers than a small machine has cores, because most tests spend their time waiting."""
+FOLDERS = ("integration", "tests", "--ignore=integration/container")
 TESTS_SECONDS = 2400
 DEMO_SECONDS = 400
 
@@ -72,7 +73,7 @@ def pytest(arguments: list[str]) -> list[Case]:
     spread = ["-n", str(WORKERS), "--dist", "loadfile"]
     report = f"--junitxml={RESULTS}/pytest.xml"
     status, _ = run(
-        [*command, *spread, report, "conformance", "tests", *arguments],
+        [*command, *spread, report, *FOLDERS, *arguments],
         TESTS_SECONDS,
         out=sys.stderr,
     )

@@ -12,13 +12,14 @@ from typing import Any
 import pytest
 
 from integration.conformance.connection import Connection, UpgradeRefused
-from integration.conformance.ways import save
 from questdb_sf.errors import ErrorCode, QuestDBSfError
 from questdb_sf.sender import Micros, Sender
 from questdb_sf.spark import failure
+from tests.harness.ports import free_port
 from tests.harness.sending import DRAIN_SECONDS, START
-from tests.harness.server import ServerProcess, free_port
+from tests.harness.server import ServerProcess
 from tests.harness.servers import new_server
+from tests.harness.ways import save
 
 pytestmark = pytest.mark.on_server
 
@@ -85,7 +86,7 @@ def test_right_credentials(spark: Any, guarded: ServerProcess) -> None:
         assert sender.drain(DRAIN_SECONDS)
     frame = spark.sql(f"SELECT 2L AS x, timestamp_micros({START}) AS ts")
     save(frame, guarded, "right", username=USER, password=PASSWORD)
-    assert guarded.await_count("right", 2) == 2
+    guarded.assert_count("right", 2)
 
 
 @pytest.mark.parametrize("path", ["/", "/write", "/write/v5", "/exec", "/api/v5/write"])

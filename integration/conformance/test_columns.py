@@ -8,17 +8,9 @@ import pytest
 
 from integration.conformance.connection import Connection, Status
 from integration.conformance.wire import Column, Wire, column, designated, message, table
-from tests.harness.server import QuestDb
+from tests.harness.database import QuestDb
 
 NAME = "columns"
-
-
-@pytest.fixture(autouse=True)
-def no_table(server: QuestDb) -> Iterator[None]:
-    """Drops the table before and after each test."""
-    server.sql(f"DROP TABLE IF EXISTS {NAME}")
-    yield
-    server.sql(f"DROP TABLE IF EXISTS {NAME}")
 
 
 @pytest.fixture
@@ -132,7 +124,7 @@ def test_a_count_under_its_own_name_is_taken_as_it_is(server, connection, wire):
     create(server)
     reply = connection.ask(frame(column("TS", wire, [1_500])))
     assert reply.ok, reply
-    server.await_count(NAME, 1)
+    server.assert_count(NAME, 1)
     assert server.sql(f"SELECT ts FROM {NAME}") == [["1970-01-01T00:00:00.001500Z"]]
 
 
@@ -152,7 +144,7 @@ def test_the_designated_timestamp_is_converted(
     create(server, column_type)
     reply = connection.ask(frame(column(name, wire, [sent])))
     assert reply.ok, reply
-    server.await_count(NAME, 1)
+    server.assert_count(NAME, 1)
     assert server.sql(f"SELECT ts FROM {NAME}") == [[shown]]
 
 
@@ -173,7 +165,7 @@ def test_the_lowest_number_is_no_null(server, connection):
 def test_where_it_is_null_the_server_takes_its_own_time(server, connection):
     create(server)
     assert connection.ask(frame(column("v", Wire.LONG, [1, 2]), designated(None, 1))).ok
-    server.await_count(NAME, 2)
+    server.assert_count(NAME, 2)
     assert server.sql(f"SELECT v FROM {NAME} WHERE ts > '2020'") == [[1]]
 
 

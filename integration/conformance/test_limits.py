@@ -11,13 +11,13 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from integration.conformance.ways import save
 from questdb_sf.errors import DataError, ErrorCode
 from questdb_sf.sender import Micros
 from tests.harness import servers
 from tests.harness.fixtures import NewServer
 from tests.harness.sending import DRAIN_SECONDS, START, UTC, column_type, open_sender, times
 from tests.harness.server import ServerProcess
+from tests.harness.ways import save
 
 MOST_ROWS = 999_999
 MOST_COLUMNS = 2_048
@@ -82,7 +82,7 @@ def test_more_columns_than_a_frame_may_have(server: ServerProcess) -> None:
         assert told.value.code == ErrorCode.LIMIT_EXCEEDED
         sender.row("after_too_wide", columns={"x": 1}, at=Micros(START))
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count("after_too_wide", 1) == 1
+    server.assert_count("after_too_wide", 1)
 
 
 @pytest.mark.parametrize("mode", ["memory", "store"])
@@ -224,5 +224,5 @@ def test_a_row_larger_than_the_cap(capped: ServerProcess) -> None:
         assert told.value.code == ErrorCode.FRAME_TOO_LARGE
         sender.row("t", columns={"w": "y" * 50_000}, at=Micros(START + 2))
         assert sender.drain(DRAIN_SECONDS)
-    assert capped.await_count("t", 2) == 2
+    capped.assert_count("t", 2)
     assert capped.sql("SELECT length(w) FROM t ORDER BY timestamp") == [[5], [50_000]]

@@ -11,7 +11,7 @@ import pytest
 from integration.conformance import matrix
 from integration.conformance.matrix import COLUMNS, Cell, Prober
 from integration.conformance.wire import Wire
-from tests.harness.server import QuestDb
+from tests.harness.database import QuestDb
 
 RECORD: dict[tuple[str, str], list[Cell]] = {}
 for cell in matrix.read():
@@ -19,8 +19,8 @@ for cell in matrix.read():
 
 
 @pytest.fixture(scope="module")
-def prober(server: QuestDb) -> Iterator[Prober]:
-    with matrix.prober(server) as made:
+def prober(module_server: QuestDb) -> Iterator[Prober]:
+    with matrix.prober(module_server) as made:
         yield made
 
 

@@ -10,12 +10,12 @@ import pyarrow as pa
 import pytest
 
 from integration.conformance.connection import Connection
-from integration.conformance.ways import save
 from integration.conformance.wire import Wire, column, designated, message, table
 from questdb_sf.errors import DataError, ErrorCode
 from questdb_sf.sender import Micros
 from tests.harness.sending import DRAIN_SECONDS, START, column_type, open_sender, times
 from tests.harness.server import ServerProcess
+from tests.harness.ways import save
 
 LONGEST = 127
 EITHER = {
@@ -76,9 +76,8 @@ def quoted(name: str) -> str:
 @pytest.mark.parametrize("name", TABLES)
 def test_table_names(session: Any, server: ServerProcess, name: str, way: Way) -> None:
     own = TABLES[name]
-    server.sql(f"DROP TABLE IF EXISTS {quoted(own)}")  # left by the previous write API
     way(session, server, own, "v")
-    assert server.await_count(own, 1) == 1
+    server.assert_count(own, 1)
     assert server.sql(f"SELECT v FROM {quoted(own)}") == [[7]]
     assert server.sql(f"SELECT count() FROM tables() WHERE table_name = '{own}'") == [[1]]
 
@@ -88,7 +87,7 @@ def test_table_names(session: Any, server: ServerProcess, name: str, way: Way) -
 def test_column_names(session: Any, server: ServerProcess, name: str, way: Way) -> None:
     own = f"columns {next(COUNTER)}"
     way(session, server, own, EITHER[name])
-    assert server.await_count(own, 1) == 1
+    server.assert_count(own, 1)
     assert server.sql(f"SELECT {quoted(EITHER[name])} FROM {quoted(own)}") == [[7]]
     assert column_type(server, own, EITHER[name]) == "LONG"
 
@@ -99,7 +98,7 @@ def test_names_that_differ_in_case_are_one(session: Any, server: ServerProcess, 
     own = f"Écase {WAYS.index(way)}"
     for spelled, value in ((own, "Ü v"), (own.upper(), "ü V"), (own.lower(), "ü v")):
         way(session, server, spelled, value)
-    assert server.await_count(own, 3) == 3
+    server.assert_count(own, 3)
     names = f"SELECT \"column\" FROM table_columns('{own}') WHERE NOT designated"
     assert server.sql(names) == [["Ü v"]]
     assert server.sql(f"SELECT {quoted('Ü v')} FROM '{own}'") == [[7]] * 3

@@ -11,14 +11,15 @@ from typing import Any
 import pytest
 
 from integration.conformance.events import DDL, Event, contents, happen, wrong
-from integration.conformance.ways import table_name
 from integration.conformance.writers import Stream, arrow, drained, lanes
 from questdb_sf import slot_commands
 from questdb_sf.sender import Sender, StateKind
 from tests.harness.sending import DRAIN_SECONDS
 from tests.harness.server import ServerProcess
 from tests.harness.servers import new_server
-from tests.harness.spark import eventually, live_metrics
+from tests.harness.spark import live_metrics
+from tests.harness.waiting import eventually
+from tests.harness.ways import table_name
 
 pytestmark = pytest.mark.on_server
 

@@ -269,7 +269,7 @@ def test_a_close_is_answered_after_what_came_before(
 def test_an_end_without_a_word_keeps_what_was_sent(server: ServerProcess, name: str) -> None:
     with Connection(server.port) as connection:
         connection.send(frame(name, 1))
-    assert server.await_count(name, 1) == 1
+    server.assert_count(name, 1)
 
 
 @pytest.mark.parametrize(

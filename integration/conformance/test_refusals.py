@@ -10,13 +10,13 @@ import pyarrow as pa
 import pytest
 
 from integration.conformance.events import exists
-from integration.conformance.ways import save, table_name
 from questdb_sf.errors import ErrorCode, QuestDBSfError
 from questdb_sf.sender import Micros
 from questdb_sf.spark import failure
 from tests.harness.fixtures import NewServer
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
 from tests.harness.server import ServerProcess
+from tests.harness.ways import save, table_name
 
 Way = Callable[[Callable[[], Any], ServerProcess, str, dict[str, Any]], QuestDBSfError]
 """Writes a row that the table refuses and returns the error."""
@@ -186,7 +186,7 @@ def test_the_designated_timestamp_twice(server: ServerProcess, name: str) -> Non
         for n in range(3):
             sender.row(table, columns={"x": n}, at=Micros(START + n))
             assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count(table, 3) == 3
+    server.assert_count(table, 3)
     assert server.sql(f"SELECT x, time::long FROM {table} ORDER BY x") == [
         [n, START + n] for n in range(3)
     ]

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from integration.conformance.events import DDL, EVENTS, contents, happen, wrong
-from integration.conformance.ways import table_name
 from integration.conformance.writers import arrow
 from questdb_sf.sender import Sender
 from tests.harness.sending import DRAIN_SECONDS, open_sender
 from tests.harness.server import ServerProcess
+from tests.harness.ways import table_name
 
 BEFORE, AFTER = range(0, 10), range(10, 16)
 FIRST_FRAME = range(10, 12)

@@ -16,9 +16,10 @@ from integration.conformance.events import (
     row,
     wrong,
 )
-from integration.conformance.ways import save, table_name
 from tests.harness.server import ServerProcess
-from tests.harness.spark import Feed, batches_done, eventually, metric, write_stream
+from tests.harness.spark import Feed, batches_done, metric, write_stream
+from tests.harness.waiting import eventually
+from tests.harness.ways import save, table_name
 
 pytestmark = pytest.mark.spark
 

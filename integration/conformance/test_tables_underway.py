@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from integration.conformance.events import DDL, EVENTS, contents, happen, lacks, wrong
-from integration.conformance.ways import table_name
 from integration.conformance.writers import FIRST_FRAMES_ROWS, Stream, lanes
 from tests.harness.server import ServerProcess
+from tests.harness.ways import table_name
 
 BEFORE_WRITES, AFTER_WRITES = 5, 10
 UNDER_A_STREAM = (

@@ -10,10 +10,10 @@ import pyarrow as pa
 import pytest
 
 from integration.conformance.events import designated
-from integration.conformance.ways import save, table_name
 from questdb_sf.sender import SERVER_TIMESTAMP, Micros, Nanos
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender
 from tests.harness.server import ServerProcess
+from tests.harness.ways import save, table_name
 
 LAST_MICROS = 253_402_300_799_999_999  # end of year 9999
 LAST_NANOS = 9_214_646_399_999_999_999  # end of year 2261

@@ -15,7 +15,8 @@ from questdb_sf.sender import Sender
 from questdb_sf.slots import list_slots
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender
 from tests.harness.server import ServerProcess
-from tests.harness.spark import eventually, write_stream
+from tests.harness.spark import write_stream
+from tests.harness.waiting import eventually
 
 ARROW = pa.schema(
     {

@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from tests.harness.spark import end_writes, session
+
 REPORT = Path(
     os.environ.get("QUESTDB_SF_REPORT")
     or Path(__file__).resolve().parents[2] / "build/integration.json"
@@ -19,8 +21,6 @@ REPORT = Path(
 @pytest.fixture(scope="session")
 def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     """One Spark session for all scenarios. It logs to ``spark.log`` in its work directory."""
-    from tests.harness.spark import session
-
     running = session(
         "integration",
         tmp_path_factory.mktemp("spark"),
@@ -39,11 +39,10 @@ def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
 
 @pytest.fixture(autouse=True)
 def no_query_left(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Stops any queries that a failed scenario left running."""
+    """Ends the queries and lanes of a scenario."""
     yield
     if "spark" in request.fixturenames:
-        for query in request.getfixturevalue("spark").streams.active:
-            query.stop()
+        end_writes(request.getfixturevalue("spark"))
 
 
 @pytest.fixture(scope="session")

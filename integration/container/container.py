@@ -20,8 +20,9 @@ from testcontainers.core.config import testcontainers_config
 from testcontainers.core.container import DockerContainer
 
 from tests.harness import servers
-from tests.harness.server import QuestDb, free_port
-from tests.harness.spark import eventually
+from tests.harness.database import QuestDb
+from tests.harness.ports import free_port
+from tests.harness.waiting import eventually
 
 IMAGES = {"testserver": "questdb-sf/testserver:0.2.0", "real": "questdb-sf/questdb:real"}
 IMAGE = os.environ.get("QUESTDB_IMAGE") or IMAGES[servers.kind()]

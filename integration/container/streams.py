@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from tests.harness.spark import Feed, eventually, files_logged, live_metrics, metric, write_stream
+from tests.harness.spark import Feed, files_logged, live_metrics, metric, write_stream
+from tests.harness.waiting import eventually
 
 KEYED, PLAIN = "with_keys", "without_keys"
 FRAME_ROWS = 5

@@ -26,7 +26,8 @@ from integration.rows import (
     unacked_ids,
 )
 from tests.harness.driver import Driver
-from tests.harness.spark import eventually, files_logged, metric
+from tests.harness.spark import files_logged, metric
+from tests.harness.waiting import eventually
 
 FILES, SIZE = 20, 100
 FIRST = 5

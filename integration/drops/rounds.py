@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from integration.drops.lanes import Lane, Part, Rhythm
-from tests.harness.server import QuestDb
+from tests.harness.database import QuestDb
 
 LONGEST_BEFORE = 0.3
 LONGEST_AFTER = 0.3

@@ -29,7 +29,8 @@ from integration.drops.lanes import Lane
 from integration.drops.rounds import Plan
 from integration.drops.verdict import existing, judge
 from integration.kills.run import running_server, say
-from tests.harness.server import REPOSITORY, QuestDb
+from tests.harness.database import QuestDb
+from tests.harness.server import REPOSITORY
 from tests.harness.servers import kind
 
 KEPT = REPOSITORY / "build/drops"

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from integration.drops.lanes import LANE_IDS, START, Part
 from integration.drops.rounds import Event, Plan
 from integration.rows import designated
-from tests.harness.server import QuestDb
+from tests.harness.database import QuestDb
 
 EXAMPLES = 3
 

@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from tests.harness import certificates
-from tests.harness.server import ServerProcess, free_port
+from tests.harness.ports import free_port
+from tests.harness.server import ServerProcess
 from tests.harness.spark import feed, write_stream
 from tests.harness.testserver import TestServer
 

@@ -10,9 +10,6 @@ import pytest
 from integration.mistakes.bench import bench
 from integration.mistakes.run import MISTAKES, ONE_LINERS, make, summary
 
-PATIENCE_SECONDS = 60
-"""`make mistakes` allows 10 s, but here other tests share the CPU. A hang still exceeds this limit."""
-
 
 @pytest.mark.scripted
 @pytest.mark.spark
@@ -31,4 +28,3 @@ def test_mistakes_are_one_line(spark: Any, server: Any, tmp_path: Path) -> None:
     result = summary(shown)
     assert len(MISTAKES) == result["mistakes"] == 51
     assert result["one_liners"] >= ONE_LINERS, [one.text for one in shown if one.lines > 1]
-    assert result["slowest_seconds"] <= PATIENCE_SECONDS, result

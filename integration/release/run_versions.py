@@ -1,4 +1,4 @@
-"""Tests one jar on every Spark version: writes 100,000 rows of many types by batch and stream, then verifies them.
+"""Tests one jar on every Spark version: writes 100,000 rows of every type by batch and stream, then verifies them.
 
 Run it with `make test-versions`. Each version uses the wheel in ``build/venvs/VERSION``, and all must use an identical
 jar. Every value is read back over SQL and compared with the source.
@@ -9,143 +9,35 @@ Prints a table to stderr. Prints ``N passed, N failed`` and then one JSON line t
 from __future__ import annotations
 
 import argparse
-import base64
-import datetime
-import decimal
 import hashlib
 import json
-import math
 import shutil
-import struct
 import subprocess
 import sys
 import tempfile
 import time
-import uuid
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
-from decimal import Decimal
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-import pyarrow as pa
-import pyarrow.parquet as pq
 import requests
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from tests.harness.server import ServerProcess
 from tests.harness.servers import new_server
+from tests.harness.ways import columns_for, converted, creating, differences, source_of
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 VERSIONS = ("3.5", "4.0", "4.1", "4.2", "4.3")
 ROWS = 100_000
 FILES = 5
 LIMIT_SECONDS = 420
-UTC = datetime.timezone.utc
-START = datetime.datetime(2024, 1, 1, tzinfo=UTC)
-# Well over 38 digits, to keep the arithmetic exact.
-decimal.getcontext().prec = 60
-
-
-@dataclass(frozen=True)
-class Column:
-    """A source column and its values.
-
-    For a non-null value, ``shown(written value)`` must equal ``read(SQL result)``.
-    """
-
-    name: str
-    arrow: pa.DataType
-    value: Callable[[int], Any]
-    shown: Callable[[Any], Any] = lambda value: value
-    read: Callable[[Any], Any] = lambda value: value
-    select: str = ""
-    target: str = ""
-    has_null: bool = True
-
-    def at(self, row: int) -> Any:
-        """Returns a row's value. Every seventh value is null, at an offset that varies by column."""
-        gap = self.has_null and (row + len(self.name)) % 7 == 0
-        return None if gap else self.value(row)
-
-
-def as_time(fraction: int) -> Callable[[Any], str]:
-    """Returns a formatter that matches SQL output with ``fraction`` fractional digits."""
-    return lambda value: value.strftime("%Y-%m-%dT%H:%M:%S.%f")[: 20 + fraction] + "Z"
-
-
-def narrow(value: float | None) -> float | None:
-    """Rounds to float32, because SQL prints only enough digits to identify a FLOAT."""
-    return None if value is None else float(struct.unpack("f", struct.pack("f", value))[0])
-
-
-def text(row: int) -> str:
-    """Returns a string of 0 to 39 characters, including non-ASCII ones."""
-    return ("aü€😀 zß" * 6)[: row % 40]
-
-
-COLUMNS = [
-    Column("id", pa.int64(), lambda i: i, has_null=False),
-    Column("boolean", pa.bool_(), lambda i: i % 3 == 0, has_null=False),
-    Column("tiny", pa.int8(), lambda i: i % 256 - 128),
-    Column("small", pa.int16(), lambda i: i % 65536 - 32768),
-    Column("whole", pa.int32(), lambda i: i * 20_011 % 2**31),
-    Column("big", pa.int64(), lambda i: (-1) ** i * (2**62 + i)),
-    Column("single", pa.float32(), lambda i: (i - 50_000) / 1024, read=narrow),
-    Column("real", pa.float64(), lambda i: math.ldexp(i + 1, i % 200 - 100)),
-    Column("price", pa.decimal128(10, 2), lambda i: Decimal(i - 50_000).scaleb(-2), str),
-    Column("amount", pa.decimal128(38, 10), lambda i: Decimal(10**27 + i).scaleb(-10), str),
-    Column("word", pa.string(), text),
-    Column("kind", pa.string(), lambda i: f"kind {i % 97}", target="SYMBOL"),
-    Column("letter", pa.string(), lambda i: chr(0x41 + i % 26), target="CHAR", has_null=False),
-    Column(
-        "bytes",
-        pa.binary(),
-        lambda i: i.to_bytes(4, "big") * (i % 5),
-        lambda value: base64.b64encode(value).decode(),
-        select="base64(bytes, 100)",
-    ),
-    Column(
-        "moment",
-        pa.timestamp("us", tz="UTC"),
-        lambda i: START - datetime.timedelta(days=20_000) + datetime.timedelta(microseconds=i * 7),
-        as_time(6),
-    ),
-    Column(
-        "wall",
-        pa.timestamp("us"),
-        lambda i: datetime.datetime(2024, 7, 1) + datetime.timedelta(seconds=i, microseconds=i),
-        as_time(6),
-    ),
-    Column(
-        "day",
-        pa.date32(),
-        lambda i: datetime.date(1950, 1, 1) + datetime.timedelta(days=i % 40_000),
-        lambda value: f"{value.isoformat()}T00:00:00.000000Z",
-    ),
-    Column("series", pa.list_(pa.float64()), lambda i: [i / 4, -1.5, float(i)][: i % 4]),
-    Column(
-        "device", pa.string(), lambda i: str(uuid.UUID(int=(i + 1) * 0x1_0000_0001)), target="UUID"
-    ),
-    Column("host", pa.string(), lambda i: f"10.{i >> 16}.{i >> 8 & 255}.{i & 255}", target="IPV4"),
-    Column(
-        "hash",
-        pa.string(),
-        lambda i: hex((i + 1) * (2**200 + 1)),
-        lambda value: int(value, 16),
-        lambda value: int(value, 16) if value else None,
-        target="LONG256",
-    ),
-    Column("place", pa.string(), lambda i: f"u33d{i % 10}b", target="GEOHASH(6c)"),
-    Column(
-        "ts",
-        pa.timestamp("us", tz="UTC"),
-        lambda i: START + datetime.timedelta(milliseconds=i),
-        as_time(6),
-        has_null=False,
-    ),
-]
+COLUMNS = {
+    name: replace(kind, values=[value for value in kind.values if len(repr(value)) < 200])
+    for name, kind in columns_for("spark", made=True).items()
+}
+"""Every kind, without the values that would make 100,000 rows too large."""
 
 
 @dataclass
@@ -185,8 +77,7 @@ def main() -> int:
 
 
 def run(versions: list[str] | tuple[str, ...], total: int, work: Path) -> list[Outcome]:
-    """Runs all versions with one server and one source. Each version gets its own tables."""
-    make_files(work / "source", total)
+    """Runs all versions with one server. Each version gets its own tables."""
     outcomes = []
     with new_server(work / "root") as server:
         for version in versions:
@@ -202,17 +93,6 @@ def run(versions: list[str] | tuple[str, ...], total: int, work: Path) -> list[O
     return outcomes
 
 
-def make_files(directory: Path, total: int) -> None:
-    """Writes the source as Parquet, which all Spark versions read the same way."""
-    directory.mkdir(parents=True)
-    step = -(-total // FILES)
-    for number, first in enumerate(range(0, total, step)):
-        numbers = range(first, min(total, first + step))
-        arrays = [pa.array([c.at(i) for i in numbers], type=c.arrow) for c in COLUMNS]
-        table = pa.Table.from_arrays(arrays, names=[c.name for c in COLUMNS])
-        pq.write_table(table, directory / f"part-{number}.parquet")
-
-
 def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None:
     """Writes with one version, in its own Python, and compares both tables."""
     python = REPOSITORY / "build/venvs" / outcome.version / "bin/python"
@@ -222,7 +102,7 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
     home.mkdir()
     name = outcome.version.replace(".", "_")
     tables = {"batch": f"batch_{name}", "stream": f"stream_{name}"}
-    task = {"source": str(work / "source"), "work": str(home), "addr": server.addr, **tables}
+    task = {"rows": str(total), "work": str(home), "addr": server.addr, **tables}
     task["refused"] = f"refused_{name}"
     written = subprocess.run(
         [python, __file__, "--write", json.dumps(task)],
@@ -242,12 +122,9 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
     if said["refusals"] != 1 or said["counted"] != total:
         outcome.problems.append(f"handlers and counters: {said}")
     for way, table in tables.items():
-        server.await_count(table, total)
+        found = differences(server, table, COLUMNS, total)
         outcome.rows[way] = server.count(table)
-        found = list(differences(server, table, total))
         outcome.differing[way] = len(found)
-        if outcome.rows[way] != total:
-            outcome.problems.append(f"{way}: {outcome.rows[way]} rows instead of {total}")
         outcome.problems += [f"{way}: {difference}" for difference in found[:5]]
 
 
@@ -256,23 +133,26 @@ def write(task: dict[str, str]) -> None:
     import pyspark
 
     from questdb_sf.spark import counters, jar_path, on_error
-    from tests.harness.spark import eventually, finish, session, write_stream
+    from tests.harness.spark import finish, session, write_stream
+    from tests.harness.waiting import eventually
 
     spark = session("versions", Path(task["work"]), cores=2)
     errors: list[Any] = []
     on_error(spark, errors.append)
-    frame = spark.read.parquet(task["source"])
-    options = {
-        "addr": task["addr"],
-        "timestamp": "ts",
-        "create_table": "true",
-        "column_types": ", ".join(f"{c.name} {c.target}" for c in COLUMNS if c.target),
-    }
-    writer = frame.write.format("questdb-sf").mode("append").options(**options)
+    rows, files = int(task["rows"]), f"{task['work']}/source"
+    source = source_of(spark, COLUMNS, rows)
+    source.write.option("maxRecordsPerFile", -(-rows // FILES)).parquet(files)
+    options = {"addr": task["addr"], "timestamp": "ts", **creating(COLUMNS)}
+    writer = (
+        converted(spark.read.parquet(files), COLUMNS)
+        .write.format("questdb-sf")
+        .mode("append")
+        .options(**options)
+    )
     writer.option("table", task["batch"]).save()
-    stream = spark.readStream.schema(frame.schema).option("maxFilesPerTrigger", 1)
+    stream = spark.readStream.schema(source.schema).option("maxFilesPerTrigger", 1)
     query = write_stream(
-        stream.parquet(task["source"]),
+        converted(stream.parquet(files), COLUMNS),
         Path(task["work"]) / "checkpoint",
         {**options, "table": task["stream"]},
         availableNow=True,
@@ -293,26 +173,6 @@ def write(task: dict[str, str]) -> None:
     jar = hashlib.sha256(jar_path().read_bytes()).hexdigest()
     said = {"spark": pyspark.__version__, "jar": jar, "refusals": len(right), "counted": counted}
     print(json.dumps(said))
-
-
-def differences(server: ServerProcess, table: str, total: int) -> Iterator[str]:
-    """Yields every differing value and every missing or duplicate row."""
-    select = ", ".join(column.select or f'"{column.name}"' for column in COLUMNS)
-    step = 20_000
-    for first in range(0, total, step):
-        rows = server.sql(
-            f"SELECT {select} FROM '{table}' WHERE id >= {first} AND id < {first + step} ORDER BY id"
-        )
-        wanted_rows = min(total, first + step) - first
-        if [row[0] for row in rows] != list(range(first, first + wanted_rows)):
-            yield f"{table}: rows {first} to {first + wanted_rows - 1} are not there once each"
-            continue
-        for row, values in enumerate(rows, first):
-            for column, value in zip(COLUMNS, values, strict=True):
-                written = column.at(row)
-                wanted = None if written is None else column.shown(written)
-                if column.read(value) != wanted:
-                    yield f"row {row}, column {column.name}: wrote {wanted!r}, read {value!r}"
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:

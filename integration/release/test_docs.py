@@ -14,13 +14,12 @@ from pathlib import Path
 import pytest
 import requests
 
-from integration.release.pages import ANY_BLOCK, Reader, block, blocks
-from tests.harness.server import ServerProcess, free_port
+from tests.harness.pages import ANY_BLOCK, PAGES, README, Reader, block, blocks
+from tests.harness.ports import free_port
+from tests.harness.server import ServerProcess
 from tests.harness.slotfiles import make_slot
 
 REPO = Path(__file__).resolve().parents[2]
-README = REPO / "README.md"
-PAGES = [README, *sorted((REPO / "docs").rglob("*.md"))]
 README_BLOCKS = ("make build", "pip install", "spark-shell", "<<END", "make server", "from_scala")
 """Keywords of the README blocks that have dedicated tests. `make build` runs before all tests."""
 PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
@@ -68,7 +67,6 @@ def test_every_block_is_run() -> None:
         assert len(left) == on_its_own.get(name, 0), f"{name}: {left}"
 
 
-@pytest.mark.slow
 def test_a_single_junit_class_runs_as_the_page_says() -> None:
     done = subprocess.run(
         ["bash", "-eu", "-c", block(REPO / "docs/development.md", "gradle")],
@@ -119,68 +117,6 @@ def test_the_test_server_starts_as_the_readme_says(tmp_path: Path) -> None:
             os.killpg(process.pid, signal.SIGTERM)
 
 
-def test_links_of_pages_lead_somewhere() -> None:
-    for page in [
-        *PAGES,
-        *(REPO / name for name in ("CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md")),
-    ]:
-        for link in re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", page.read_text(encoding="utf-8")):
-            assert (page.parent / link).exists(), f"{page.name}: {link}"
-
-
-FOREIGN_CLASSES = {"DataWriter", "FileChannel", "HttpClient", "InternalError", "RandomAccessFile"}
-CLASSES = {path.stem for path in (REPO / "jvm").glob("*/src/*/java/**/*.java")}
-
-
-def glossary() -> list[list[str]]:
-    """Returns the term, meaning and classes of each glossary row."""
-    lines = (REPO / "docs/glossary.md").read_text(encoding="utf-8").splitlines()
-    rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines if "|" in line]
-    return rows[2:]
-
-
-def test_workflows_call_targets_that_exist() -> None:
-    """The workflows never run here, so at least check their make targets."""
-    targets = set(re.findall(r"^([a-z-]+):", (REPO / "Makefile").read_text(), re.MULTILINE))
-    for workflow in sorted((REPO / ".github/workflows").glob("*.yml")):
-        text = workflow.read_text(encoding="utf-8")
-        called = re.findall(r"- run: (.+)", text)
-        assert called, workflow.name
-        listed = [
-            name for names in re.findall(r"target: \[(.*)\]", text) for name in names.split(", ")
-        ]
-        for command in called:
-            make, target = command.split(maxsplit=2)[:2]
-            assert make == "make", command
-            assert target in targets or (target == "${{" and listed), command
-        assert set(listed) <= targets
-
-
-def test_the_glossary_is_in_alphabetical_order() -> None:
-    words = [word.rstrip("*").lower() for word, _, _ in glossary()]
-    assert words == sorted(words)
-
-
-def test_the_classes_that_the_glossary_names_exist() -> None:
-    for word, _, where in glossary():
-        named = set(re.findall(r"`(\w+)`", where))
-        assert named, f"{word}: no class"
-        assert named <= CLASSES, f"{word}: {named - CLASSES}"
-
-
-@pytest.mark.parametrize("page", sorted((REPO / "docs/adr").glob("0*.md")), ids=lambda p: p.name)
-def test_the_classes_that_a_decision_names_exist(page: Path) -> None:
-    named = set(re.findall(r"`([A-Z]\w+[a-z]\w*)(?:\.\w+)?`", page.read_text(encoding="utf-8")))
-    assert named - CLASSES - FOREIGN_CLASSES == set()
-    assert named & CLASSES or page.stem.endswith("modern"), "names no class of ours"
-
-
-@pytest.mark.parametrize("page", [README, REPO / "docs/python.md"], ids=lambda page: page.name)
-def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
-    for _, text in ANY_BLOCK.findall(page.read_text()):
-        assert [line for line in text.splitlines() if len(line) > 76] == []
-
-
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
     """A directory with the output of `make build`, in which to run the README's commands."""
@@ -188,7 +124,6 @@ def checkout(tmp_path: Path) -> Path:
     return tmp_path
 
 
-@pytest.mark.slow
 def test_the_readme_works_for_a_new_user(server: ServerProcess, checkout: Path) -> None:
     """A user needs only a fresh virtual environment, the wheel, and the script pasted into Python."""
     Reader(server, checkout).run(["bash", "-eu", "-c", block(README, "pip install")])
@@ -216,15 +151,14 @@ def test_packages_and_scala_work_as_the_readme_says(
     server: ServerProcess, checkout: Path, new_home: str
 ) -> None:
     """`spark-shell` loads the jar from build/m2 and runs the Scala block."""
-    done = Reader(server, checkout).run(
+    Reader(server, checkout).run(
         ["bash", "-eu", "-c", block(README, "spark-shell")],
         typed=block(README, "from_scala"),
         JDK_JAVA_OPTIONS=new_home,
     )
-    assert server.await_count("from_scala", 5) == 5, f"{done.stdout}\n{done.stderr}"
+    server.assert_rows("from_scala", "id", [[n] for n in range(5)])
 
 
-@pytest.mark.spark
 def test_a_properties_file_works_as_the_readme_says(
     server: ServerProcess, checkout: Path, new_home: str
 ) -> None:
@@ -233,16 +167,11 @@ def test_a_properties_file_works_as_the_readme_says(
     (checkout / "job.py").write_text(JOB, encoding="utf-8")
     both = f"{block(README, '<<END')}\n{SUBMIT}"
     Reader(server, checkout).run(["bash", "-eu", "-c", both], JDK_JAVA_OPTIONS=new_home)
-    assert server.await_count("from_submit", 5) == 5
-
-
-def test_what_the_readme_says_can_be_run(reader: Reader, server: ServerProcess) -> None:
-    reader.follow(README)
-    assert server.count("quick_start") >= 500
+    server.assert_count("from_submit", 5)
 
 
 def test_what_the_python_page_says_can_be_run(reader: Reader, server: ServerProcess) -> None:
-    reader.follow(REPO / "docs/python.md")
+    assert reader.follow(REPO / "docs/python.md") == []
     assert server.count("readings") >= 1
 
 
@@ -252,7 +181,7 @@ def test_what_operating_says_can_be_typed(
     slot = make_slot(tmp_path / "sf", (0, 3), (3, 2), acked=0)
     slot.rename(slot.with_name("spark-trips-0"))
     server.sql(
-        "CREATE TABLE IF NOT EXISTS trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
+        "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
     )
     letters = tmp_path / "letters"
     letters.mkdir()
@@ -262,10 +191,16 @@ def test_what_operating_says_can_be_typed(
         for ts, fare in (("2026-01-01T00:00:00Z", 1.5), (None, 2.5))
     ]
     (letters / "rows-1.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-    reader.follow(REPO / "docs/operating.md")
+    failed = reader.follow(REPO / "docs/operating.md")
+    # The slot has pending frames and no sender, and one dead letter has no timestamp.
+    assert [(status, command.split(' "')[0]) for status, command in failed] == [
+        (1, "questdb-sf doctor"),
+        (1, "questdb-sf dlq replay"),
+    ]
     assert not list((tmp_path / "sf/spark-trips-0").glob("*.sfa")), "drained"
-    server.await_applied("trips")
-    assert server.sql("SELECT ts, fare FROM trips WHERE city = 'Oslo'") == [
+    server.assert_rows("t", "n", [[n] for n in range(1, 5)])
+    server.settle("trips")
+    assert server.sql("SELECT ts, fare FROM trips") == [
         ["2026-01-01T00:00:00.000000Z", 1.5],  # by `dlq replay`
         ["2026-01-02T03:04:05.000000Z", 2.5],  # by Spark
     ]

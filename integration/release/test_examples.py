@@ -9,14 +9,14 @@ from typing import Any
 
 import pytest
 
-from integration.release.pages import ANY_BLOCK, Reader, block
+from tests.harness.pages import ANY_BLOCK, Reader, block
 from tests.harness.server import ServerProcess
 
 REPO = Path(__file__).resolve().parents[2]
 EXAMPLES = REPO / "examples"
 PAGE = EXAMPLES / "README.md"
 NOT_HERE = {"README.md", "notebook.ipynb", "pipeline.py", "stream.scala", "Batch.java"}
-"""Files that cannot run as plain Python scripts. Each has a dedicated test below."""
+"""Files that cannot run as plain Python scripts. Each has a dedicated test below or in ``test_notebook``."""
 
 
 def example(
@@ -134,30 +134,6 @@ def test_dead_letters_are_replayed(
     assert rows[10][2] == "2026-01-01T00:00:10.000000Z", "repaired, with its own time"
 
 
-def test_the_notebook(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Runs in its own kernel and JVM. The committed file must have no outputs."""
-    nbclient = pytest.importorskip("nbclient")
-    nbformat = pytest.importorskip("nbformat")
-    notebook = nbformat.read(EXAMPLES / "notebook.ipynb", as_version=4)
-    code = [cell for cell in notebook.cells if cell.cell_type == "code"]
-    assert [cell.outputs for cell in code] == [[]] * len(code)
-    assert {cell.execution_count for cell in code} == {None}
-    monkeypatch.setenv("QUESTDB_ADDR", server.addr)
-    nbclient.NotebookClient(
-        notebook, timeout=240, kernel_name="python3", resources={"metadata": {"path": EXAMPLES}}
-    ).execute()
-    options, written, read = (
-        output["data"]["text/plain"]
-        for cell in code
-        for output in cell.outputs
-        if output["output_type"] == "execute_result"
-    )
-    assert options.startswith("SinkOptions(")
-    assert written == "1000"
-    assert read.startswith("(1000,")
-    assert server.count("notebook_readings") == 1000
-
-
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
     """A directory in which to run the page's commands, with a temporary `build` folder."""
@@ -199,5 +175,5 @@ def test_a_declarative_pipeline(reader: Reader, server: ServerProcess, new_home:
     pytest.importorskip("yaml")
     command = block(PAGE, "spark-pipelines")
     reader.run(["bash", "-eu", "-c", command], JDK_JAVA_OPTIONS=new_home)
-    assert server.await_count("pipeline_machines", 1000) == 1000
+    server.assert_count("pipeline_machines", 1000)
     assert server.sql("SELECT min(value), max(value) FROM pipeline_machines") == [[0, 999]]

@@ -44,14 +44,13 @@ def others() -> dict[str, Path]:
     return found
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("python", others().values(), ids=others().keys())
 def test_the_wheel_on_another_python(python: Path, tmp_path: Path) -> None:
     wheel = next((REPO / "build/dist").glob("*.whl"))
     fresh = tmp_path / "venv"
     inside = fresh / "bin/python"
     package = fresh / f"lib/python{python.name.removeprefix('python')}/site-packages/questdb_sf"
-    tests: list[str | Path] = [REPO / "tests" / name for name in TESTS]
+    tests: list[str | Path] = [REPO / "tests/unit" / name for name in TESTS]
     commands: tuple[list[str | Path], ...] = (
         [python, "-m", "venv", "--without-pip", fresh],
         [REPO / "tools/install.sh", inside, "-c", PINS, wheel, *TEST_TOOLS],

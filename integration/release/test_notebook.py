@@ -1,13 +1,13 @@
-"""How counters and the live table render in a real notebook kernel."""
+"""Runs the example notebook in a real kernel, and then checks how counters and the live table render there."""
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.harness.server import ServerProcess
+from tests.harness.server import REPOSITORY, ServerProcess
+from tests.harness.waiting import PATIENCE_SECONDS
 
 nbclient = pytest.importorskip("nbclient")
 nbformat = pytest.importorskip("nbformat")
@@ -39,27 +39,59 @@ spark.stop()
 """
 
 
-def test_the_live_table_in_a_notebook(server: ServerProcess, tmp_path: Path) -> None:
-    start = START.replace("ADDR", server.addr).replace("WORK", str(tmp_path))
-    cells = [
-        nbformat.v4.new_code_cell(text) for text in (start, "counters(query)", WATCH, "last", END)
-    ]
-    notebook = nbformat.v4.new_notebook(cells=cells)
-    nbclient.NotebookClient(
-        notebook, timeout=240, kernel_name="python3", resources={"metadata": {"path": tmp_path}}
-    ).execute()
+EXAMPLE = REPOSITORY / "examples/notebook.ipynb"
 
-    (shown,) = outputs(notebook.cells[1], "execute_result")
+
+@pytest.fixture(scope="module")
+def cells(module_server: ServerProcess, tmp_path_factory: pytest.TempPathFactory) -> list[Any]:
+    """The code cells of the example and five more, after they have run."""
+    work = tmp_path_factory.mktemp("notebook")
+    start = START.replace("ADDR", module_server.addr).replace("WORK", str(work))
+    notebook = nbformat.read(EXAMPLE, as_version=4)
+    notebook.cells += map(nbformat.v4.new_code_cell, (start, "counters(query)", WATCH, "last", END))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("QUESTDB_ADDR", module_server.addr)
+        nbclient.NotebookClient(
+            notebook,
+            timeout=int(PATIENCE_SECONDS),
+            kernel_name="python3",
+            resources={"metadata": {"path": work}},
+        ).execute()
+    return code_of(notebook)
+
+
+def code_of(notebook: Any) -> list[Any]:
+    return [cell for cell in notebook.cells if cell.cell_type == "code"]
+
+
+def test_the_example_is_committed_without_outputs() -> None:
+    for cell in code_of(nbformat.read(EXAMPLE, as_version=4)):
+        assert (cell.outputs, cell.execution_count) == ([], None)
+
+
+def test_the_example(cells: list[Any], module_server: ServerProcess) -> None:
+    options, written, read = (
+        shown["text/plain"] for cell in cells[:-5] for shown in outputs(cell, "execute_result")
+    )
+    assert options.startswith("SinkOptions(")
+    assert written == "1000"
+    assert read.startswith("(1000,")
+    module_server.assert_count("notebook_readings", 1000)
+
+
+def test_the_live_table(cells: list[Any]) -> None:
+    _, counted, watched, later, _ = cells[-5:]
+    (shown,) = outputs(counted, "execute_result")
     assert shown["text/html"].startswith("<div><p>questdb-sf ")
     assert "rows in" in shown["text/plain"], "the same for a terminal"
     # One table is redrawn in place. Its final state matches the result of watch().
-    (live,) = outputs(notebook.cells[2], "display_data")
-    assert outputs(notebook.cells[2], "execute_result") == [], "not shown twice"
-    last = int(notebook.cells[2].outputs[-1]["text"])
+    (live,) = outputs(watched, "display_data")
+    assert outputs(watched, "execute_result") == [], "not shown twice"
+    last = int(watched.outputs[-1]["text"])
     assert f"<td>rows in</td><td>{last:,}   " in live["text/html"]
     assert "ok</b>  commit_on=ack" in live["text/html"]
     assert last > 0
-    (again,) = outputs(notebook.cells[3], "display_data")
+    (again,) = outputs(later, "display_data")
     assert f"<td>rows in</td><td>{last:,}</td>" in again["text/html"]
 
 

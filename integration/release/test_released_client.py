@@ -50,7 +50,7 @@ def write(server: ServerProcess, table: str, values: list[Any], kind: str = "col
             cells[kind] = {**cells.get(kind, {}), "x": value}
             sender.row(table, **cells, at=questdb.TimestampNanos(START + n))
         flush(sender)
-    assert server.await_count(table, len(values)) == len(values)
+    server.assert_count(table, len(values))
 
 
 def column_type(server: ServerProcess, table: str, column: str = "x") -> str:
@@ -143,7 +143,7 @@ def test_a_row_without_a_time_gets_the_servers(server: ServerProcess) -> None:
     with client(server) as sender:
         sender.row("released_now", columns={"n": 0}, at=questdb.ServerTimestamp)
         flush(sender)
-    server.await_count("released_now", 1)
+    server.assert_count("released_now", 1)
     text = server.sql("SELECT timestamp FROM released_now")[0][0]
     at = datetime.datetime.fromisoformat(text.replace("Z", "+00:00"))
     assert abs(at - before) < datetime.timedelta(minutes=1)
@@ -168,7 +168,7 @@ def test_types_that_only_data_frames_have(server: ServerProcess) -> None:
     frame = table.to_pandas(types_mapper=pandas.ArrowDtype)
     with client(server) as sender:
         sender.dataframe(frame, table_name="released_frame", at="at")
-    assert server.await_count("released_frame", 2) == 2
+    server.assert_count("released_frame", 2)
     for name, (_, values, expected_type) in columns.items():
         shown = [
             row[0] for row in server.sql(f"SELECT {name} FROM released_frame ORDER BY timestamp")
@@ -193,7 +193,7 @@ def test_many_rows_arrive_once_each(server: ServerProcess) -> None:
                 at=questdb.TimestampNanos(START + n),
             )
         flush(sender)
-    assert server.await_count("released_many", rows) == rows
+    server.assert_count("released_many", rows)
     assert server.sql(
         "SELECT count_distinct(n), sum(n), sum(d), count_distinct(s) FROM released_many"
     ) == [[rows, rows * (rows - 1) // 2, rows * (rows - 1) / 16, 5000]]

@@ -38,6 +38,7 @@ def options(name: str) -> list[str]:
 def use_in_children() -> None:
     """Gives Java programs that this process starts the options for short runs, unless the environment has others."""
     os.environ.setdefault("JDK_JAVA_OPTIONS", " ".join([SHORT_LIVED_JVM, *options("spark")]))
+    os.environ.setdefault("SPARK_LOCAL_IP", "127.0.0.1")
     os.environ.setdefault("QUESTDB_SF_JVM_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
 
 
@@ -46,9 +47,18 @@ def _archive(name: str) -> Path:
     return ARCHIVES / (f"spark-{Path(sys.prefix).name}.jsa" if name == "spark" else f"{name}.jsa")
 
 
+def _made_for(name: str) -> Path:
+    """A file that changes when the archive's classes do."""
+    from tests.harness.testserver import jar
+
+    return Path(sys.prefix, ".made-from") if name == "spark" else jar()
+
+
 def make(name: str) -> None:
-    """Runs the program with a typical workload. At exit, its JVM archives the classes that it loaded."""
+    """Unless the archive is current, runs a typical workload. At exit, its JVM archives the classes that it loaded."""
     archive = _archive(name)
+    if archive.is_file() and archive.stat().st_mtime > _made_for(name).stat().st_mtime:
+        return
     archive.parent.mkdir(parents=True, exist_ok=True)
     archive.unlink(missing_ok=True)
     with tempfile.TemporaryDirectory() as work:
@@ -74,6 +84,7 @@ def _spark(work: Path, recorded: str) -> None:
 
     os.environ["JDK_JAVA_OPTIONS"] = SHORT_LIVED_JVM
     os.environ["PYSPARK_PYTHON"] = sys.executable
+    os.environ["SPARK_LOCAL_IP"] = "127.0.0.1"
     settings = {
         "spark.driver.extraJavaOptions": recorded,
         "spark.driver.host": "127.0.0.1",

@@ -23,14 +23,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
-from tests.harness.spark import (
-    Feed,
-    eventually,
-    last_progress,
-    recent_progress,
-    session,
-    write_stream,
-)
+from tests.harness.spark import Feed, last_progress, recent_progress, session, write_stream
+from tests.harness.waiting import eventually
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 HOLD_SECONDS = 240

@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import fcntl
 import gc
+import itertools
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from tests.harness import class_archives, servers
+from tests.harness.database import QuestDb
 from tests.harness.server import ServerProcess
 from tests.harness.testserver import HostedServer
 
@@ -21,18 +24,16 @@ APPLICABLE = {
     "real": {"real", "image"},
 }
 """The servers on which tests with each marker can run."""
-NEEDS_SERVER = {"server", "new_server", "applications"}
+NEEDS_SERVER = {"shared_server", "new_server"}
 """Fixtures that start a server."""
-LONGEST_FILES = {"test_docs", "test_examples", "test_interpreters"} | {
-    f"test_spark_{name}" for name in ("cluster", "handlers", "restart", "speculation")
-}
-"""These run first, so that parallel workers finish together."""
 
 if TYPE_CHECKING:
     from tests.harness.driver import Driver
     from tests.harness.spark import Feed
 
 NewServer = Callable[..., ServerProcess]
+_TABLES = itertools.count()
+_SPARK = pytest.StashKey[Any]()
 
 
 def pytest_configure() -> None:
@@ -42,8 +43,7 @@ def pytest_configure() -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Orders the tests, marks those that need a server, and skips those that the selected server cannot run."""
-    items.sort(key=lambda item: item.path.stem not in LONGEST_FILES)
+    """Marks the tests that need a server, and skips those that the selected server cannot run."""
     for item in items:
         if NEEDS_SERVER.intersection(getattr(item, "fixturenames", ())):
             item.add_marker(pytest.mark.on_server)
@@ -59,14 +59,41 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(scope="session")
-def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
-    """The shared, healthy server. Use unique table names, and do not script it."""
+def shared_server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ServerProcess]:
+    """The process's server. Tests use ``server``."""
     with servers.new_server(tmp_path_factory.mktemp("server") / "root") as running:
         yield running
 
 
 @pytest.fixture
-def new_server(tmp_path: Path) -> Iterator[NewServer]:
+def server(shared_server: ServerProcess, request: pytest.FixtureRequest) -> Iterator[ServerProcess]:
+    """The shared server. After the test it loses all tables and its script, so no test sees another's rows."""
+    yield shared_server
+    _end_writes(request)
+    _reset(shared_server)
+
+
+@pytest.fixture(scope="module")
+def module_server(shared_server: ServerProcess) -> Iterator[ServerProcess]:
+    """Like ``server``, for fixtures whose tables serve a whole module."""
+    yield shared_server
+    _reset(shared_server)
+
+
+def _reset(server: ServerProcess) -> None:
+    if servers.scriptable():
+        server.script(reset=True)
+    server.sql("DROP ALL")
+
+
+@pytest.fixture
+def table() -> str:
+    """A table name that no other test of this process has."""
+    return f"table_{next(_TABLES)}"
+
+
+@pytest.fixture
+def new_server(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[NewServer]:
     """Creates private servers without starting them."""
     with ExitStack() as stack:
 
@@ -87,6 +114,7 @@ def new_server(tmp_path: Path) -> Iterator[NewServer]:
             return server
 
         yield make
+        _end_writes(request)
 
 
 @pytest.fixture
@@ -100,8 +128,8 @@ def start_server(new_server: NewServer) -> NewServer:
 
 
 @pytest.fixture(scope="session")
-def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
-    """The shared Spark session. ``spark_log`` reads its log."""
+def shared_spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
+    """The process's Spark session. Tests use ``spark``."""
     pytest.importorskip("pyspark")
     from tests.harness.spark import fast_settings, session
 
@@ -110,6 +138,29 @@ def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     running.work = work
     yield running
     running.stop()
+
+
+@pytest.fixture
+def spark(
+    shared_spark: Any, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
+) -> Iterator[Any]:
+    """The shared session. Assertions on tables wait for its queries, and its queries and lanes end with the test."""
+    from tests.harness.spark import await_acknowledged
+
+    waiting = staticmethod(partial(await_acknowledged, shared_spark))
+    monkeypatch.setattr(QuestDb, "await_acknowledged", waiting)
+    request.node.stash[_SPARK] = shared_spark
+    yield shared_spark
+    _end_writes(request)
+
+
+def _end_writes(request: pytest.FixtureRequest) -> None:
+    """Whichever fixture ends first calls this, so that no lane finds its server or table gone."""
+    if (running := request.node.stash.get(_SPARK, None)) is not None:
+        from tests.harness.spark import end_writes
+
+        del request.node.stash[_SPARK]
+        end_writes(running)
 
 
 @pytest.fixture
@@ -133,16 +184,6 @@ def spark_log(spark: Any) -> Callable[[], str]:
             return log.read()
 
     return since
-
-
-@pytest.fixture(autouse=True)
-def no_query_left(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Stops what a failed test left running, so that it cannot disturb the next."""
-    yield
-    if "spark" in request.fixturenames:
-        running = request.getfixturevalue("spark")
-        for query in running.streams.active:
-            query.stop()
 
 
 @pytest.fixture

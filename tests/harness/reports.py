@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import threading
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -30,6 +31,8 @@ class Tally:
     passed: int = 0
     skipped: int = 0
     failures: list[str] = field(default_factory=list)
+    milliseconds: Counter[str] = field(default_factory=Counter)
+    """By class or module."""
 
     def check(self, name: str, good: bool) -> None:
         """Counts a check that is not a test."""
@@ -80,6 +83,7 @@ def read_reports(folder: Path, what: str, tally: Tally) -> int:
     count = 0
     for case in cases(folder):
         count += 1
+        tally.milliseconds[case.where] += round(1000 * case.seconds)
         if case.outcome == "failed":
             tally.failures.append(f"{what} {case.where}.{case.name}: {short(case.reason)}")
         elif case.outcome == "skipped":

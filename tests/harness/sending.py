@@ -17,10 +17,11 @@ from questdb_sf.sender import (
     Sender,
 )
 from tests.harness.server import ServerProcess
+from tests.harness.waiting import PATIENCE_SECONDS
 
 UTC = datetime.timezone.utc
 START = 1_704_067_200_000_000
-DRAIN_SECONDS = 240
+DRAIN_SECONDS = PATIENCE_SECONDS
 
 
 def open_sender(server: ServerProcess, store: Path | None = None, **keys: Any) -> Sender:
@@ -44,7 +45,7 @@ def write(server: ServerProcess, name: str, columns: dict[str, Any], **options: 
     with open_sender(server) as sender:
         assert sender.write(table, table=name, **options) == table.num_rows
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count(name, table.num_rows, 240) == table.num_rows
+    server.assert_count(name, table.num_rows)
 
 
 def read(server: ServerProcess, name: str, what: str = "x") -> list[Any]:

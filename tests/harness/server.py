@@ -5,13 +5,9 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
-import random
-import re
 import resource
 import signal
-import socket
 import subprocess
 import time
 import warnings
@@ -23,99 +19,11 @@ from typing import Any
 
 import requests
 
+from tests.harness.database import QuestDb
+from tests.harness.ports import free_port
+
 REPOSITORY = Path(__file__).resolve().parents[2]
 _READY_SECONDS = 90
-
-
-def free_port() -> int:
-    """Returns a free port on 127.0.0.1, below the ephemeral range.
-
-    Outgoing connections never take such a port. It stays free while a server restarts, and a reconnecting client cannot
-    connect to itself.
-    """
-    for port in random.SystemRandom().sample(range(20_000, 32_000), 100):
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            return port
-    raise OSError("no free port between 20000 and 32000")
-
-
-class QuestDb:
-    """An HTTP SQL client for any QuestDB on 127.0.0.1."""
-
-    port: int
-
-    @property
-    def addr(self) -> str:
-        """host:port for the ``addr`` option."""
-        return f"127.0.0.1:{self.port}"
-
-    @property
-    def http(self) -> str:
-        """The base URL of the HTTP API."""
-        return f"http://{self.addr}"
-
-    def _request(self, method: str, path: str, seconds: float, **what: Any) -> requests.Response:
-        """Sends a request to the HTTP API."""
-        with requests.Session() as session:
-            session.trust_env = False  # Looking for a proxy costs more than the request.
-            return session.request(method, self.http + path, timeout=seconds, **what)
-
-    def sql(self, query: str) -> list[list[Any]]:
-        """Runs a statement and returns its rows, if any."""
-        answer = self._request("GET", "/exec", 60, params={"query": query})
-        body = answer.json()
-        if "error" in body:
-            raise RuntimeError(f"{body['error']} in: {query}")
-        return list(body.get("dataset", []))
-
-    def version(self) -> str:
-        """Returns the version that the server reports."""
-        said = str(self.sql("SELECT build()")[0][0])
-        found = re.search(r"QuestDB ([^\s,]+)", said)
-        return found.group(1) if found else said
-
-    def count(self, table: str) -> int:
-        """Returns the number of visible rows in a table, or 0 if it does not exist."""
-        try:
-            return int(self.sql(f"SELECT count() FROM '{table}'")[0][0])
-        except RuntimeError as error:
-            if "does not exist" in str(error):
-                return 0
-            raise
-
-    def untouched(self, table: str) -> bool:
-        """Whether the server received nothing for a table. This default only checks that the table is empty."""
-        return self.count(table) == 0
-
-    def await_count(self, table: str, rows: int, seconds: float = 300) -> int:
-        """Polls until at least ``rows`` rows are visible. The server applies rows shortly after it acknowledges them.
-
-        :param seconds: timeout; the default is generous even for parallel tests on two cores
-        """
-        deadline = time.monotonic() + seconds
-        while (seen := self.count(table)) < rows and time.monotonic() < deadline:
-            time.sleep(0.1)
-        return seen
-
-    def await_applied(self, table: str, seconds: float = 300) -> None:
-        """Waits until all acknowledged rows of a table are visible.
-
-        Raises :class:`RuntimeError` on timeout or if the table is suspended.
-        """
-        deadline = time.monotonic() + seconds
-        query = (
-            f"SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = '{table}'"
-        )
-        while True:
-            ((suspended, applied, committed),) = self.sql(query)
-            if applied == committed:
-                return
-            if suspended or time.monotonic() > deadline:
-                raise RuntimeError(
-                    f"table '{table}' shows {applied} of {committed} transactions, suspended: {suspended}"
-                )
-            time.sleep(0.01)
 
 
 SMALL_FILES = {

@@ -1,4 +1,4 @@
-"""Spark test helpers: a session with the sink's jar, sources with one file per micro-batch, and polling.
+"""Spark test helpers: a session with the sink's jar, sources with one file per micro-batch, and progress.
 
 Spark logs to a file that tests can inspect.
 """
@@ -8,15 +8,14 @@ from __future__ import annotations
 import json
 import os
 import sys
-import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import requests
 
-PATIENCE_SECONDS = 400.0
-"""A timeout that only a hang should reach, even with parallel tests on two cores."""
+from tests.harness.waiting import PATIENCE_SECONDS, eventually
+
 LOG_FORMAT = """
 rootLogger.level = warn
 rootLogger.appenderRef.file.ref = file
@@ -79,22 +78,6 @@ def session(
     for key, value in (settings or {}).items():
         builder = builder.config(key, value)
     return configure(builder).getOrCreate()
-
-
-def eventually(
-    what: str, look: Callable[[], Any], seconds: float = PATIENCE_SECONDS, pause: float = 0.05
-) -> Any:
-    """Polls until ``look`` returns a truthy value and returns it. Fails with the last value after ``seconds``.
-
-    The pause grows during a long wait, so that polling takes little CPU from what it waits for.
-    """
-    began = time.monotonic()
-    while not (answer := look()):
-        waited = time.monotonic() - began
-        if waited > seconds:
-            raise AssertionError(f"not within {seconds:.0f} s: {what}; last seen {answer!r}")
-        time.sleep(max(pause, min(waited / 5, 0.5)))
-    return answer
 
 
 class Feed:
@@ -160,6 +143,7 @@ def feed(directory: Path, batches: int, size: int = 50) -> Feed:
 
 def differences(server: Any, table: str, total: int) -> list[str]:
     """Compares a table with rows 0 to ``total - 1``. Lists missing, duplicate, unexpected and differing rows."""
+    server.settle(table)
     there = server.sql(f"SELECT id, name, value, ts FROM '{table}' ORDER BY id")
     found: dict[int, list[Any]] = {}
     for number, *values in there:
@@ -176,6 +160,11 @@ def differences(server: Any, table: str, total: int) -> list[str]:
             if not same:
                 wrong.append(f"{number} is {(name, value, ts)}")
     return wrong
+
+
+def assert_written(server: Any, table: str, total: int) -> None:
+    """Asserts that a table ends up with rows 0 to ``total - 1``, each once and unchanged."""
+    assert_written(server, table, total)
 
 
 def missing(server: Any, table: str, total: int) -> list[str]:
@@ -229,6 +218,23 @@ def finish(query: Any, seconds: float = PATIENCE_SECONDS) -> None:
         progress = query.lastProgress
         query.stop()
         raise AssertionError(f"the query did not end within {seconds} s; last progress {progress}")
+
+
+def await_acknowledged(spark: Any) -> None:
+    """Waits until the server has acknowledged all rows that the running queries have committed."""
+    from questdb_sf.spark import counters
+
+    eventually(
+        "all rows are acknowledged",
+        lambda: not any(counters(query).undelivered_rows for query in spark.streams.active),
+    )
+
+
+def end_writes(spark: Any) -> None:
+    """Stops all queries and closes their lanes, which would otherwise keep sending."""
+    for query in spark.streams.active:
+        query.stop()
+    spark.sparkContext._jvm.org.questdbsf.spark.lane.LanePools.shared().closeLanes()
 
 
 def recent_progress(query: Any) -> list[dict[str, Any]]:
@@ -344,3 +350,13 @@ def sql_tab_total(executions: Sequence[dict[str, Any]], name: str) -> int:
                 if shown["name"] == name:
                     total += int(shown["value"].split("\n")[-1].split(" ")[0].replace(",", ""))
     return total
+
+
+def assert_refused(error: BaseException, code: str, *values: str) -> None:
+    """Asserts that Spark's exception carries the sink's error with this code, and that it names these values."""
+    from questdb_sf.spark import failure
+
+    found = failure(error)
+    assert found is not None, error
+    assert found.code == code, found
+    assert [value for value in values if value not in found.message] == [], found

@@ -15,7 +15,8 @@ from typing import Any
 import pytest
 
 from questdb_sf import cli, dead_letters
-from tests.harness.server import ServerProcess, free_port
+from tests.harness.ports import free_port
+from tests.harness.server import ServerProcess
 from tests.harness.slotfiles import make_slot, message
 
 ROW = {
@@ -154,7 +155,7 @@ def test_rows_are_sent_again_and_those_that_cannot_be_stay(
         ("imestamp", "NaN", "9223372036854775808", "column x"), told["left"], strict=True
     ):
         assert word in line
-    assert server.await_count("letters", 1) == 1
+    server.assert_count("letters", 1)
     assert server.sql("SELECT ts, v, n, s, a, b FROM letters") == [
         [
             "2024-05-01T10:00:00.123456Z",
@@ -184,12 +185,11 @@ def test_frames_are_sent_again_and_those_that_are_refused_stay(
         (rejected / f"{name}.qwp").write_bytes(frame)
         (rejected / f"{name}.txt").write_text("SCHEMA_MISMATCH: no")
     server.sql(
-        "CREATE TABLE IF NOT EXISTS t (n LONG, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY DAY WAL"
+        "CREATE TABLE t (n LONG, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY DAY WAL"
     )
     server.sql(
         "CREATE TABLE u (n BOOLEAN, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY DAY WAL"
     )
-    before = server.count("t")
     assert [letter.tables for letter in dead_letters.find(tmp_path)] == [["t"], ["u"], ["t"]]
     assert (
         run("dlq", "replay", tmp_path, "--to", f"ws::addr={server.addr};sf_min_free_bytes=0;") == 1
@@ -197,7 +197,7 @@ def test_frames_are_sent_again_and_those_that_are_refused_stay(
     told = capsys.readouterr().out
     assert "app-0-7.qwp: 1 rows sent" in told
     assert "app-0-8.qwp: 0 rows sent\n    not sent: SCHEMA_MISMATCH" in told
-    assert server.await_count("t", before + 2) == before + 2
+    server.assert_rows("t", "n", [[7], [9]])
     assert sorted(p.name for p in rejected.iterdir() if p.suffix != ".txt") == [
         "app-0-7.qwp.replayed",
         "app-0-8.qwp",

@@ -120,7 +120,7 @@ def test_a_refused_value_is_named_by_row_and_the_rest_can_be_written(
         assert sender.write(rest, table=name, timestamp="ts", **options) == rest.num_rows
         assert sender.drain(DRAIN_SECONDS)
     rows = table.num_rows - 1
-    assert server.await_count(name, rows, 240) == rows
+    server.assert_count(name, rows)
     assert server.sql(f"SELECT count_distinct(n), sum(n) FROM {name}") == [
         [rows, sum(range(table.num_rows)) - row]
     ]

@@ -103,7 +103,7 @@ def test_rows_of_every_type(server: ServerProcess) -> None:
             at=datetime.datetime(2024, 1, 1, 1, tzinfo=UTC),
         )
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count("rows", 3) == 3
+    server.assert_count("rows", 3)
     for name, (_, kind, expected) in values.items():
         assert column_type(server, "rows", name) == kind, name
         missing = False if name == "b" else None
@@ -117,7 +117,7 @@ def test_server_gives_the_time_where_that_is_asked_for(server: ServerProcess) ->
         sender.row("server_time", columns={"x": 1}, at=SERVER_TIMESTAMP)
         sender.write(pa.table({"x": [2, 3]}), table="server_time", timestamp=None)
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count("server_time", 3) == 3
+    server.assert_count("server_time", 3)
 
 
 @pytest.mark.parametrize(
@@ -146,16 +146,15 @@ def test_server_gives_the_time_where_that_is_asked_for(server: ServerProcess) ->
     ids=repr,
 )
 def test_a_refused_row_leaves_nothing_behind(
-    server: ServerProcess, value: Any, code: ErrorCode
+    server: ServerProcess, table: str, value: Any, code: ErrorCode
 ) -> None:
-    table = f"refused_row_{abs(hash(repr(value)))}"
     with open_sender(server) as sender:
         with pytest.raises(DataError) as refused:
             sender.row(table, symbols={"s": "gone"}, columns={"x": value}, at=Micros(START))
         assert refused.value.code is code
         sender.row(table, columns={"y": 1}, at=Micros(START))
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count(table, 1) == 1
+    server.assert_count(table, 1)
     assert server.sql(f"SELECT count() FROM table_columns('{table}')") == [[2]]
 
 
@@ -175,9 +174,8 @@ def test_a_refused_row_leaves_nothing_behind(
     ids=str,
 )
 def test_a_designated_time_that_questdb_does_not_take_takes_no_other_row_with_it(
-    server: ServerProcess, at: Any
+    server: ServerProcess, table: str, at: Any
 ) -> None:
-    table = f"refused_time_{abs(hash(str(at)))}"
     with open_sender(server) as sender:
         nanos = isinstance(at, (Nanos, pd.Timestamp)) or at is pd.NaT
         good = Nanos(START * 1000) if nanos else Micros(START)
@@ -188,7 +186,7 @@ def test_a_designated_time_that_questdb_does_not_take_takes_no_other_row_with_it
         sender.row(table, columns={"x": 3}, at=good)
         assert sender.drain(DRAIN_SECONDS)
         assert sender.counters().server_errors == 0
-    assert server.await_count(table, 2) == 2
+    server.assert_count(table, 2)
     assert sorted(read(server, table)) == [1, 3]
 
 
@@ -232,7 +230,7 @@ def test_texts_arrive_as_they_are(server: ServerProcess) -> None:
         sender.write(table, table="texts_arrow", timestamp="ts", symbols=["s"])
         assert sender.drain(DRAIN_SECONDS)
     for name in ("texts", "texts_arrow"):
-        assert server.await_count(name, len(texts)) == len(texts)
+        server.assert_count(name, len(texts))
         assert read(server, name, "s") == texts
         assert read(server, name, "length(x)") == [len(text) for text in texts]
         # QuestDB does not escape NUL in a VARCHAR, which makes its JSON invalid.
@@ -250,6 +248,7 @@ def test_rows_and_tables_stay_in_order(server: ServerProcess) -> None:
         assert sender.drain(DRAIN_SECONDS)
         assert sender.counters().acked_fsn == 2
         assert sender.counters().unacked_frames == 0
+    server.assert_count("order", 4)
 
 
 def test_codes_are_those_of_the_jvm() -> None:

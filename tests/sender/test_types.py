@@ -1,10 +1,9 @@
-"""Writes every Arrow type with the Python sender and reads it back over SQL."""
+"""Arrow types and options that the Python sender converts. ``test_kinds`` has the plain case of each column type."""
 
 from __future__ import annotations
 
 import datetime
 import math
-import re
 import uuid
 from decimal import Decimal
 from typing import Any
@@ -27,22 +26,11 @@ np = pytest.importorskip("numpy")
 MIDNIGHT = "2024-01-01T00:00:00"
 DAY = datetime.date(2024, 1, 1)
 KEY = uuid.UUID("00112233-4455-6677-8899-aabbccddeeff")
-EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
-    "bool": (pa.array([True, False]), {}, "BOOLEAN", [True, False]),
-    "int8": (pa.array([-128, None], pa.int8()), {}, "INT", [-128, None]),
+CONVERSIONS: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
     "uint8": (pa.array([255, None], pa.uint8()), {}, "INT", [255, None]),
-    "int16": (pa.array([-32768, None], pa.int16()), {}, "INT", [-32768, None]),
     "uint16": (pa.array([65535, None], pa.uint16()), {}, "INT", [65535, None]),
-    "int32": (pa.array([2**31 - 1, None], pa.int32()), {}, "INT", [2**31 - 1, None]),
     "uint32": (pa.array([2**32 - 1, None], pa.uint32()), {}, "LONG", [2**32 - 1, None]),
-    "int64": (pa.array([-(2**63) + 1, None]), {}, "LONG", [-(2**63) + 1, None]),
     "uint64": (pa.array([2**63 - 1, None], pa.uint64()), {}, "LONG", [2**63 - 1, None]),
-    "int8 as BYTE": (
-        pa.array([-128, 127], pa.int8()),
-        {"types": {"x": "BYTE"}},
-        "BYTE",
-        [-128, 127],
-    ),
     "int64 as SHORT": (
         pa.array([-32768, 7]),
         {"types": {"x": "SHORT"}},
@@ -54,18 +42,6 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         {"types": {"x": "long"}},
         "LONG",
         [5, None],
-    ),
-    "uint32 as IPV4": (
-        pa.array([0xC0A80109, None], pa.uint32()),
-        {"types": {"x": "IPV4"}},
-        "IPv4",
-        ["192.168.1.9", None],
-    ),
-    "uint16 as CHAR": (
-        pa.array([65, 0x20AC], pa.uint16()),
-        {"types": {"x": "CHAR"}},
-        "CHAR",
-        ["A", "€"],
     ),
     "uint16 as CHAR with null": (
         pa.array([65, None], pa.uint16()),
@@ -86,14 +62,12 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         [3, 0],
     ),
     "float16": (pa.array(np.array([1.5, 2], np.float16)), {}, "FLOAT", [1.5, 2.0]),
-    "float32": (pa.array([1.5, None], pa.float32()), {}, "FLOAT", [1.5, None]),
     "float32 as DOUBLE": (
         pa.array([1.5, None], pa.float32()),
         {"types": {"x": "DOUBLE"}},
         "DOUBLE",
         [1.5, None],
     ),
-    "float64": (pa.array([5e-324, None]), {}, "DOUBLE", [5e-324, None]),
     "float64 ends": (
         pa.array([-0.0, math.nan, 1.7976931348623157e308, 2.2250738585072014e-308]),
         {},
@@ -101,7 +75,6 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         [-0.0, None, 1.7976931348623157e308, 2.2250738585072014e-308],
     ),
     "json": (pa.array(['{"a":1}', None], pa.json_()), {}, "VARCHAR", ['{"a":1}', None]),
-    "string": (pa.array(["", None, "ü"]), {}, "VARCHAR", ["", None, "ü"]),
     "large_string": (
         pa.array(["a", None], pa.large_string()),
         {},
@@ -113,12 +86,6 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         {},
         "VARCHAR",
         ["a", None, "x" * 40],
-    ),
-    "string as SYMBOL": (
-        pa.array(["a", None, "a"]),
-        {"symbols": ["x"]},
-        "SYMBOL",
-        ["a", None, "a"],
     ),
     "large_string as SYMBOL": (
         pa.array(["a", None], pa.large_string()),
@@ -176,25 +143,6 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         "TIMESTAMP",
         [f"{MIDNIGHT}.001000Z", None],
     ),
-    "timestamp[us]": (
-        pa.array([START, -1], pa.timestamp("us")),
-        {},
-        "TIMESTAMP",
-        [f"{MIDNIGHT}.000000Z", "1969-12-31T23:59:59.999999Z"],
-    ),
-    "timestamp[ns]": (
-        pa.array([START * 1000 + 1, None], pa.timestamp("ns")),
-        {},
-        "TIMESTAMP_NS",
-        [f"{MIDNIGHT}.000000001Z", None],
-    ),
-    "timestamp[ms] as DATE": (
-        pa.array([1_704_067_200_001, None], pa.timestamp("ms")),
-        {"types": {"x": "DATE"}},
-        "DATE",
-        [f"{MIDNIGHT}.001Z", None],
-    ),
-    "date32": (pa.array([DAY, None]), {}, "TIMESTAMP", [f"{MIDNIGHT}.000000Z", None]),
     "date32 as DATE": (
         pa.array([DAY, None]),
         {"types": {"x": "DATE"}},
@@ -225,36 +173,12 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         "DECIMAL(18,2)",
         ["-1.25", None],
     ),
-    "decimal128": (
-        pa.array([Decimal("-" + "9" * 36 + ".99"), None], pa.decimal128(38, 2)),
-        {},
-        "DECIMAL(38,2)",
-        ["-" + "9" * 36 + ".99", None],
-    ),
-    "decimal256": (
-        pa.array([Decimal("9" * 70 + ".99"), None], pa.decimal256(76, 2)),
-        {},
-        "DECIMAL(76,2)",
-        ["9" * 70 + ".99", None],
-    ),
-    "fixed_size_binary as UUID": (
-        pa.array([KEY.bytes, None], pa.binary(16)),
-        {"types": {"x": "UUID"}},
-        "UUID",
-        [str(KEY), None],
-    ),
     "uuid": (pa.array([KEY.bytes, None], pa.uuid()), {}, "UUID", [str(KEY), None]),
     "fixed_size_binary as LONG256": (
         pa.array([bytes([1, *[0] * 30, 2]), None], pa.binary(32)),
         {"types": {"x": "LONG256"}},
         "LONG256",
         ["0x02" + "00" * 30 + "01", ""],
-    ),
-    "list<double>": (
-        pa.array([[1.0, 2.5], None, []]),
-        {},
-        "DOUBLE[]",
-        [[1.0, 2.5], None, []],
     ),
     "large_list<float>": (
         pa.array([[1.5], None], pa.large_list(pa.float32())),
@@ -271,10 +195,9 @@ EVERY_TYPE: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
 }
 
 
-@pytest.mark.parametrize("name", EVERY_TYPE)
-def test_arrow_types(server: ServerProcess, name: str) -> None:
-    values, options, kind, expected = EVERY_TYPE[name]
-    table = "arrow_" + re.sub(r"\W+", "_", name)
+@pytest.mark.parametrize("name", CONVERSIONS)
+def test_arrow_types(server: ServerProcess, table: str, name: str) -> None:
+    values, options, kind, expected = CONVERSIONS[name]
     write(server, table, {"x": values}, **options)
     assert column_type(server, table) == kind
     assert read(server, table) == expected
@@ -283,7 +206,6 @@ def test_arrow_types(server: ServerProcess, name: str) -> None:
 @pytest.mark.parametrize(
     ("kind", "data"),
     [
-        ("binary", pa.array([b"\x00\xff", None, b""])),
         ("large_binary", pa.array([b"\x00\xff", None, b""], pa.large_binary())),
         ("binary_view", pa.array([b"\x00\xff", None, b""], pa.binary_view())),
     ],

@@ -89,7 +89,7 @@ def test_whole_numbers_of_any_kind_are_times(server: ServerProcess) -> None:
     with open_sender(server) as sender:
         sender.row("whole", columns={"x": Nanos(np.int64(5))}, at=Micros(np.uint32(7)))
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count("whole", 1) == 1
+    server.assert_count("whole", 1)
     assert server.sql("SELECT timestamp FROM whole") == [["1970-01-01T00:00:00.000007Z"]]
 
 
@@ -144,8 +144,8 @@ def test_the_numbers_of_rows_are_no_data_and_a_named_index_is(server: ServerProc
         named = pd.DataFrame({"x": [1]}, index=pd.DatetimeIndex(["2024-01-01"], name="ts"))
         assert sender.write(named, table="named", timestamp="ts") == 1
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count("numbers", 2) == 2
-    assert server.await_count("named", 1) == 1
+    server.assert_count("numbers", 2)
+    server.assert_count("named", 1)
     assert server.sql("SELECT \"column\" FROM table_columns('numbers') ORDER BY 1") == [
         ["timestamp"],
         ["x"],
@@ -167,5 +167,5 @@ def test_the_advice_for_arrays_of_two_dimensions_can_be_followed(server: ServerP
         assert refused.value.code is ErrorCode.TYPE_UNSUPPORTED
         sender.row("square", columns={"x": np.array(data["x"][0].as_py())}, at=Micros(START))
         assert sender.drain(DRAIN_SECONDS)
-    assert server.await_count("square", 1) == 1
+    server.assert_count("square", 1)
     assert server.sql("SELECT x[2, 1] FROM square") == [[3.0]]

@@ -19,4 +19,4 @@ def test_one_table_after_the_other(spark: Any, server: ServerProcess) -> None:
         ).mode("append").options(
             addr=server.addr, table=table, timestamp="ts", create_table="true", **TWO_RINGS
         ).save()
-        assert server.await_count(table, 100) == 100
+        server.assert_count(table, 100)

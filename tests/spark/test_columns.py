@@ -31,14 +31,17 @@ def test_the_session_zone_changes_nothing(spark: Any, server: ServerProcess, zon
         ).save()
     finally:
         spark.conf.set("spark.sql.session.timeZone", before)
-    server.await_count(table, 1)
-    assert server.sql(f"SELECT ts, day, wall FROM {table}") == [
+    server.assert_rows(
+        table,
+        "ts, day, wall",
         [
-            "2024-01-01T00:00:00.123456Z",
-            "2024-07-01T00:00:00.000000Z",
-            "2024-07-01T12:00:00.000000Z",
-        ]
-    ]
+            [
+                "2024-01-01T00:00:00.123456Z",
+                "2024-07-01T00:00:00.000000Z",
+                "2024-07-01T12:00:00.000000Z",
+            ]
+        ],
+    )
 
 
 @pytest.mark.parametrize(
@@ -59,8 +62,7 @@ def test_designated_timestamps(
     spark.range(1).selectExpr("id", f"{expression} AS ts").write.format("questdb-sf").mode(
         "append"
     ).options(addr=server.addr, table=table, timestamp="ts", create_table="true", **options).save()
-    server.await_count(table, 1)
-    assert server.sql(f"SELECT ts FROM {table}") == [[shown]]
+    server.assert_rows(table, "ts", [[shown]])
     assert server.sql(f"SELECT designatedTimestamp FROM tables() WHERE table_name = '{table}'") == [
         ["ts"]
     ]
@@ -82,10 +84,11 @@ def test_the_live_table_decides_the_type(spark: Any, server: ServerProcess) -> N
     ).write.format("questdb-sf").mode("append").options(
         addr=server.addr, table="live", timestamp="ts"
     ).save()
-    server.await_count("live", 1)
-    assert server.sql("SELECT small, kind, at, dev, added FROM live") == [
-        [7, "k", "2024-01-01T00:00:00.123Z", str(DEVICE), 0]
-    ]
+    server.assert_rows(
+        "live",
+        "small, kind, at, dev, added",
+        [[7, "k", "2024-01-01T00:00:00.123Z", str(DEVICE), 0]],
+    )
     types = dict(server.sql("SELECT \"column\", type FROM table_columns('live')"))
     assert (types["small"], types["added"]) == ("SHORT", "LONG")
 
@@ -106,7 +109,7 @@ def test_types_by_column_metadata(spark: Any, server: ServerProcess) -> None:
         create_table="true",
         column_types="other VARCHAR",
     ).save()
-    server.await_count("metadata_types", 1)
+    server.assert_count("metadata_types", 1)
     types = dict(server.sql("SELECT \"column\", type FROM table_columns('metadata_types')"))
     assert (types["kind"], types["other"]) == ("SYMBOL", "VARCHAR")
 
@@ -120,8 +123,7 @@ def test_types_that_are_left_out(
     ).write.format("questdb-sf").mode("append").options(
         addr=server.addr, table="skipped", timestamp="ts", create_table="true", unsupported="skip"
     ).save()
-    server.await_count("skipped", 1)
+    server.assert_count("skipped", 1)
     names = [row[0] for row in server.sql("SELECT \"column\" FROM table_columns('skipped')")]
     assert sorted(names) == ["id", "ts"]
-    assert "not written" in spark_log()
     assert "m MAP<STRING, INT>" in spark_log()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from typing import Any
 
@@ -11,173 +10,107 @@ import pytest
 from questdb_sf.errors import QuestDBSfError
 from questdb_sf.spark import plan
 from tests.harness.server import ServerProcess
-from tests.harness.spark import Feed, row, write_stream
+from tests.harness.spark import ROW, Feed, assert_refused, feed, finish, row, write_stream
 
-SCHEMA = "id LONG, name STRING, value DOUBLE, flag BOOLEAN, part STRUCT<a: INT>, ts TIMESTAMP"
-PLAIN = ["id", "name", "value", "flag", "ts"]
+PLAIN = ["id", "name", "value", "ts"]
+
+
+def base(server: ServerProcess, table: str, **more: str | None) -> dict[str, str]:
+    """Valid options with changes. None removes an option."""
+    chosen = {"addr": server.addr, "table": table, "timestamp": "ts", "create_table": "on", **more}
+    return {name: value for name, value in chosen.items() if value is not None}
 
 
 def error_of(
-    spark: Any,
-    options: dict[str, str],
-    tmp_path: Path,
-    rows: list[dict[str, Any]] | None = None,
-    columns: list[str] | None = None,
-    schema: str = SCHEMA,
-    mode: str = "append",
-    **trigger: Any,
-) -> str:
-    """Returns the error message of a stream with these options."""
-    source = Feed(tmp_path / "source", schema)
-    source.add(rows or [row(n, flag=True, part={"a": n}) for n in range(5)])
-    frame = source.stream(spark).selectExpr(*(columns or PLAIN))
-    with pytest.raises(Exception) as caught:  # only the message matters
-        write_stream(
-            frame, tmp_path / "checkpoint", options, mode, **(trigger or {"availableNow": True})
-        ).awaitTermination()
-    return str(caught.value)
+    frame: Any, options: dict[str, str], tmp_path: Path, mode: str = "append"
+) -> Exception:
+    """Returns what a stream with these options raises."""
+    with pytest.raises(Exception) as caught:
+        finish(write_stream(frame, tmp_path / "checkpoint", options, mode, availableNow=True))
+    return caught.value
 
 
-# Options on top of addr, table and timestamp (None removes one), and the expected error fragments.
-WRONG_OPTIONS: dict[str, tuple[dict[str, str | None], list[str]]] = {
-    "unknown option": ({"tabel": "x"}, ["tabel", "did you mean table"]),
-    "an option with a value it does not take": (
-        {"commit_on": "disk"},
-        ["commit_on", "disk", "ack"],
+# What only a query can judge; ``SfOptionsTest`` has the options that are wrong by themselves. Each case has changes of
+# the options, more columns, the code, and the values that the error names.
+WRONG_QUERIES: dict[str, tuple[dict[str, str | None], list[str], str, list[str]]] = {
+    "a misspelt key in connect_string": (
+        {"addr": None, "connect_string": "ws::addr=127.0.0.1:1;symbol=name;"},
+        [],
+        "CONFIG_UNKNOWN_KEY",
+        ["symbols"],
     ),
-    "an option against connect_string": (
-        {"connect_string": "ws::addr={addr};table=other;"},
-        ["table", "contradicts connect_string", "table=other", "keep one"],
-    ),
-    "an unknown key in connect_string": (
-        {"connect_string": "ws::addr={addr};symbol=name;"},
-        ["symbol", "did you mean symbols"],
-    ),
-    "scheme http": ({"connect_string": "http::addr={addr};"}, ["http", "ws", "wss"]),
-    "scheme tcp": ({"connect_string": "tcp::addr={addr};"}, ["tcp", "ws", "wss"]),
-    "no address": ({"addr": None}, ["addr is not set", "addr=host:9000"]),
-    "no table": ({"table": None}, ["table is not set", "table_column"]),
-    "table and table_column": ({"table_column": "name"}, ["table and table_column", "keep one"]),
-    "no designated timestamp": (
-        {"timestamp": None},
-        [
-            "timestamp is not set",
-            "set it to the designated timestamp column",
-            "server_timestamp=on",
-        ],
-    ),
-    "a column that is not there": (
-        {"symbols": "nam"},
-        ["symbols", "column 'nam'", "did you mean 'name'", "Columns: id, name"],
-    ),
-    "a timestamp that is not there": ({"timestamp": "time"}, ["timestamp", "column 'time'"]),
-    "a timestamp of another type": ({"timestamp": "name"}, ["'name'", "STRING", "Timestamp"]),
-    "a table name over 127 bytes": ({"table": "t" * 128}, ["128", "127", "name"]),
-    "sender_id with a path": (
-        {"commit_on": "store", "sf_dir": "{dir}", "sender_id": "../elsewhere"},
-        ["sender_id", "../elsewhere", "letters"],
-    ),
-    "sf_dir without commit_on": (
-        {"sf_dir": "{dir}"},
-        ["sf_dir", "commit_on=ack", "commit_on=store", "acknowledged"],
-    ),
-    "store without sf_dir": ({"commit_on": "store"}, ["commit_on=store", "sf_dir", "local disk"]),
-    "an option that would do nothing": (
-        {"sf_durability": "flush"},
-        ["sf_durability", "no effect", "commit_on=store"],
-    ),
-    "dead letters without a place": (
-        {"on_row_error": "dead_letter"},
-        ["on_row_error", "dead_letter_dir"],
-    ),
-    "drop without a place": ({"on_schema_error": "drop"}, ["on_schema_error", "dead_letter_dir"]),
-    "a table that is not there": (
-        {"create_table": None},
-        ["does not exist", "create_table=on"],
-    ),
-    "user without password": ({"username": "me"}, ["username", "password"]),
     "token and password": (
         {"username": "me", "password": "p", "token": "t"},
-        ["token", "username", "keep one authentication method"],
+        [],
+        "CONFIG_CONFLICT",
+        ["token", "username"],
     ),
-    "a type that does not exist": (
+    "no timestamp": ({"timestamp": None}, [], "CONFIG_MISSING", ["server_timestamp=on"]),
+    "a missing column": ({"symbols": "nam"}, [], "CONFIG_INVALID_VALUE", ["'nam'", "'name'"]),
+    "a missing timestamp": ({"timestamp": "time"}, [], "CONFIG_INVALID_VALUE", ["'time'"]),
+    "text as timestamp": ({"timestamp": "name"}, [], "TYPE_UNSUPPORTED", ["'name'", "STRING"]),
+    "a long table name": ({"table": "t" * 128}, [], "NAME_INVALID", ["128", "127"]),
+    "a column name of 64 letters in 128 bytes": (
+        {},
+        [f"value AS `{'ü' * 64}`"],
+        "NAME_INVALID",
+        ["ü" * 64, "128", "127"],
+    ),
+    "a missing table": ({"create_table": None}, [], "TABLE_MISSING", ["create_table=on"]),
+    "an unknown type": (
         {"column_types": "name UUIDD"},
-        ["column 'name'", "UUIDD", "UUID"],
+        [],
+        "CONFIG_INVALID_VALUE",
+        ["'name'", "UUIDD"],
     ),
-    "segments that do not fit the budget": (
-        {"sf_max_total_bytes": "8m", "sf_max_segment_bytes": "4m", "max_lanes": "4"},
-        ["sf_max_total_bytes", "sf_max_segment_bytes"],
+    "a struct": (
+        {},
+        ["named_struct('a', id) AS part"],
+        "TYPE_UNSUPPORTED",
+        ["'part'", "STRUCT", "unsupported=json", "unsupported=skip"],
     ),
 }
 
 
 @pytest.mark.spark
-@pytest.mark.parametrize("case", WRONG_OPTIONS)
-def test_wrong_options(spark: Any, server: ServerProcess, tmp_path: Path, case: str) -> None:
-    """Refused when the query starts."""
-    changes, words = WRONG_OPTIONS[case]
-    table = "wrong_" + re.sub(r"\W+", "_", case)
-    options: dict[str, str | None] = {
-        "addr": server.addr,
-        "table": table,
-        "timestamp": "ts",
-        "create_table": "true",
-        **changes,
-    }
-    given = {
-        name: value.format(addr=server.addr, dir=tmp_path / "slots")
-        for name, value in options.items()
-        if value is not None
-    }
-    said = error_of(spark, given, tmp_path)
-    assert [word for word in words if word not in said] == [], said
-    assert server.untouched(given.get("table", table))
+@pytest.mark.parametrize("case", WRONG_QUERIES)
+def test_wrong_queries(
+    spark: Any, server: ServerProcess, table: str, tmp_path: Path, case: str
+) -> None:
+    changes, columns, code, values = WRONG_QUERIES[case]
+    frame = feed(tmp_path / "source", 1).stream(spark).selectExpr(*PLAIN, *columns)
+    options = base(server, **{"table": table, **changes})
+    assert_refused(error_of(frame, options, tmp_path), code, *values)
+    assert server.sql("SELECT table_name FROM tables()") == []
 
 
-def base(server: ServerProcess, table: str, **more: str) -> dict[str, str]:
-    return {
-        "addr": server.addr,
-        "table": table,
-        "timestamp": "ts",
-        "create_table": "true",
-        **more,
-    }
-
-
-@pytest.mark.spark
-def test_unsupported_type(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """The error for a struct names the column, its type and three remedies."""
-    said = error_of(spark, base(server, "bad_type"), tmp_path, columns=[*PLAIN, "part"])
-    for word in ("column 'part'", "STRUCT", "unsupported=json", "unsupported=skip", "cast"):
-        assert word in said, said
-    assert server.untouched("bad_type")
-
-
-def test_column_name_over_127_bytes(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """The limit counts UTF-8 bytes, not characters."""
-    long = "ü" * 64
-    said = error_of(
-        spark,
-        base(server, "bad_name"),
-        tmp_path,
-        columns=["id", f"value AS `{long}`", "ts"],
-        schema=SCHEMA,
+@pytest.mark.parametrize(
+    ("name", "options", "values"),
+    [
+        ("LONG", {}, ["'name'", "LONG", "STRING"]),
+        ("VARCHAR", {"require_dedup": "on"}, ["DEDUP", "require_dedup"]),
+    ],
+)
+def test_a_table_that_does_not_fit(spark, server, table, tmp_path, name, options, values):
+    server.sql(
+        f"CREATE TABLE {table} (name {name}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
     )
-    for word in (long, "128", "127"):
-        assert word in said, said
-    assert server.untouched("bad_name")
+    frame = feed(tmp_path / "source", 1).stream(spark)
+    error = error_of(frame, base(server, table, **options), tmp_path)
+    assert_refused(error, "TABLE_MISMATCH", table, *values)
+    assert server.untouched(table)
 
 
 @pytest.mark.spark
 @pytest.mark.parametrize(
     ("mode", "options", "words"),
     [
-        ("complete", {}, ["would empty", 'outputMode("append")', "update_keys"]),
-        ("update", {}, ["update_keys", "DEDUP UPSERT KEYS", 'outputMode("append")']),
+        ("complete", {}, ["SPARK_UNSUPPORTED", 'outputMode("append")', "update_keys"]),
+        ("update", {}, ["CONFIG_MISSING", "update_keys", 'outputMode("append")']),
         (
             "update",
             {"update_keys": "ts,name", "commit_on": "store", "sf_dir": "DIR"},
-            ["commit_on=store", "older value", "commit_on=ack"],
+            ["CONFIG_CONFLICT", "commit_on=store", "commit_on=ack"],
         ),
     ],
 )
@@ -190,17 +123,13 @@ def test_output_modes(
     words: list[str],
 ) -> None:
     """Refuses complete mode, and update mode without upsert keys."""
-    source = Feed(tmp_path / "source", SCHEMA)
+    source = Feed(tmp_path / "source", ROW)
     source.add([row(n) for n in range(5)])
     frame = source.stream(spark).groupBy("name", "ts").count()
     given = base(server, "bad_mode", **options)
     if "sf_dir" in given:
         given["sf_dir"] = str(tmp_path / "slots")
-    with pytest.raises(Exception) as caught:
-        write_stream(
-            frame, tmp_path / "checkpoint", given, mode, availableNow=True
-        ).awaitTermination()
-    assert [word for word in words if word not in str(caught.value)] == [], str(caught.value)
+    assert_refused(error_of(frame, given, tmp_path, mode), *words)
     assert server.untouched("bad_mode")
 
 
@@ -227,15 +156,14 @@ def test_overwrite(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
     many = {"table": None, "table_column": "name"}
     for more, words in (
         ({}, "allow_truncate=on"),
-        ({**on, **slots}, "cannot be used with sf_dir"),
-        ({**on, **many}, "cannot be used with table_column"),
+        ({**on, **slots}, "sf_dir"),
+        ({**on, **many}, "table_column"),
     ):
         with pytest.raises(Exception, match=words):
             write(10, "overwrite", **more)
-    assert server.await_count("replaced", 3) == 3
+    server.assert_rows("replaced", "id", [[0], [1], [2]])
     write(20, "overwrite", allow_truncate="on")
-    server.await_applied("replaced")
-    assert server.sql("SELECT id FROM replaced") == [[20], [21], [22]]
+    server.assert_rows("replaced", "id", [[20], [21], [22]])
 
 
 @pytest.mark.spark
@@ -263,8 +191,7 @@ def test_overwrite_forgets_what_a_ttl_kept(spark: Any, server: ServerProcess) ->
         frame = spark.sql(f"SELECT 1L AS id, TIMESTAMP '2026-01-{day} 00:00:00' AS ts")
         writer = frame.write.format("questdb-sf").mode(mode).options(**options)
         writer.option("allow_truncate", "on").save()
-    server.await_applied("replaced_ttl")
-    assert server.sql("SELECT day(ts) FROM replaced_ttl") == [[10]]
+    server.assert_rows("replaced_ttl", "day(ts)", [[10]])
 
 
 @pytest.mark.spark
@@ -295,17 +222,17 @@ def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProces
         "CREATE TABLE zombie (id LONG) USING `questdb-sf`",
         "CREATE TABLE zombie USING questdb OPTIONS (table 'x') AS SELECT 1 AS id",
     ):
-        with pytest.raises(Exception, match="Cannot use the sink as a table in Spark's catalog"):
+        with pytest.raises(Exception, match="SPARK_UNSUPPORTED"):
             spark.sql(statement)
     assert not spark.catalog.tableExists("zombie")
-    with pytest.raises(Exception, match="write-only"):
+    with pytest.raises(Exception, match="SPARK_UNSUPPORTED"):
         spark.read.schema("id LONG").format("questdb-sf").options(**base(server, "x")).load()
 
 
 def test_continuous_trigger(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
     """The error lists the supported triggers."""
     frame = spark.readStream.format("rate").load().selectExpr("value AS id", "timestamp AS ts")
-    with pytest.raises(Exception, match="continuous trigger") as caught:
+    with pytest.raises(Exception, match="SPARK_UNSUPPORTED") as caught:
         write_stream(
             frame, tmp_path / "checkpoint", base(server, "bad_trigger"), continuous="1 second"
         ).awaitTermination(60)
@@ -313,97 +240,46 @@ def test_continuous_trigger(spark: Any, server: ServerProcess, tmp_path: Path) -
     assert server.untouched("bad_trigger")
 
 
-def test_batch_store_without_sender_id(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """A batch write has no query id that stays the same across runs."""
-    options = base(server, "bad_batch", commit_on="store", sf_dir=str(tmp_path / "slots"))
-    frame = spark.range(3).selectExpr("id", "timestamp_micros(id) AS ts")
-    with pytest.raises(Exception, match="sender_id is not set"):
-        frame.write.format("questdb-sf").mode("append").options(**options).save()
-    assert server.untouched("bad_batch")
-
-
-def test_the_live_table_has_another_type(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """The error names both types, and nothing is sent."""
-    server.sql(
-        "CREATE TABLE bad_live (id LONG, name LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
-    )
-    said = error_of(spark, base(server, "bad_live"), tmp_path, columns=["id", "name", "ts"])
-    for word in ("column 'name'", "LONG", "STRING", "cast"):
-        assert word in said, said
-    assert server.untouched("bad_live")
-
-
-def test_require_dedup_on_a_table_without_keys(
-    spark: Any, server: ServerProcess, tmp_path: Path
-) -> None:
-    """The error explains how to add dedup keys."""
-    server.sql("CREATE TABLE bad_keys (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
-    options = base(server, "bad_keys", require_dedup="true")
-    said = error_of(spark, options, tmp_path, columns=["id", "ts"])
-    for word in ("bad_keys", "DEDUP", "require_dedup"):
-        assert word in said, said
-    assert server.untouched("bad_keys")
-
-
-# The bad value in row 4, its Spark type, the options, and the expected error fragments.
-WRONG_VALUES: dict[str, tuple[Any, str, dict[str, str], list[str]]] = {
-    "smallest long": (-(2**63), "LONG", {}, [str(-(2**63)), "null LONG", "sentinel_values=null"]),
-    "smallest int": (-(2**31), "INT", {}, [str(-(2**31)), "null INT", "sentinel_values=null"]),
-    "null boolean": (None, "BOOLEAN", {}, ["null", "BOOLEAN", "nulls_boolean=zero"]),
-    "null byte": (None, "BYTE", {"column_types": "x BYTE"}, ["null", "BYTE", "nulls_byte=zero"]),
-    "int for byte": (300, "INT", {"column_types": "x BYTE"}, ["300", "between -128 and 127"]),
-    "no uuid": ("12-34", "STRING", {"column_types": "x UUID"}, ["12-34", "UUID"]),
-    "no address": ("1.2.3", "STRING", {"column_types": "x IPV4"}, ["1.2.3", "IPv4"]),
-    "address 0.0.0.0": ("0.0.0.0", "STRING", {"column_types": "x IPV4"}, ["0.0.0.0", "null"]),
-    "no geohash": ("u3a", "STRING", {"column_types": "x GEOHASH(3c)"}, ["u3a", "3 characters"]),
-    "two letters": ("ab", "STRING", {"column_types": "x CHAR"}, ["ab", "CHAR"]),
-    "jagged array": ([[1.0], [1.0, 2.0]], "ARRAY<ARRAY<DOUBLE>>", {}, ["rectangular", "1 and 2"]),
-    "null in an array": ([1.0, None], "ARRAY<DOUBLE>", {}, ["null at index 1"]),
-    "long for double": (2**53 + 1, "LONG", {"column_types": "x DOUBLE"}, ["9007199254740993"]),
-    "micros for date": (
-        "2024-01-01T00:00:00.000001Z",
-        "TIMESTAMP",
-        {"column_types": "x DATE"},
-        ["DATE", "milliseconds"],
-    ),
+# The value in row 4 as SQL, the other rows' value, the type named for the column, and the values that the error names.
+WRONG_VALUES: dict[str, tuple[str, str, str | None, list[str]]] = {
+    "smallest long": (f"{-(2**63)}L", "1L", None, [str(-(2**63)), "sentinel_values=null"]),
+    "smallest int": (str(-(2**31)), "1", None, [str(-(2**31)), "sentinel_values=null"]),
+    "null boolean": ("NULL", "true", None, ["BOOLEAN", "nulls_boolean=zero"]),
+    "null byte": ("NULL", "1Y", "BYTE", ["BYTE", "nulls_byte=zero"]),
+    "int for byte": ("300", "1", "BYTE", ["300", "-128", "127"]),
+    "no uuid": ("'12-34'", "NULL", "UUID", ["12-34", "UUID"]),
+    "no address": ("'1.2.3'", "NULL", "IPV4", ["1.2.3", "IPv4"]),
+    "address 0.0.0.0": ("'0.0.0.0'", "NULL", "IPV4", ["0.0.0.0"]),
+    "no geohash": ("'u3a'", "NULL", "GEOHASH(3c)", ["u3a"]),
+    "two letters": ("'ab'", "'a'", "CHAR", ["ab", "CHAR"]),
+    "jagged array": ("array(array(1D), array(1D, 2D))", "NULL", None, ["1 and 2"]),
+    "null in an array": ("array(1D, NULL)", "NULL", None, ["index 1"]),
+    "long for double": (str(2**53 + 1), "NULL", "DOUBLE", [str(2**53 + 1)]),
+    "micros for date": ("timestamp_micros(1)", "NULL", "DATE", ["DATE"]),
 }
 
 
 @pytest.mark.parametrize("case", WRONG_VALUES)
-def test_values_that_questdb_cannot_hold(
-    spark: Any, server: ServerProcess, tmp_path: Path, case: str
-) -> None:
-    """The error names the table, column, row, batch and value. The task's earlier rows are not sent either."""
-    value, spark_type, options, words = WRONG_VALUES[case]
-    table = "value_" + case.replace(" ", "_").replace(".", "_")
-    good = "a" if case == "two letters" else {"BOOLEAN": True, "BYTE": 1, "INT": 1}.get(spark_type)
-    rows = [{**row(n), "x": value if n == 3 else good} for n in range(5)]
-    said = error_of(
-        spark,
-        base(server, table, **options),
-        tmp_path,
-        rows,
-        ["id", "x", "ts"],
-        f"id LONG, x {spark_type}, ts TIMESTAMP",
+def test_values_that_questdb_cannot_hold(spark, server, table, case):
+    """The error names the table, column, row and value. The task's earlier rows are not sent either."""
+    wrong, good, named, values = WRONG_VALUES[case]
+    frame = spark.range(0, 5, 1, 1).selectExpr(
+        f"IF(id = 3, {wrong}, {good}) AS x", "timestamp_micros(id) AS ts"
     )
-    for word in (f"table '{table}'", "column 'x'", "row 4 of partition 0", "batch 0", *words):
-        assert word in said, said
+    options = base(server, table, column_types=named and f"x {named}")
+    with pytest.raises(Exception) as caught:
+        frame.write.format("questdb-sf").mode("append").options(**options).save()
+    assert_refused(
+        caught.value, "VALUE_INVALID", f"'{table}'", "'x'", "row 4 of partition 0", *values
+    )
     assert server.untouched(table)
 
 
-@pytest.mark.parametrize(
-    ("ts", "words"),
-    [
-        (None, ["designated timestamp is null"]),
-        ("1969-12-31T23:59:59Z", ["1969-12-31T23:59:59Z", "before 1970"]),
-    ],
-)
-def test_designated_timestamps_that_questdb_refuses(
-    spark: Any, server: ServerProcess, tmp_path: Path, ts: str | None, words: list[str]
-) -> None:
-    """Refuses null timestamps and timestamps before 1970."""
-    rows = [row(n, ts=ts) if n == 3 else row(n) for n in range(5)]
-    said = error_of(spark, base(server, "bad_times"), tmp_path, rows, ["id", "ts"])
-    for word in ("table 'bad_times'", "column 'ts'", "row 4 of partition 0", *words):
-        assert word in said, said
-    assert server.untouched("bad_times")
+@pytest.mark.parametrize(("ts", "shown"), [(None, "null"), ("1969-12-31T23:59:59Z",) * 2])
+def test_designated_timestamps_that_questdb_refuses(spark, server, table, tmp_path, ts, shown):
+    """In a stream, the error names the batch too."""
+    source = Feed(tmp_path / "source", ROW)
+    source.add([row(n, ts=ts) if n == 3 else row(n) for n in range(5)])
+    error = error_of(source.stream(spark), base(server, table), tmp_path)
+    assert_refused(error, "VALUE_INVALID", f"'{table}'", "'ts'", "row 4", "batch 0", shown)
+    assert server.untouched(table)

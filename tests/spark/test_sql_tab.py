@@ -14,7 +14,6 @@ from questdb_sf.spark import SinkEvent, SinkOptions, counters, history, on_event
 from tests.harness.server import ServerProcess
 from tests.harness.spark import (
     await_sql_tab,
-    eventually,
     feed,
     last_execution,
     row,
@@ -22,6 +21,7 @@ from tests.harness.spark import (
     sql_tab_total,
     write_stream,
 )
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 BATCHES, SIZE = 3, 250
@@ -53,7 +53,7 @@ def test_of_a_stream_that_waits_for_acknowledgements(
 
 
 def test_of_a_batch_write(spark: Any, server: ServerProcess) -> None:
-    """The tab shows the metrics in order and the table name. Completion adds an event and a history row."""
+    """The tab shows the metrics and the table name. Completion adds an event and a history row."""
     before = last_execution(spark)
     events: list[SinkEvent] = []
     frame = spark.range(SIZE).selectExpr("id", "timestamp_millis(1704067200000 + id) ts")
@@ -78,7 +78,7 @@ def test_of_a_batch_write(spark: Any, server: ServerProcess) -> None:
     named = node["nodeName"] if spark.version >= "4" else executions[0]["planDescription"]
     assert "table 'tab_batch'" in named
     names = [metric["name"] for metric in node["metrics"]]
-    assert [name for name in names if name in LABELS] == LABELS
+    assert set(LABELS) <= set(names)
     assert ended.write is not None
     assert (ended.write.rows, ended.write.target) == (SIZE, "table 'tab_batch'")
     assert ended.write.counters.frames_acked == ended.write.counters.frames_written > 0

@@ -10,7 +10,8 @@ import pytest
 
 from questdb_sf.spark import SinkEvent, counters, on_event
 from tests.harness.server import ServerProcess
-from tests.harness.spark import batches_done, eventually, feed, keyed, metric, rows, write_stream
+from tests.harness.spark import batches_done, feed, keyed, metric, rows, write_stream
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 
@@ -21,10 +22,9 @@ def test_suspended_table_shows_and_goes_when_it_is_resumed(
     server: ServerProcess,
     spark_log: Callable[[], str],
     tmp_path: Path,
+    table: str,
     commit_on: str,
 ) -> None:
-    table = f"suspended_{commit_on}"
-    waits = f"SELECT 1 FROM wal_tables() WHERE name = '{table}' AND writerTxn < sequencerTxn"
     source = feed(tmp_path / "source", 1)
     options = keyed(server.addr, tmp_path / "slots", commit_on, table=table)
     events: list[SinkEvent] = []
@@ -41,16 +41,14 @@ def test_suspended_table_shows_and_goes_when_it_is_resumed(
     with on_event(spark, events.append):
         query = write_stream(source.stream(spark), tmp_path / "checkpoint", options)
         eventually("the first micro-batch", lambda: batches_done(query) == 1)
-        assert server.await_count(table, 50) == 50
-        # A WAL apply in progress would clear the suspension.
-        eventually("all is applied", lambda: not server.sql(waits))
+        server.assert_count(table, 50)  # A WAL apply in progress would clear the suspension.
         server.sql(f"ALTER TABLE {table} SUSPEND WAL")
         more(1, 1)
         more(2, 1)
         assert server.count(table) == 50
         server.sql(f"ALTER TABLE {table} RESUME WAL")
         more(3, 0)
-        assert server.await_count(table, 200) == 200
+        server.assert_count(table, 200)
         assert metric(query, "reconnect_attempts") == 0
         eventually("both events", lambda: sum(one.kind == "table" for one in events) == 2)
         query.stop()

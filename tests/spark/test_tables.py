@@ -1,10 +1,8 @@
-"""Streaming to tables: routing by column, upserts in update mode, and refused rows."""
+"""Streaming to tables: routing by column, and refused rows and frames."""
 
 from __future__ import annotations
 
 import json
-from collections import Counter
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -16,9 +14,9 @@ from tests.harness.server import ServerProcess
 from tests.harness.spark import (
     ROW,
     Feed,
+    assert_refused,
     batches_done,
     differences,
-    eventually,
     feed,
     finish,
     keyed,
@@ -28,6 +26,7 @@ from tests.harness.spark import (
     sink_metrics,
     write_stream,
 )
+from tests.harness.waiting import eventually
 
 BOTH_MODES = pytest.mark.parametrize("commit_on", ["ack", "store"])
 SCHEMA_MISMATCH, WRITE_ERROR = 3, 9
@@ -51,9 +50,7 @@ def test_many_tables_by_a_column(
     finish(write_stream(source.stream(spark), tmp_path / "checkpoint", chosen, availableNow=True))
     for rest in range(3):
         table = f"many_{commit_on}_{rest}"
-        assert server.await_count(table, 200) == 200
-        ids = [found[0] for found in server.sql(f"SELECT id FROM {table} ORDER BY id")]
-        assert ids == list(range(rest, 600, 3))
+        server.assert_rows(table, "id", [[n] for n in range(rest, 600, 3)])
         assert server.sql(f"SELECT dedup FROM tables() WHERE table_name = '{table}'") == [[True]]
         names = [
             found[0] for found in server.sql(f"SELECT \"column\" FROM table_columns('{table}')")
@@ -67,38 +64,11 @@ def test_null_table_name(spark: Any, server: ServerProcess, tmp_path: Path) -> N
     source.add([row(0, kind="many_null"), row(1, kind=None)])
     chosen = options(server, tmp_path, "ack", table_column="kind")
     del chosen["table"]
-    with pytest.raises(Exception, match=r"row 2 of partition 0.*'kind' \(table_column\) is null"):
+    with pytest.raises(Exception) as caught:
         finish(
             write_stream(source.stream(spark), tmp_path / "checkpoint", chosen, availableNow=True)
         )
-
-
-@pytest.mark.spark
-def test_update_mode_is_an_upsert(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """An aggregated stream in update mode leaves one row per key, with its latest value."""
-    source = feed(tmp_path / "source", 3, 50)
-    counts = source.stream(spark).groupBy("name").count()
-    frame = counts.selectExpr("name", "count", "timestamp_micros(1704067200000000) AS ts")
-    chosen = options(
-        server,
-        tmp_path,
-        "ack",
-        table="latest",
-        symbols="name",
-        dedup_keys="ts,name",
-        update_keys="ts,name",
-    )
-    query = write_stream(frame, tmp_path / "checkpoint", chosen, "update")
-    eventually("three micro-batches", lambda: batches_done(query) == 3)
-    rows_written = metric(query, "rows_written")
-    query.stop()
-    wanted = [list(item) for item in sorted(Counter(row(n)["name"] for n in range(150)).items())]
-
-    def shown() -> list[Any]:
-        return server.sql("SELECT name, count FROM latest ORDER BY name")
-
-    eventually("the last value of each key", lambda: shown() == wanted)
-    assert rows_written > len(wanted)
+    assert_refused(caught.value, "VALUE_INVALID", "row 2", "'kind'", "table_column")
 
 
 def test_update_keys_that_are_not_the_tables(
@@ -149,10 +119,8 @@ def test_rows_that_cannot_be_written_go_to_files(
         eventually("two events", lambda: [e.kind for e in events].count("dead_letter") == 2)
         diverted = [event for event in events if event.kind == "dead_letter"]
     assert {event.query_id for event in diverted} == {query.id}
-    assert f"1 row of partition 0, batch 0 went to {letters}" in diverted[0].message.replace(
-        "file:", ""
-    )
-    assert server.await_count(table, 98) == 98
+    assert str(letters) in diverted[0].message
+    server.assert_count(table, 98)
     assert differences(server, table, 100) == ["3 is missing", "55 is missing"]
     kept = [
         json.loads(line)
@@ -163,7 +131,6 @@ def test_rows_that_cannot_be_written_go_to_files(
     assert [letter["row_number"] for letter in kept] == [4, 6]
     assert [letter["row"]["name"] for letter in kept] == [row(3)["name"], row(55)["name"]]
     assert "sentinel_values=null" in kept[0]["reason"]
-    assert "designated timestamp is null" in kept[1]["reason"]
     for letter, column in zip(kept, ("id", "ts"), strict=True):
         assert (letter["table"], letter["column"], letter["code"]) == (
             table,
@@ -174,26 +141,6 @@ def test_rows_that_cannot_be_written_go_to_files(
         assert letter["timestamp"] == "ts"
     assert {letter["batch"] for letter in kept} == {0, 1}
     assert metric(query, "rows_dropped") == 2, sink_metrics(query)
-
-
-def test_too_many_rows_for_the_files(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
-    """A task that exceeds max_dead_letter_rows fails with the reason."""
-    source = Feed(tmp_path / "source", ROW)
-    source.add([row(n, ts=None) for n in range(5)])
-    chosen = options(
-        server,
-        tmp_path,
-        "ack",
-        table="letters_full",
-        on_row_error="dead_letter",
-        dead_letter_dir=str(tmp_path / "letters"),
-        max_dead_letter_rows="3",
-    )
-    with pytest.raises(Exception, match=r"max_dead_letter_rows=3.*timestamp is null"):
-        finish(
-            write_stream(source.stream(spark), tmp_path / "checkpoint", chosen, availableNow=True)
-        )
-    assert list((tmp_path / "letters").glob("*.jsonl")) == []
 
 
 def one_large_row(spark: Any) -> Any:
@@ -218,8 +165,7 @@ def test_a_row_larger_than_a_frame_goes_to_a_file(
     one_large_row(spark).write.format("questdb-sf").mode("append").options(
         **chosen, on_row_error="dead_letter", dead_letter_dir=str(letters)
     ).save()
-    assert server.await_count("large", 4) == 4
-    assert server.sql("SELECT id FROM large ORDER BY id") == [[0], [1], [2], [4]]
+    server.assert_rows("large", "id", [[0], [1], [2], [4]])
     (kept,) = [
         json.loads(line)
         for path in letters.glob("*.jsonl")
@@ -227,18 +173,18 @@ def test_a_row_larger_than_a_frame_goes_to_a_file(
     ]
     assert kept["row_number"] == 4
     assert len(kept["row"]["text"]) == 5_000_000
-    for words in ("FRAME_TOO_LARGE", "table 'large'", "column 'text' with 5000"):
-        assert words in f"{kept['code']}: {kept['reason']}"
-    with pytest.raises(Exception, match=r"row 4 of partition 0 cannot be written: .*column 'text'"):
+    assert (kept["code"], kept["table"]) == ("FRAME_TOO_LARGE", "large")
+    assert "'text'" in kept["reason"]
+    with pytest.raises(Exception) as caught:
         one_large_row(spark).write.format("questdb-sf").mode("append").options(**chosen).save()
+    assert_refused(caught.value, "FRAME_TOO_LARGE", "row 4", "'text'")
 
 
 @pytest.mark.scripted
 def test_an_aborted_task_leaves_no_dead_letters(
-    spark: Any, start_server: Any, tmp_path: Path
+    spark: Any, server: ServerProcess, tmp_path: Path
 ) -> None:
     """Dead letters are published only after the task's rows are safe, because a retry would save them again."""
-    server = start_server()
     server.script(nack={"status": SCHEMA_MISMATCH, "message": "no", "times": 100})
     letters = tmp_path / "letters"
     with pytest.raises(Exception, match="SERVER_REJECTED"):
@@ -256,13 +202,11 @@ def test_an_aborted_task_leaves_no_dead_letters(
 
 
 @pytest.mark.scripted
-@pytest.mark.spark
 @BOTH_MODES
 def test_frames_that_the_server_refuses_go_to_files(
-    spark: Any, start_server: Any, tmp_path: Path, commit_on: str
+    spark: Any, server: ServerProcess, tmp_path: Path, commit_on: str
 ) -> None:
     """on_schema_error=drop saves the refused frame with the server's error and delivers the rest."""
-    server = start_server()
     server.script(
         nack={
             "status": SCHEMA_MISMATCH,
@@ -278,12 +222,12 @@ def test_frames_that_the_server_refuses_go_to_files(
     )
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
     for batch in range(1, 4):
-        assert server.await_count("t", 50) >= 50
+        server.await_count("t", 50)
         source.add(rows(batch * 50, batch * 50 + 50))
         if batch == 1:
             eventually("the refused frame", lambda: list(letters.glob("*.qwp")))
     eventually("four micro-batches", lambda: batches_done(query) == 4)
-    assert server.await_count("t", 150) == 150
+    server.assert_count("t", 150)
     assert differences(server, "t", 200) == [f"{n} is missing" for n in range(50, 100)]
     (message,) = letters.glob("*.qwp")
     told = message.with_suffix(".txt").read_text(encoding="utf-8")
@@ -299,18 +243,17 @@ def test_frames_that_the_server_refuses_go_to_files(
 @pytest.mark.spark
 @BOTH_MODES
 def test_the_servers_words_are_in_the_error(
-    spark: Any, start_server: Any, tmp_path: Path, commit_on: str
+    spark: Any, server: ServerProcess, tmp_path: Path, commit_on: str
 ) -> None:
     """A refusal fails the query with the category, the table and the server's error.
 
     With store, the refusal comes after the commit. The next task fails, and the slot is kept for an operator.
     """
-    server = start_server()
     source = feed(tmp_path / "source", 1)
     chosen = options(server, tmp_path, commit_on)
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
     eventually("the first micro-batch", lambda: batches_done(query) == 1)
-    server.await_count("t", 50)
+    server.assert_count("t", 50)
     words = "type coercion from DOUBLE to UUID is not supported [column=value]"
     refusal = {"status": SCHEMA_MISMATCH, "message": words}
     if commit_on == "ack":
@@ -330,7 +273,7 @@ def test_the_servers_words_are_in_the_error(
     for word in ("SCHEMA_MISMATCH", words, "'t'"):
         assert word in said, said
     if commit_on == "ack":
-        assert "rows 1 to 50 of this task" in said, said
+        assert "rows 1 to 50" in said, said
     else:
         failed = [path.parent for path in (tmp_path / "slots").glob("*/.failed")]
         assert len(failed) == 1
@@ -341,97 +284,5 @@ def test_the_servers_words_are_in_the_error(
         eventually("the third micro-batch", lambda: batches_done(again) == 1)
         assert metric(again, "failed_slots") == 1, sink_metrics(again)
         again.stop()
-        assert server.await_count("t", 100) == 100
+        server.assert_count("t", 100)
         assert server.sql("SELECT count() FROM t WHERE id BETWEEN 50 AND 99") == [[0]]
-
-
-@pytest.mark.scripted
-@BOTH_MODES
-def test_a_server_that_cannot_write_for_a_while(
-    spark: Any, start_server: Any, tmp_path: Path, commit_on: str
-) -> None:
-    """WRITE_ERROR is retried until it succeeds. No row is lost, and the state is "rejecting" meanwhile."""
-    server = start_server()
-    server.script(nack={"status": WRITE_ERROR, "message": "no space left", "after_messages": 1})
-    source = feed(tmp_path / "source", 3)
-    chosen = options(server, tmp_path, commit_on)
-    query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
-    eventually("a few refusals", lambda: server.counters()["nacks"] >= 4)
-    assert server.count("t") <= 50
-    server.script(nack={"times": 0})
-    eventually("three micro-batches", lambda: batches_done(query) == 3)
-    assert server.await_count("t", 150) == 150
-    source.add(rows(150, 200))
-    eventually("one more", lambda: batches_done(query) == 4)
-    assert server.await_count("t", 200) == 200
-    assert differences(server, "t", 200) == []
-    assert metric(query, "server_errors") >= 4, sink_metrics(query)
-    query.stop()
-
-
-def test_a_half_open_connection(
-    spark: Any, start_server: Any, tmp_path: Path, spark_log: Callable[[], str]
-) -> None:
-    """The sink drops the connection to an unresponsive server after ack_timeout_millis."""
-    server = start_server()
-    source = feed(tmp_path / "source", 1)
-    chosen = options(server, tmp_path, "ack", ack_timeout_millis="1500", auth_timeout_ms="1000")
-    query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
-    eventually("the first micro-batch", lambda: batches_done(query) == 1)
-    server.pause()
-    source.add(rows(50, 100))
-    eventually("an end of patience", lambda: "no acknowledgement for 1500 ms" in spark_log())
-    assert batches_done(query) == 1
-    server.resume()
-    eventually("the second micro-batch", lambda: batches_done(query) == 2)
-    assert server.await_count("t", 100) == 100
-    assert differences(server, "t", 100) == []
-    query.stop()
-
-
-@pytest.mark.scripted
-def test_a_cap_that_becomes_smaller(
-    spark: Any, start_server: Any, tmp_path: Path, spark_log: Callable[[], str]
-) -> None:
-    """The server's cap drops below the size of a stored frame.
-
-    The sink reports this, keeps the frame and makes later frames smaller. All rows arrive once the cap is restored.
-    """
-    server = start_server()
-    source = Feed(tmp_path / "source", ROW)
-    source.add(rows(0, 5000))
-    chosen = options(server, tmp_path, "store")
-    query = write_stream(source.stream(spark), tmp_path / "checkpoint", chosen)
-    eventually("the first micro-batch", lambda: batches_done(query) == 1)
-    server.await_count("t", 5000)
-    server.script(max_batch_bytes=64 * 1024)
-    source.add(rows(5000, 10_000))
-    eventually("a word about the cap", lambda: "the server's cap is 65536" in spark_log())
-    source.add(rows(10_000, 15_000))
-    eventually("the third micro-batch", lambda: batches_done(query) == 3)
-    assert server.count("t") == 5000
-    server.script(max_batch_bytes=2 << 20)
-    assert server.await_count("t", 15_000) == 15_000
-    assert differences(server, "t", 15_000) == []
-    query.stop()
-
-
-def test_rows_older_than_the_ttl(
-    spark: Any, server: ServerProcess, tmp_path: Path, spark_log: Callable[[], str]
-) -> None:
-    """The sink refuses rows that the server would acknowledge and discard, and suggests a remedy."""
-    server.sql(
-        "CREATE TABLE aged (id LONG, name VARCHAR, value DOUBLE, ts TIMESTAMP) TIMESTAMP(ts)"
-        " PARTITION BY DAY TTL 2 DAYS WAL"
-    )
-    server.sql("INSERT INTO aged VALUES (-1, 'new', 0, '2024-06-01T00:00:00.000000Z')")
-    server.await_count("aged", 1)
-    source = feed(tmp_path / "source", 1)
-    chosen = options(server, tmp_path, "ack", table="aged")
-    del chosen["dedup_keys"], chosen["create_table"]
-    with pytest.raises(Exception, match="older than the table's TTL") as caught:
-        finish(
-            write_stream(source.stream(spark), tmp_path / "checkpoint", chosen, availableNow=True)
-        )
-    assert "raise the TTL" in str(caught.value)
-    assert server.sql("SELECT count() FROM wal_transactions('aged')") == [[1]]

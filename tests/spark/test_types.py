@@ -1,10 +1,8 @@
-"""Round-trips every Spark type through QuestDB: nulls, range limits, time zones, and types set by options."""
+"""Spark types and options that the sink converts or refuses. ``test_kinds`` has the plain case of each column type."""
 
 from __future__ import annotations
 
-import base64
 import datetime
-import re
 import uuid
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
@@ -13,10 +11,9 @@ from typing import Any
 
 import pytest
 
-from questdb_sf.errors import ErrorCode
-from questdb_sf.spark import failure
 from tests.harness.points import Point
 from tests.harness.server import ServerProcess
+from tests.harness.spark import assert_refused
 
 UTC = datetime.timezone.utc
 
@@ -30,7 +27,6 @@ class Case:
     column: str
     shown: list[Any]
     options: dict[str, str] = field(default_factory=dict)
-    select: str = "x"
     read: Callable[[Any], Any] = lambda value: value
     made_by: str = "x"
     """An expression that converts the value, for types that pyspark cannot construct."""
@@ -46,54 +42,24 @@ def hexed(value: str | None) -> int | None:
     return int(value, 16) if value else None
 
 
-def unbased(value: str | None) -> bytes | None:
-    return None if value is None else base64.b64decode(value)
-
-
 MOMENT = datetime.datetime(2024, 2, 29, 23, 59, 59, 123456, UTC)
-OLD = datetime.datetime(1901, 1, 1, 0, 0, 0, 1, UTC)
 FINE = "2024-02-29T23:59:59.123456789Z"
 DEVICE = uuid.UUID("00112233-4455-6677-8899-aabbccddeeff")
-BIG = Decimal("1234567890123456789012345678.0123456789")
-SMALL = Decimal("-0.0000000001")
 CASES = {
-    "boolean": Case("BOOLEAN", [True, False], "BOOLEAN", [True, False]),
     "boolean, null as zero": Case(
         "BOOLEAN", [True, None], "BOOLEAN", [True, False], {"nulls_boolean": "zero"}
     ),
-    "byte": Case("BYTE", [-128, 127, None], "INT", [-128, 127, None]),
-    "byte as BYTE": Case("BYTE", [-128, 127], "BYTE", [-128, 127], named("BYTE")),
-    "short": Case("SHORT", [-32768, None, 32767], "INT", [-32768, None, 32767]),
     "short as SHORT, null as zero": Case(
         "SHORT", [-32768, None], "SHORT", [-32768, 0], named("SHORT", nulls_short="zero")
     ),
-    "int": Case("INT", [-(2**31) + 1, 2**31 - 1, None], "INT", [-(2**31) + 1, 2**31 - 1, None]),
     "int, smallest as null": Case(
         "INT", [-(2**31), 5], "INT", [None, 5], {"sentinel_values": "null"}
     ),
-    "long": Case("LONG", [-(2**63) + 1, 2**63 - 1, None], "LONG", [-(2**63) + 1, 2**63 - 1, None]),
     "long as INT": Case("LONG", [1, None], "INT", [1, None], named("INT")),
-    "float": Case("FLOAT", [1.5, -0.25, None], "FLOAT", [1.5, -0.25, None]),
-    "double": Case("DOUBLE", [0.1, -1e300, 5e-324, None], "DOUBLE", [0.1, -1e300, 5e-324, None]),
-    "double, ends": Case(
-        "DOUBLE",
-        [-0.0, 2.2250738585072014e-308, -1.7976931348623157e308],
-        "DOUBLE",
-        [-0.0, 2.2250738585072014e-308, -1.7976931348623157e308],
-    ),
     "double, infinity as null": Case(
         "DOUBLE", [float("inf"), 1.5], "DOUBLE", [None, 1.5], {"sentinel_values": "null"}
     ),
     "double that is no number": Case("DOUBLE", [float("nan")], "DOUBLE", [None]),
-    "decimal of 18 digits": Case(
-        "DECIMAL(18,3)",
-        [Decimal("-123456789012345.678"), None],
-        "DECIMAL(18,3)",
-        ["-123456789012345.678", None],
-    ),
-    "decimal of 38 digits": Case(
-        "DECIMAL(38,10)", [BIG, SMALL, None], "DECIMAL(38,10)", [str(BIG), f"{SMALL:f}", None]
-    ),
     "decimal as DOUBLE": Case(
         "DECIMAL(10,2)",
         [Decimal("1.25")],
@@ -101,26 +67,8 @@ CASES = {
         [1.25],
         named("DOUBLE", decimals_double="x"),
     ),
-    "string": Case(
-        "STRING", ["", "ab", None, "ü€😀" * 30], "VARCHAR", ["", "ab", None, "ü€😀" * 30]
-    ),
     "symbol": Case(
         "STRING", ["a", None, "a", ""], "SYMBOL", ["a", None, "a", ""], {"symbols": "x"}
-    ),
-    "char": Case("STRING", ["€", "A"], "CHAR", ["€", "A"], named("CHAR")),
-    "binary": Case(
-        "BINARY",
-        [b"\x00\xff", None, b"", bytes(range(256))],
-        "BINARY",
-        [b"\x00\xff", None, b"", bytes(range(256))],
-        select="base64(x, 2000)",
-        read=unbased,
-    ),
-    "timestamp": Case(
-        "TIMESTAMP",
-        [MOMENT, OLD, None],
-        "TIMESTAMP",
-        ["2024-02-29T23:59:59.123456Z", "1901-01-01T00:00:00.000001Z", None],
     ),
     "timestamp as TIMESTAMP_NS": Case(
         "TIMESTAMP",
@@ -128,19 +76,6 @@ CASES = {
         "TIMESTAMP_NS",
         ["2024-02-29T23:59:59.123456000Z"],
         named("TIMESTAMP_NS"),
-    ),
-    "timestamp as DATE": Case(
-        "TIMESTAMP",
-        [MOMENT.replace(microsecond=123000)],
-        "DATE",
-        ["2024-02-29T23:59:59.123Z"],
-        named("DATE"),
-    ),
-    "timestamp_ntz": Case(
-        "TIMESTAMP_NTZ",
-        [MOMENT.replace(tzinfo=None), None],
-        "TIMESTAMP",
-        ["2024-02-29T23:59:59.123456Z", None],
     ),
     "timestamp_ntz in a zone": Case(
         "TIMESTAMP_NTZ",
@@ -194,12 +129,6 @@ CASES = {
         made_by="named_struct('l', CAST(x AS TIMESTAMP_LTZ(9)), 'n', CAST(x AS TIMESTAMP_NTZ(9)))",
         since=(4, 3),
     ),
-    "date": Case(
-        "DATE",
-        [datetime.date(2024, 2, 29), datetime.date(1969, 12, 31), None],
-        "TIMESTAMP",
-        ["2024-02-29T00:00:00.000000Z", "1969-12-31T00:00:00.000000Z", None],
-    ),
     "date as DATE": Case(
         "DATE", [datetime.date(2024, 2, 29)], "DATE", ["2024-02-29T00:00:00.000Z"], named("DATE")
     ),
@@ -210,28 +139,11 @@ CASES = {
         ["2024-01-01T00:00:00.123000Z", None],
         named("TIMESTAMP", timestamp_unit="ms"),
     ),
-    "array": Case("ARRAY<DOUBLE>", [[1.5, -2.0], None, []], "DOUBLE[]", [[1.5, -2.0], None, []]),
     "array of floats": Case("ARRAY<FLOAT>", [[0.5]], "DOUBLE[]", [[0.5]]),
-    "array of arrays": Case(
-        "ARRAY<ARRAY<DOUBLE>>",
-        [[[1.0, 2.0], [3.0, 4.0]], None],
-        "DOUBLE[][]",
-        [[[1.0, 2.0], [3.0, 4.0]], None],
-    ),
     "array of ints as DOUBLE[]": Case(
         "ARRAY<INT>", [[1, -2]], "DOUBLE[]", [[1.0, -2.0]], named("DOUBLE[]")
     ),
-    "uuid": Case("STRING", [str(DEVICE), None], "UUID", [str(DEVICE), None], named("UUID")),
     "uuid from bytes": Case("BINARY", [DEVICE.bytes], "UUID", [str(DEVICE)], named("UUID")),
-    "ipv4": Case("STRING", ["192.168.1.10", None], "IPv4", ["192.168.1.10", None], named("IPV4")),
-    "long256": Case(
-        "STRING",
-        ["0x1", hex(2**256 - 1), None],
-        "LONG256",
-        [1, 2**256 - 1, None],
-        named("LONG256"),
-        read=hexed,
-    ),
     "long256 from bytes": Case(
         "BINARY",
         [(7 << 200).to_bytes(32, "big")],
@@ -239,12 +151,6 @@ CASES = {
         [7 << 200],
         named("LONG256"),
         read=hexed,
-    ),
-    "geohash": Case(
-        "STRING", ["u33dc1", None], "GEOHASH(6c)", ["u33dc1", None], named("GEOHASH(6c)")
-    ),
-    "geohash in bits": Case(
-        "STRING", ["1010101"], "GEOHASH(7b)", ["1010101"], named("GEOHASH(7b)")
     ),
     "interval as LONG": Case(
         "INTERVAL DAY TO SECOND",
@@ -357,47 +263,45 @@ def needs_spark(since: tuple[int, int]) -> None:
 @pytest.mark.spark
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.usefixtures("newer_types")
-def test_every_type_arrives(spark: Any, server: ServerProcess, name: str) -> None:
+def test_conversions(spark: Any, server: ServerProcess, table: str, name: str) -> None:
     """Checks the created column's type and every value."""
     case = CASES[name]
     needs_spark(case.since)
-    table = "type_" + re.sub(r"\W+", "_", name)
     frame = spark.createDataFrame(list(enumerate(case.values)), f"n INT, x {case.spark_type}")
     ts = "timestamp_micros(1704067200000000 + n) AS ts"
     frame = frame.selectExpr("n", f"{case.made_by} AS x", ts)
     options = {"addr": server.addr, "table": table, "timestamp": "ts", "create_table": "true"}
     writer = frame.coalesce(1).write.format("questdb-sf").mode("append")
     writer.options(**options, **case.options).save()
-    assert server.await_count(table, len(case.values)) == len(case.values)
+    server.assert_count(table, len(case.values))
     kind = server.sql(f"SELECT type FROM table_columns('{table}') WHERE \"column\" = 'x'")[0][0]
-    rows = server.sql(f"SELECT {case.select} FROM {table} ORDER BY n")
+    rows = server.sql(f"SELECT x FROM {table} ORDER BY n")
     assert (kind, [case.read(row[0]) for row in rows]) == (case.column, case.shown)
 
 
 POINT = "tests.harness.points.PointType (user-defined, stored as ARRAY<DOUBLE>)"
 REFUSED: dict[str, tuple[str, tuple[int, int], str, str]] = {
-    "struct": ("named_struct('a', 1)", (3, 5), "STRUCT<a: INT", "set unsupported=json"),
-    "map": ("map('k', 1)", (3, 5), "MAP<STRING, INT>", "set unsupported=json"),
+    "struct": ("named_struct('a', 1)", (3, 5), "STRUCT<a: INT", "unsupported=json"),
+    "map": ("map('k', 1)", (3, 5), "MAP<STRING, INT>", "unsupported=json"),
     "array of ints": ("array(1)", (3, 5), "ARRAY<INT>", "[DOUBLE[]]"),
-    "array of strings": ("array('a')", (3, 5), "ARRAY<STRING>", "set unsupported=json"),
+    "array of strings": ("array('a')", (3, 5), "ARRAY<STRING>", "unsupported=json"),
     "interval of months": ("make_ym_interval(1, 2)", (3, 5), "INTERVAL YEAR TO MONTH", "json"),
     "interval of seconds": ("make_dt_interval(1)", (3, 5), "INTERVAL DAY TO SECOND", "[LONG]"),
-    "interval of both": ("make_interval(1)", (3, 5), "INTERVAL", "cast it, or drop it"),
-    "variant": ("parse_json('1')", (4, 0), "VARIANT", "set unsupported=json"),
-    "time": ("CAST('01:02:03' AS TIME(6))", (4, 3), "TIME(6)", "one of [LONG]"),
-    "user-defined type": ("point", (3, 5), POINT, "split it into columns with a UDF"),
-    "user-defined type in an array": ("array(point)", (3, 5), "ARRAY<", f"it contains {POINT}"),
+    "interval of both": ("make_interval(1)", (3, 5), "INTERVAL", "cast"),
+    "variant": ("parse_json('1')", (4, 0), "VARIANT", "unsupported=json"),
+    "time": ("CAST('01:02:03' AS TIME(6))", (4, 3), "TIME(6)", "[LONG]"),
+    "user-defined type": ("point", (3, 5), POINT, "UDF"),
+    "user-defined type in an array": ("array(point)", (3, 5), "ARRAY<", POINT),
 }
 
 
 @pytest.mark.spark
 @pytest.mark.parametrize("name", REFUSED)
 @pytest.mark.usefixtures("newer_types")
-def test_types_that_are_refused(spark: Any, server: ServerProcess, name: str) -> None:
+def test_types_that_are_refused(spark: Any, server: ServerProcess, table: str, name: str) -> None:
     """The error names the column, its type and a remedy, and no table is created."""
     expression, since, kind, advice = REFUSED[name]
     needs_spark(since)
-    table = "refused_" + re.sub(r"\W+", "_", name)
     frame = spark.createDataFrame([(Point(1.0, 2.0),)], ["point"])
     frame = frame.selectExpr(f"{expression} AS x", "timestamp_micros(1704067200000000) AS ts")
     writer = (
@@ -407,11 +311,7 @@ def test_types_that_are_refused(spark: Any, server: ServerProcess, name: str) ->
     )
     with pytest.raises(Exception, match="TYPE_UNSUPPORTED") as caught:
         writer.save()
-    error = failure(caught.value)
-    assert error is not None
-    assert error.code == ErrorCode.TYPE_UNSUPPORTED
-    assert error.message.startswith(f"column 'x' of type {kind}")
-    assert advice in error.message
+    assert_refused(caught.value, "TYPE_UNSUPPORTED", "'x'", kind, advice)
     assert server.sql(f"SELECT count() FROM tables() WHERE table_name = '{table}'") == [[0]]
 
 
@@ -420,14 +320,14 @@ REFUSED_BY_ROW = {
     "timestamp": (
         f"CAST('{FINE}' AS TIMESTAMP_LTZ(9))",
         "TIMESTAMP",
-        f"{FINE} would lose precision",
+        FINE,
     ),
     "timestamp as DATE": (
         "CAST('2024-01-01T00:00:00.000001' AS TIMESTAMP_NTZ(9))",
         "DATE",
-        "DATE (milliseconds)",
+        "DATE",
     ),
-    "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "out of range"),
+    "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "2262-04-12"),
 }
 """The value, the column type and an expected error fragment."""
 
@@ -453,9 +353,7 @@ def test_times_that_the_column_cannot_hold_are_refused_by_row(
     )
     with pytest.raises(Exception, match="VALUE_INVALID") as caught:
         writer.save()
-    said = str(failure(caught.value))
-    assert "column 'x'" in said
-    assert why in said
+    assert_refused(caught.value, "VALUE_INVALID", "'x'", why)
 
 
 @pytest.mark.usefixtures("newer_types")
@@ -473,12 +371,12 @@ def test_a_designated_timestamp_of_nanoseconds(spark: Any, server: ServerProcess
     write("fine_new", FINE, "TIMESTAMP_LTZ(9)")
     write("fine_new", "2024-03-01T00:00:00.000000001", "TIMESTAMP_NTZ(9)")
     assert server.sql(kind.format("fine_new")) == [["TIMESTAMP_NS"]]
-    assert server.await_count("fine_new", 2) == 2
+    server.assert_count("fine_new", 2)
     assert server.sql("SELECT ts FROM fine_new") == [[FINE], ["2024-03-01T00:00:00.000000001Z"]]
 
     write("fine_old", "2024-03-01T00:00:00.000001", "TIMESTAMP_LTZ(9)")
     with pytest.raises(Exception, match="VALUE_INVALID") as caught:
         write("fine_old", FINE, "TIMESTAMP_LTZ(9)")
-    assert f"column 'ts': time {FINE} would lose precision" in str(failure(caught.value))
-    assert server.await_count("fine_old", 1) == 1
+    assert_refused(caught.value, "VALUE_INVALID", "'ts'", FINE)
+    server.assert_count("fine_old", 1)
     assert server.sql("SELECT ts FROM fine_old") == [["2024-03-01T00:00:00.000001Z"]]

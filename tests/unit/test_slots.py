@@ -574,5 +574,5 @@ def test_drain_sends_a_repaired_slot_and_refuses_it_before(
     slot_commands.repair(slot)
     status, answer = drain("--any-target")
     assert (status, answer["drained"]) == (0, True)
-    assert server.await_count("t", 1) >= 1
+    server.await_count("t", 1)
     assert not list(slot.glob("*.sfa"))

@@ -9,10 +9,15 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.harness.server import ServerProcess
+from tests.harness.server import REPOSITORY, ServerProcess
+from tests.harness.waiting import PATIENCE_SECONDS
 
 BLOCK = re.compile(r"^<!-- run -->\n```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 ANY_BLOCK = re.compile(r"^```(python|bash|sh|shell|console|sql|scala)\n(.*?)^```$", re.M | re.S)
+README = REPOSITORY / "README.md"
+PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
+_REPORT_FAILURES = """trap 'echo "failed with $?: $BASH_COMMAND" >&2' ERR"""
+_FAILURE = re.compile(r"^failed with (\d+): (.*)$", re.MULTILINE)
 
 
 def blocks(page: Path) -> Iterator[tuple[str, str]]:
@@ -42,27 +47,36 @@ class Reader:
             "DEAD_LETTERS": str(work / "letters"),
         }
 
-    def follow(self, page: Path) -> None:
-        """Runs the blocks with ``<!-- run -->`` above them, in order."""
+    def follow(self, page: Path) -> list[tuple[int, str]]:
+        """Runs the blocks with ``<!-- run -->`` above them, in order. Returns each failed command with its status.
+
+        A command exits with 1 if a slot needs attention, so the caller says which ones may.
+        """
+        failed = []
         for language, text in blocks(page):
             if language == "sql":
                 for statement in filter(None, map(str.strip, text.split(";"))):
                     self._server.sql(statement)
             elif language == "bash":
-                done = self.run(["bash", "-eu", "-c", text], good=(0, 1))
-                assert "usage:" not in done.stderr, done.stderr
+                done = self.run(
+                    ["bash", "-uo", "pipefail", "-c", f"{_REPORT_FAILURES}\n{text}\ntrue"]
+                )
+                assert "Traceback" not in done.stderr, done.stderr
+                failed += [
+                    (int(status), command) for status, command in _FAILURE.findall(done.stderr)
+                ]
             elif language == "python":
                 self.run(["python", "-c", text])
             else:
                 raise AssertionError(f"{page.name}: nobody can run {language}")
+        return failed
 
     def run(
-        self, command: list[str], *, typed: str = "", good: tuple[int, ...] = (0,), **also: str
+        self, command: list[str], *, typed: str = "", **also: str
     ) -> subprocess.CompletedProcess[str]:
-        """Runs a command to completion.
+        """Runs a command that must succeed.
 
         :param typed: standard input
-        :param good: accepted exit statuses; slot commands exit 1 if a slot needs attention
         :param also: extra environment variables
         """
         done = subprocess.run(
@@ -72,8 +86,8 @@ class Reader:
             input=typed,
             capture_output=True,
             text=True,
-            timeout=280,
+            timeout=2 * PATIENCE_SECONDS,
             check=False,
         )
-        assert done.returncode in good, f"{command[-1]}\n{done.stdout}\n{done.stderr}"
+        assert done.returncode == 0, f"{command[-1]}\n{done.stdout}\n{done.stderr}"
         return done

@@ -16,11 +16,12 @@ from questdb_sf.errors import (
     SetupError,
 )
 from tests.harness.jars import of_another_version
+from tests.harness.ports import free_port
 from tests.harness.sending import (
     ran,
     script,
 )
-from tests.harness.server import ServerProcess, free_port
+from tests.harness.server import ServerProcess
 
 pytest.importorskip("jpype")
 pa = pytest.importorskip("pyarrow")
@@ -143,7 +144,7 @@ def test_the_interpreter_ends_with_a_sender_open(server: ServerProcess) -> None:
         f"ws::addr={server.addr};close_flush_timeout_millis=60000;",
     )
     assert out == "end\n"
-    assert server.await_count("left_open", 1) == 1
+    server.assert_count("left_open", 1)
 
 
 def test_the_interpreter_ends_while_nobody_answers(tmp_path: Path) -> None:
@@ -269,7 +270,7 @@ def test_beside_pyspark_in_one_process(server: ServerProcess, tmp_path: Path) ->
         cwd=tmp_path,
     )
     assert out.endswith("end\n")
-    assert server.await_count("beside", 2000) == 2000
+    server.assert_count("beside", 2000)
 
 
 def test_setup_errors_are_errors_of_this_package() -> None:
@@ -305,7 +306,7 @@ def test_a_forked_child_ends_by_itself_and_the_parent_goes_on(
         f"ws::addr={server.addr};",
     )
     assert out.split() == [*["SENDER_CLOSED"] * 3, "3", "True", "2"]
-    assert server.await_count(name, 2) == 2
+    server.assert_count(name, 2)
 
 
 def test_a_child_that_is_forked_at_a_safepoint_ends(server: ServerProcess) -> None:

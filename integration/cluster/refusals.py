@@ -1,7 +1,7 @@
-"""A Spark application that registers handlers and triggers each rejection of a scripted server.
+"""A Spark application that registers handlers and triggers each refusal of a scripted server.
 
-Arguments: the Spark master, the server address, a work directory, and optionally "without". "without" disables the
-sink's plugin and triggers only the rejections that a query survives.
+Arguments: the server address, a work directory, and optionally "without". "without" disables the
+sink's plugin and triggers only the refusals that a query survives.
 
 Prints one JSON line with the handler calls, each query's terminal error, the counters and the metrics page.
 """
@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import sys
 import time
+import warnings
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
@@ -21,12 +22,12 @@ import requests
 from tests.harness.spark import (
     ROW,
     Feed,
-    eventually,
     fast_settings,
     metrics_page,
     rows,
     write_stream,
 )
+from tests.harness.waiting import eventually
 
 HALTING = {"schema": 0x03, "parse": 0x05, "security": 0x08}
 RETRIED = {"write": 0x09}
@@ -39,11 +40,11 @@ CATEGORIES = {
 ROWS = 40
 
 
-def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str, Any]:
-    """Triggers each rejection in turn and returns the results."""
+def main(address: str, work: Path, plugin: bool = True) -> dict[str, Any]:
+    """Triggers each refusal in turn and returns the results."""
     from questdb_sf.spark import counters, failure, on_error, on_event
 
-    spark = session(master, work, plugin)
+    spark = session(work, plugin)
     errors: list[Any] = []
     events: list[Any] = []
     slow: list[Any] = []
@@ -64,7 +65,7 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
         "removed": on_error(spark, removed.append),
     }
     registrations["removed"].remove()
-    told: dict[str, Any] = {}
+    told: dict[str, Any] = {"warnings": warnings_of_configure()}
     for name, status in {**(HALTING if plugin else {}), **RETRIED}.items():
         script(
             address,
@@ -101,7 +102,6 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
         eventually(
             f"a handler hears of {wanted}",
             partial(heard, errors, wanted),
-            60,
         )
         if name in RETRIED:
             query.stop()
@@ -132,6 +132,19 @@ def main(master: str, address: str, work: Path, plugin: bool = True) -> dict[str
     return told
 
 
+def warnings_of_configure() -> list[tuple[str, str]]:
+    """Calls ``configure`` beside the running session, without and with the plugin."""
+    from pyspark.sql import SparkSession
+
+    from questdb_sf.spark import configure
+
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", UserWarning)
+        configure(SparkSession.Builder(), plugin=False)
+        configure(SparkSession.Builder())
+    return [(one.filename, str(one.message)) for one in caught if one.category is UserWarning]
+
+
 def counts_of(registration: Any) -> dict[str, Any]:
     """Returns a registration's counts and state."""
     names = ("delivered", "failed", "dropped", "waiting", "last_failure", "active")
@@ -148,19 +161,20 @@ def heard(errors: list[Any], category: str) -> bool:
     return any(error.category == category for error in errors)
 
 
-def session(master: str, work: Path, plugin: bool = True) -> Any:
+def session(work: Path, plugin: bool = True) -> Any:
     """Creates a Spark session the way a user would."""
     from pyspark.sql import SparkSession
 
     from questdb_sf.spark import configure
 
     builder = (
-        SparkSession.builder.master(master)
-        .appName("rejections")
+        SparkSession.builder.master("local-cluster[2,1,1024]")
+        .appName("refusals")
         .config("spark.driver.memory", "1g")
         .config("spark.executor.memory", "512m")
         .config("spark.driver.host", "127.0.0.1")
         .config("spark.driver.bindAddress", "127.0.0.1")
+        .config("spark.task.maxFailures", "3")
         .config("spark.ui.port", "0")
         .config("spark.ui.showConsoleProgress", "false")
         .config("spark.sql.session.timeZone", "UTC")
@@ -188,5 +202,5 @@ def agreed(spark: Any, errors: list[Any], plugin: bool) -> tuple[dict[str, Any],
 
 if __name__ == "__main__":
     # The interpreter must exit even though Spark is still running and one handler is asleep.
-    told = main(sys.argv[1], sys.argv[2], Path(sys.argv[3]), "without" not in sys.argv[4:])
+    told = main(sys.argv[1], Path(sys.argv[2]), "without" not in sys.argv[3:])
     print(json.dumps(told), flush=True)

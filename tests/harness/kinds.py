@@ -6,7 +6,7 @@ import base64
 import ipaddress
 import uuid
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
@@ -16,6 +16,7 @@ import pyarrow as pa
 from questdb_sf.sender import Micros, Nanos
 
 LONG_MAX = 2**63 - 1
+DAY_MICROS = 86_400_000_000
 
 
 def _as_it_is(value: Any) -> Any:
@@ -24,12 +25,12 @@ def _as_it_is(value: Any) -> Any:
 
 @dataclass(frozen=True)
 class Spark:
-    """The DataFrame representation: Spark type, value conversion, SQL expression and required options."""
+    """The DataFrame representation. ``named``: a new column gets the kind's type only if an option names it."""
 
     type: str
     form: Callable[[Any], Any] = _as_it_is
     expression: str = "x"
-    options: dict[str, str] = field(default_factory=dict)
+    named: bool = False
 
 
 @dataclass(frozen=True)
@@ -64,6 +65,10 @@ class Kind:
     made: bool = True
     """Whether a client can auto-create this column type. If not, only SQL can create it."""
 
+    def at(self, row: int) -> Any:
+        """A row's value. The values repeat, with a period that differs between kinds."""
+        return self.values[row % len(self.values)]
+
     @property
     def has_null(self) -> bool:
         """Whether the column type is nullable."""
@@ -93,6 +98,10 @@ def _maybe(form: Callable[[Any], Any]) -> Callable[[Any], Any]:
 
 def _text(value: Any) -> str | None:
     return None if value is None else str(value)
+
+
+def _days(micros: int | None) -> int | None:
+    return None if micros is None else micros // DAY_MICROS
 
 
 def _array(value: Any) -> Any:
@@ -146,7 +155,7 @@ def _decimals(digits: int, scale: int) -> list[Decimal | None]:
 
 
 def _geohash(column: str, *values: str | None) -> Kind:
-    return Kind(column, values, spark=Spark("STRING"))
+    return Kind(column, values, spark=Spark("STRING", named=True))
 
 
 KINDS = {
@@ -154,21 +163,21 @@ KINDS = {
     "byte": Kind(
         "BYTE",
         [-128, -1, 0, 127],
-        Spark("BYTE"),
+        Spark("BYTE", named=True),
         Arrow(pa.int8(), named="BYTE"),
         Row(None),
     ),
     "short": Kind(
         "SHORT",
         [-32768, -1, 0, 32767],
-        Spark("SHORT"),
+        Spark("SHORT", named=True),
         Arrow(pa.int16(), named="SHORT"),
         Row(None),
     ),
     "char": Kind(
         "CHAR",
         ["A", "é", "€", "漢", '"', "\\", "\uffff"],
-        Spark("STRING"),
+        Spark("STRING", named=True),
         Arrow(pa.uint16(), ord, named="CHAR"),
         select="x::string",  # /exec does not escape a quote in a CHAR
     ),
@@ -178,6 +187,8 @@ KINDS = {
         Spark("INT"),
         Arrow(pa.int32()),
     ),
+    "int from a byte": Kind("INT", [-128, None, 127], Spark("BYTE"), Arrow(pa.int8())),
+    "int from a short": Kind("INT", [-32768, None, 32767], Spark("SHORT"), Arrow(pa.int16())),
     "long": Kind(
         "LONG",
         [-LONG_MAX, -1, None, 0, 2**53 + 1, LONG_MAX],
@@ -199,6 +210,7 @@ KINDS = {
             -0.0,
             SUBNORMAL,
             -2.2250738585072014e-308,
+            -1.7976931348623157e308,
             1.7976931348623157e308,
             None,
             2.0**53,
@@ -216,14 +228,14 @@ KINDS = {
         Row(None),
         made=False,
     ),
-    "symbol": Kind("SYMBOL", TEXTS, Spark("STRING"), Arrow(pa.string()), Row("SYMBOL")),
+    "symbol": Kind("SYMBOL", TEXTS, Spark("STRING", named=True), Arrow(pa.string()), Row("SYMBOL")),
     "symbol of a dictionary": Kind(
         "SYMBOL", [*TEXTS, *TEXTS], arrow=Arrow(pa.dictionary(pa.int16(), pa.string()))
     ),
     "date": Kind(
         "DATE",
         [-62_135_596_800_000, -1, 0, 1, 1_709_251_199_123, 253_402_300_799_999, None],
-        Spark("LONG", expression="timestamp_millis(x)"),
+        Spark("LONG", expression="timestamp_millis(x)", named=True),
         Arrow(pa.timestamp("ms"), named="DATE"),
         select="x::long",
     ),
@@ -235,10 +247,23 @@ KINDS = {
         Row("TIMESTAMP", _maybe(Micros)),
         select="x::long",
     ),
+    "timestamp from a date": Kind(
+        "TIMESTAMP",
+        [-DAY_MICROS, None, 0, 19_782 * DAY_MICROS],
+        Spark("INT", _days, "date_from_unix_date(x)"),
+        Arrow(pa.date32(), _days),
+        select="x::long",
+    ),
+    "timestamp without a zone": Kind(
+        "TIMESTAMP",
+        [-1, None, 1_709_251_199_123_456],
+        Spark("LONG", expression="CAST(timestamp_micros(x) AS TIMESTAMP_NTZ)"),
+        select="x::long",
+    ),
     "timestamp_ns": Kind(
         "TIMESTAMP_NS",
         [-LONG_MAX, -1, 0, 1, 1_709_251_199_123_456_789, None, LONG_MAX],
-        Spark("LONG", options={"timestamp_unit": "ns"}),
+        Spark("LONG", named=True),
         Arrow(pa.timestamp("ns")),
         Row("TIMESTAMP_NS", _maybe(Nanos)),
         select="x::long",
@@ -246,7 +271,7 @@ KINDS = {
     "decimal of one digit": Kind(
         "DECIMAL(1,0)",
         _decimals(1, 0),
-        Spark("DECIMAL(1,0)"),
+        Spark("DECIMAL(1,0)", named=True),
         Arrow(pa.decimal128(1, 0), makes="DECIMAL(18,0)"),
         Row("DECIMAL(76,0)"),
         read=_decimal,
@@ -298,7 +323,7 @@ KINDS = {
             uuid.UUID("00112233-4455-6677-8899-aabbccddeeff"),
             uuid.UUID(int=2**128 - 1),
         ],
-        Spark("STRING", _text),
+        Spark("STRING", _text, named=True),
         Arrow(pa.binary(16), _maybe(lambda value: value.bytes), named="UUID"),
         Row("UUID"),
         read=_maybe(uuid.UUID),
@@ -306,7 +331,7 @@ KINDS = {
     "ipv4": Kind(
         "IPv4",
         [ipaddress.IPv4Address(x) for x in ("0.0.0.1", "10.1.2.3", "255.255.255.255")] + [None],
-        Spark("STRING", _text),
+        Spark("STRING", _text, named=True),
         Arrow(pa.uint32(), _maybe(int), named="IPV4"),
         Row("IPv4"),
         read=_maybe(ipaddress.IPv4Address),
@@ -314,7 +339,7 @@ KINDS = {
     "long256": Kind(
         "LONG256",
         [0, 1, 2**255, 2**256 - 1, None],
-        Spark("STRING", _maybe(hex)),
+        Spark("STRING", _maybe(hex), named=True),
         Arrow(
             pa.binary(32),
             _maybe(lambda value: value.to_bytes(32, "little")),

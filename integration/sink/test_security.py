@@ -13,7 +13,6 @@ from questdb_sf import cli
 from tests.harness import certificates
 from tests.harness.spark import (
     batches_done,
-    eventually,
     feed,
     last_execution,
     metric,
@@ -22,6 +21,7 @@ from tests.harness.spark import (
     sql_tab,
     write_stream,
 )
+from tests.harness.waiting import eventually
 
 USER, PASSWORD = "loader", "correct-horse-7351"
 WRONG = "battery-staple-9462"
@@ -105,7 +105,7 @@ def test_right_password_is_not_shown(
     options = basic(server, password=PASSWORD, commit_on="store", sf_dir=str(slots))
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", options)
     eventually("two micro-batches", lambda: batches_done(query) == 2)
-    assert server.await_count("t", 100) == 100
+    server.assert_count("t", 100)
     progress = json.dumps(query.lastProgress, default=str)
     query.stop()
     shown = spark_log() + progress + json.dumps(sql_tab(spark, after=before))
@@ -127,7 +127,7 @@ def test_token_rotated_in_a_file(spark: Any, tmp_path: Path, start_server: Any) 
     options |= {"commit_on": "store", "sf_dir": str(tmp_path / "slots")}
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", options)
     eventually("the first micro-batch", lambda: batches_done(query) == 1)
-    assert server.await_count("t", 50) == 50
+    server.assert_count("t", 50)
     server.kill()
     source.add(rows(50, 100))
     eventually("one without a server", lambda: batches_done(query) == 2)
@@ -135,10 +135,10 @@ def test_token_rotated_in_a_file(spark: Any, tmp_path: Path, start_server: Any) 
     token.write_text("second-token-2\n", encoding="utf-8")
     server.change_arguments("--token", "second-token-2")
     server.start()
-    assert server.await_count("t", 100) == 100
+    server.assert_count("t", 100)
     source.add(rows(100, 150))
     eventually("one more micro-batch", lambda: batches_done(query) == 3)
-    assert server.await_count("t", 150) == 150
+    server.assert_count("t", 150)
     assert metric(query, "failed_slots") == 0, sink_metrics(query)
     query.stop()
 
@@ -170,7 +170,7 @@ def test_tls(spark: Any, start_server: Any, certificate: Path, tmp_path: Path, r
     query = write_stream(source.stream(spark), tmp_path / "checkpoint", options, availableNow=True)
     query.awaitTermination(120)
     assert batches_done(query) == 2
-    assert server.await_count("t", 100) == 100
+    server.assert_count("t", 100)
     assert server.sql("SELECT dedup FROM tables() WHERE table_name = 't'") == [[True]]
 
 

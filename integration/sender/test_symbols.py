@@ -23,7 +23,7 @@ def texts(start: int, rows: int) -> Any:
 
 def written(server: ServerProcess, table: str, rows: int) -> None:
     """Asserts that each row has the unique symbol derived from its number."""
-    assert server.await_count(table, rows, 240) == rows
+    server.assert_count(table, rows)
     assert server.sql(
         f"SELECT count_distinct(n), count_distinct(s), min(n), max(n) FROM {table}"
     ) == [[rows, rows, 0, rows - 1]]

@@ -37,8 +37,10 @@ def numbers_in(server: ServerProcess, table: str) -> list[int]:
 
 
 @pytest.mark.parametrize("storage", ["memory", "disk"])
-@pytest.mark.parametrize("frames", [1, 4])
-@pytest.mark.parametrize("event", ["drop", "drop_create", "drop_create_write"])
+@pytest.mark.parametrize(
+    ("event", "frames"),
+    [("drop", 4), ("drop_create", 4), ("drop_create_write", 1), ("drop_create_write", 4)],
+)
 def test_rows_after_a_drop_are_in_the_new_table(
     server: ServerProcess, tmp_path: Path, event: str, frames: int, storage: str
 ) -> None:

@@ -1,0 +1,1 @@
+"""The sink on the shared Spark session, against servers that are away, killed or guarded."""

@@ -1,0 +1,1 @@
+"""``make lint``: checks of wording and cross-references, which start nothing."""
