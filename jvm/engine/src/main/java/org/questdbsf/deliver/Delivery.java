@@ -121,14 +121,11 @@ public final class Delivery implements AutoCloseable {
     }
     SfException failure = null;
     try {
-      finalFlush.publish();
+      failure = publishAndCatch(finalFlush);
       drain();
     } catch (InterruptedException e) {
       LOG.warn("sender '{}': interrupted while closing; not drained", context.name());
       Thread.currentThread().interrupt();
-    } catch (SfException e) {
-      // The terminal error is thrown last, and only if it has not been reported.
-      failure = context.status().terminalError().isPresent() ? null : e;
     } catch (RuntimeException | Error e) { // still release the thread, ring and slot
       failure = closeFailure(e);
     }
@@ -137,6 +134,17 @@ public final class Delivery implements AutoCloseable {
     context.status().checkUnseenError();
     if (failure != null || atRelease != null) {
       throw failure != null ? failure : atRelease;
+    }
+  }
+
+  /** Rows that cannot be published must not cost the published ones their drain. */
+  private SfException publishAndCatch(FinalFlush finalFlush) throws InterruptedException {
+    try {
+      finalFlush.publish();
+      return null;
+    } catch (SfException e) {
+      // The terminal error is thrown last, and only if it has not been reported.
+      return context.status().terminalError().isPresent() ? null : e;
     }
   }
 

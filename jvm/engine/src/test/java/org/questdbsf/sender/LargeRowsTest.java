@@ -1,5 +1,6 @@
 package org.questdbsf.sender;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -284,6 +285,28 @@ class LargeRowsTest {
       assertTrue(sender.drain(120_000));
       assertEquals(2 * LARGE.size(), sender.counters().rowsDropped());
       assertEquals(20 - 2 * LARGE.size(), sender.counters().rowsWritten());
+    }
+  }
+
+  /** In memory, a frame that is not acknowledged when the sender closes is lost. */
+  @Test
+  void closeWaitsForThePublishedRowsEvenIfAnotherRowFitsNoFrame() throws Exception {
+    Recorder script = shrinking();
+    try (ScriptServer server = new ScriptServer(script)) {
+      Sender sender = Senders.open(server, KEYS + "close_flush_timeout_millis=30000;");
+      row(sender, 0, 30_000).atNow();
+      Senders.writeRow(sender, "small", 0);
+      shrink(sender, server);
+      // The server returns three attempts after the row is published; close must wait that long.
+      AtomicInteger attempts = new AtomicInteger();
+      script.upgrades =
+          connection ->
+              sender.publishedFsn() >= 0 && attempts.incrementAndGet() > 3
+                  ? Upgrade.accept(CAP, "20000")
+                  : Upgrade.refuse(503);
+      server.run(() -> List.copyOf(server.open).forEach(ScriptServer.Session::reset));
+      assertEquals(ErrorCode.FRAME_TOO_LARGE, assertThrows(SfException.class, sender::close).code());
+      script.database.assertComplete("small", 1);
     }
   }
 

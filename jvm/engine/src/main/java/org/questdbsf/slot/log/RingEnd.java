@@ -38,7 +38,6 @@ public final class RingEnd {
 
   /** Forces marks that record an empty slot, then deletes all segments. */
   public void removeAll() throws IOException {
-    removeSpare();
     if (!segments.isEmpty()) {
       Marks marks = state.marks(state.ackedFsn);
       long none = marks.written() + 1;
@@ -48,11 +47,11 @@ public final class RingEnd {
     for (Segment segment : segments) {
       state.storage.remove(segment);
     }
+    removeSpare();
   }
 
   /** Leaves all segments to the next owner, forced unless durability is MEMORY. */
   public void keepAll() throws IOException {
-    removeSpare();
     boolean force = state.settings.durability() != Durability.MEMORY && !state.diskFailed();
     if (force) {
       for (Segment segment : segments) {
@@ -66,8 +65,10 @@ public final class RingEnd {
       state.forced(state.publishedFsn());
     }
     state.storage.writeMarks(state.marks(state.ackedFsn), force);
+    removeSpare();
   }
 
+  /** Comes last: a leftover spare is harmless, so a failure here must not skip other work. */
   private void removeSpare() throws IOException {
     if (spare != null) {
       state.storage.remove(spare);

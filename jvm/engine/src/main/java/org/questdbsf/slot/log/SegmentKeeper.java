@@ -137,20 +137,29 @@ public final class SegmentKeeper implements AutoCloseable {
       for (Registration t : registrations) {
         t.serviceIfDue(now);
       }
-      long pause = Long.MAX_VALUE;
-      for (Registration t : registrations) {
-        synchronized (t) {
-          if (t.waiting) {
-            pause = Math.min(pause, t.dueNanos - clock.nanoTime());
-          }
-        }
-      }
+      long pause = nanosUntilDue(clock);
       if (pause == Long.MAX_VALUE) {
         LockSupport.park(this);
       } else if (pause > 0) {
         LockSupport.parkNanos(this, pause);
       }
     }
+  }
+
+  /** Rereads the flags, because a task that waited for a lock may have consumed their unpark. */
+  private long nanosUntilDue(Clock clock) {
+    long pause = closed ? 0 : Long.MAX_VALUE;
+    for (Registration t : registrations) {
+      synchronized (t) {
+        if (t.woken.get()) {
+          return 0;
+        }
+        if (t.waiting) {
+          pause = Math.min(pause, t.dueNanos - clock.nanoTime());
+        }
+      }
+    }
+    return pause;
   }
 
   /** Stops the threads. Call only after all rings are closed. */

@@ -1,5 +1,7 @@
 package org.questdbsf.slot.dir;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -338,6 +340,34 @@ class DiskFaultTest {
         int mark = log.indexOf("force " + AckWatermark.FILE);
         assertTrue(
             mark >= 0 && mark < log.indexOf("delete sf-0000000000000000.sfa"), log::toString);
+      }
+    }
+  }
+
+  @ParameterizedTest(name = "acknowledged up to {0}")
+  @ValueSource(longs = {0, 2})
+  void closingForcesFramesAndMarksEvenIfTheSpareCannotBeDeleted(long acked) throws Exception {
+    try (SlotFixture fix = SlotFixture.inMemory()) {
+      FaultyDiskIo io = new FaultyDiskIo();
+      Slot slot = fix.open("s", io);
+      Trace trace = new Trace();
+      for (int i = 0; i < 3; i++) {
+        append(slot, trace, 1000);
+      }
+      if (acked == 2) {
+        force(slot, trace); // a drained slot forces only its marks
+      }
+      acknowledge(slot, trace, acked);
+      String spare = SegmentFormat.fileName(1);
+      await(() -> count(io, "map " + spare) == 1);
+      io.failWhere("delete " + spare);
+      assertEquals(ErrorCode.DISK_FAILED, assertThrows(SfException.class, slot::close).code());
+      for (int seed = 0; seed < 10; seed++) {
+        io.cutPower(slot.directory(), fix.slot("cut" + seed), new Random(seed));
+        try (Slot cut = fix.open("cut" + seed, FaultyDiskIo.afterReboot())) {
+          long pending = cut.ring().publishedFsn() - cut.ring().ackedFsn();
+          assertEquals(2 - acked, pending, "frames to send, seed " + seed);
+        }
       }
     }
   }
