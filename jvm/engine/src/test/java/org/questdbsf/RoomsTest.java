@@ -40,7 +40,7 @@ class RoomsTest {
       ack            net.ws qwp replay
       deliver        ack config error net net.ws qwp qwp.encode reject replay runtime slot.dir slot.log slot.recovery status table target
       orphan         config deliver error net net.sql reject runtime slot.dir slot.io slot.log status table target
-      sender         config deliver error net.sql orphan qwp qwp.encode reject replay runtime slot.log status table target
+      sender         config deliver error net.sql orphan qwp qwp.encode reject replay runtime status table target
       arrow          qwp qwp.encode sender status
       """;
 

@@ -1,17 +1,30 @@
 package org.questdbsf.config;
 
-/** Selects the defaults of unset keys and policies. Both presets retry transient refusals. */
+import java.util.Set;
+
+/** Selects the defaults of unset keys, and the {@link Behavior}s that are on. */
 public enum ConfigPreset {
-  /**
-   * The plain {@code Sender} (docs/options.md, "Keys of the plain Sender"). Frames that do not fit
-   * their table become dead letters if a dead-letter sink exists. Other permanent or unknown
-   * refusals, a refused credential and six WebSocket close codes fail the sender immediately.
-   */
-  ENGINE,
-  /**
-   * The Spark sink: waits indefinitely, forces on commit, adopts its own orphans. Permanent
-   * refusals fail the query, and unknown ones are retried. A refused credential is terminal after
-   * three rounds. No close code is terminal by itself.
-   */
-  SINK
+  /** The plain {@code Sender} (docs/options.md, "Keys of the plain Sender"). */
+  ENGINE(
+      Behavior.APPEND_DEADLINE,
+      Behavior.DROP_BAD_ROWS,
+      Behavior.HALT_ON_UNKNOWN_STATUS,
+      Behavior.HALT_ON_FIRST_AUTH_FAILURE,
+      Behavior.HALT_ON_PROTOCOL_CLOSE,
+      Behavior.POISON_ON_UNCLEAR_REFUSALS,
+      Behavior.GIVE_UP_ON_ORPHANS,
+      Behavior.ADOPT_WITHOUT_TARGET,
+      Behavior.RESERVE_OWN_SLOT),
+  /** The Spark sink: waits indefinitely, forces on commit, and drops nothing unless asked to. */
+  SINK;
+
+  private final Set<Behavior> behaviors;
+
+  ConfigPreset(Behavior... behaviors) {
+    this.behaviors = Set.of(behaviors);
+  }
+
+  public boolean has(Behavior behavior) {
+    return behaviors.contains(behavior);
+  }
 }

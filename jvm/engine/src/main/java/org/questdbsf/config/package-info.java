@@ -2,9 +2,11 @@
  * Settings of a sender. Read in this order: {@link org.questdbsf.config.ConnectKey} (the table of
  * keys) with {@link org.questdbsf.config.ValueType} and {@code Setting} (a parsed value), {@link
  * org.questdbsf.config.ConnectString} (the grammar), {@link org.questdbsf.config.SenderConfig}
- * (checked and typed, by {@code ConfigRules}). {@link org.questdbsf.config.Policy} says how to
- * handle a refused frame, {@link org.questdbsf.config.SecretRef} is a secret or a reference to one,
- * {@link org.questdbsf.config.ClearCredentials} warns of credentials without TLS, and {@link
+ * (checked and typed, by {@code ConfigRules}). A {@link org.questdbsf.config.ConfigPreset} supplies
+ * the defaults, and each {@link org.questdbsf.config.Behavior} is a setting without a key. {@link
+ * org.questdbsf.config.Policy} says how to handle a refused frame, {@link
+ * org.questdbsf.config.SecretRef} is a secret or a reference to one, {@link
+ * org.questdbsf.config.ClearCredentials} warns of credentials without TLS, and {@link
  * org.questdbsf.config.SafeMaximum} clamps two keys.
  *
  * <p>May depend on: {@code error}, {@code runtime} (for warnings), the limits of {@code qwp}, and

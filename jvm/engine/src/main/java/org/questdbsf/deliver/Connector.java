@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
-import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.Backoff;
@@ -186,7 +186,7 @@ final class Connector {
     } else {
       hosts.recordTransportError(next);
     }
-    if (kind == Kind.AUTH && context.defaults() == ConfigPreset.ENGINE) {
+    if (kind == Kind.AUTH && context.defaults().has(Behavior.HALT_ON_FIRST_AUTH_FAILURE)) {
       throw authFailed(cause, failure);
     }
   }

@@ -1,22 +1,29 @@
 package org.questdbsf.deliver;
 
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.reject.SenderError;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.SenderCounters;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTargetFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ring and the loop that sends its frames. A delivery does not fill the ring: a sender appends
- * rows, and an adopted slot already has its frames. Any thread may call every method except {@link
- * #start}.
+ * A ring and the loop that sends its frames. A delivery does not fill the ring: a producer appends
+ * to its {@link Outbox}, and an adopted slot already has its frames. Any thread may call every
+ * method except {@link #start}.
  */
 public final class Delivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
+  private static final long STALL_MILLIS = 100;
 
   /** Publishes the producer's buffered rows. */
   @FunctionalInterface
@@ -50,6 +57,7 @@ public final class Delivery implements AutoCloseable {
 
   private final SendLoopContext context;
   private final SegmentRing ring;
+  private final Outbox outbox;
   private final SendLoop loop;
   private final AutoCloseable storage;
   private final SlotTargetFile targetFile; // null for an in-memory ring
@@ -63,6 +71,7 @@ public final class Delivery implements AutoCloseable {
       SendLoopContext context, SendLoop loop, AutoCloseable storage, SlotTargetFile targetFile) {
     this.context = context;
     this.ring = context.ring();
+    this.outbox = new Outbox(context);
     this.loop = loop;
     this.storage = storage;
     this.targetFile = targetFile;
@@ -78,9 +87,87 @@ public final class Delivery implements AutoCloseable {
     alsoClosed = part;
   }
 
-  /** The send loop's context, shared with the producer. */
-  public SendLoopContext context() {
-    return context;
+  /** The end that takes new frames. */
+  public Outbox outbox() {
+    return outbox;
+  }
+
+  /** The name of the slot or lane. */
+  public String name() {
+    return context.name();
+  }
+
+  public SenderCounters counters() {
+    return context.counters();
+  }
+
+  /** The FSN of the newest frame, or −1. */
+  public long publishedFsn() {
+    return ring.publishedFsn();
+  }
+
+  /** The highest acknowledged or dropped FSN, or −1. */
+  public long ackedFsn() {
+    return ring.ackedFsn();
+  }
+
+  /** The age of the oldest unacknowledged frame, or 0 if there is none. */
+  public long oldestUnackedMillis() {
+    long oldest = context.head();
+    if (oldest > ring.publishedFsn()) {
+      return 0;
+    }
+    long nanos = context.clock().nanoTime() - context.times().of(oldest);
+    return Math.max(0, TimeUnit.NANOSECONDS.toMillis(nanos));
+  }
+
+  /** The bytes in the ring's segments, the spare included. */
+  public long bytesUsed() {
+    return ring.bytesUsed();
+  }
+
+  /** The number of times the producer waited for ring space. */
+  public long backpressureStalls() {
+    return ring.backpressureStalls();
+  }
+
+  /** The send loop's state, or BACKPRESSURE if the loop is well and the producer waits. */
+  public SenderState state() {
+    SenderState state = context.status().state();
+    long stalled = outbox.stalledMillis();
+    if (state.kind() != SenderState.Kind.OK || stalled < STALL_MILLIS) {
+      return state;
+    }
+    Instant began = context.clock().now().minusMillis(stalled);
+    return new SenderState(SenderState.Kind.BACKPRESSURE, began, state.cause(), state.host(), 0);
+  }
+
+  public Optional<SenderError> terminalError() {
+    return context.status().terminalError();
+  }
+
+  /** Throws the terminal error, if there is one, and marks it as reported. */
+  public void checkError() {
+    context.status().checkError();
+  }
+
+  /**
+   * Waits for the first connection.
+   *
+   * @throws SfException the terminal error, or SENDER_CLOSED
+   */
+  public void awaitConnected() throws InterruptedException {
+    context.status().await(context.status()::connectedOnce, -1);
+  }
+
+  /**
+   * Waits until a frame is acknowledged or dropped. Returns false on timeout.
+   *
+   * @param nanos the timeout; negative for no limit
+   * @throws SfException the terminal error, or SENDER_CLOSED
+   */
+  public boolean awaitAcked(long fsn, long nanos) throws InterruptedException {
+    return context.status().await(() -> ring.ackedFsn() >= fsn, nanos);
   }
 
   /** The slot's {@code .target} file, or null for an in-memory ring. */

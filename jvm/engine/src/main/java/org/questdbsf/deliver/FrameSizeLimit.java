@@ -10,7 +10,7 @@ import org.questdbsf.net.Endpoint;
  * The maximum frame size: 90 % of the smallest batch cap that the hosts last advertised, or 120 KiB
  * until one has. A frame must also fit a segment. The loop writes, the producer reads.
  */
-public final class FrameSizeLimit {
+final class FrameSizeLimit {
   /** Below the smallest receive buffer that servers are known to run with. */
   static final int DEFAULT_LIMIT = 120 * 1024;
 
@@ -32,7 +32,7 @@ public final class FrameSizeLimit {
    *     a cap
    * @param onChange receives the smallest cap when it changes, to persist it
    */
-  public FrameSizeLimit(int maxFrameBytes, int hosts, int remembered, IntConsumer onChange) {
+  FrameSizeLimit(int maxFrameBytes, int hosts, int remembered, IntConsumer onChange) {
     this.maxFrameBytes = maxFrameBytes;
     this.hosts = hosts;
     this.remembered = remembered < MIN_CAP ? 0 : remembered;
@@ -57,18 +57,18 @@ public final class FrameSizeLimit {
   }
 
   /** The smallest cap in effect, or 0 if none is known. */
-  public int smallest() {
+  int smallest() {
     return smallest;
   }
 
   /** The maximum size of a new frame, in bytes. */
-  public int limit() {
+  int limit() {
     int cap = smallest;
     return cap == 0 ? Math.min(maxFrameBytes, DEFAULT_LIMIT) : limit(cap);
   }
 
   /** Whether all hosts have advertised a cap and a frame of this size is too large for each. */
-  public boolean fitsNoHost(long bytes) {
+  boolean fitsNoHost(long bytes) {
     int cap = largest;
     return cap != 0 && bytes > limit(cap);
   }

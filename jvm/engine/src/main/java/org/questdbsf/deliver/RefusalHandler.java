@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.questdbsf.ack.InFlight;
-import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.Behavior;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.SendLoopContext.Frames;
@@ -182,7 +182,7 @@ final class RefusalHandler {
     if (info.code() == ROLE_CHANGE) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, text);
     }
-    if (context.defaults() == ConfigPreset.ENGINE && TERMINAL.contains(info.code())) {
+    if (context.defaults().has(Behavior.HALT_ON_PROTOCOL_CLOSE) && TERMINAL.contains(info.code())) {
       throw context.failure(
           ErrorCode.PROTOCOL_VIOLATION, Category.PROTOCOL_VIOLATION, text, host, info.cause());
     }
@@ -246,7 +246,7 @@ final class RefusalHandler {
     }
     // If no sender's rows reach the table, the table or server is at fault and may recover.
     return retryability != Retryability.UNCLEAR
-        || context.defaults() == ConfigPreset.ENGINE
+        || context.defaults().has(Behavior.POISON_ON_UNCLEAR_REFUSALS)
         || activity.acceptedSince(table, poison.firstStrike());
   }
 

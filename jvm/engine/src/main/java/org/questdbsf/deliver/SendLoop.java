@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *       file I/O.
  * </ol>
  */
-public final class SendLoop {
+final class SendLoop {
   private static final Logger LOG = LoggerFactory.getLogger(SendLoop.class);
   private static final long JOIN_MILLIS = 30_000;
 
@@ -50,7 +50,7 @@ public final class SendLoop {
   private final FrameTransmitter transmitter;
   private final Thread thread;
 
-  public SendLoop(SendLoopContext context, ReconnectPacer pacer, OutageClock outages) {
+  SendLoop(SendLoopContext context, ReconnectPacer pacer, OutageClock outages) {
     this.context = context;
     this.stopSignal = new StopSignal(mailbox, context.clock());
     NoProgressLog noProgress = new NoProgressLog(context);
@@ -63,7 +63,7 @@ public final class SendLoop {
     context.admission().onNotice(context::notice);
   }
 
-  public void start() {
+  void start() {
     thread.start();
   }
 
@@ -116,7 +116,7 @@ public final class SendLoop {
   }
 
   /** Asks the loop to stop; returns at once. Any thread. */
-  public void stop(StopSignal.Stop how) {
+  void stop(StopSignal.Stop how) {
     stopSignal.stop(how);
   }
 
@@ -126,7 +126,7 @@ public final class SendLoop {
    *
    * @return false on timeout; the ring and slot must then stay open
    */
-  public boolean join() {
+  boolean join() {
     boolean interrupted = false;
     Clock clock = context.clock();
     long end = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(JOIN_MILLIS);

@@ -38,7 +38,7 @@ import org.questdbsf.table.AdmissionDenied;
  * @param outageNote called periodically while frames wait and none is acknowledged, to inform other
  *     processes on the host; gets an empty map when the outage ends. Never blocks
  */
-public record SendLoopContext(
+record SendLoopContext(
     EngineContext engine,
     String name,
     SegmentRing ring,
@@ -56,10 +56,10 @@ public record SendLoopContext(
     Consumer<Map<String, String>> outageNote) {
 
   /** The frames that an error is about; see {@link SenderError}. */
-  public record Frames(long from, long to, String table, int rows) {}
+  record Frames(long from, long to, String table, int rows) {}
 
   /** The engine's clock. */
-  public Clock clock() {
+  Clock clock() {
     return engine.clock();
   }
 
@@ -69,7 +69,7 @@ public record SendLoopContext(
   }
 
   /** Creates the policy for refusals. */
-  public ErrorPolicy errorPolicy() {
+  ErrorPolicy errorPolicy() {
     return new ErrorPolicy(config, defaults, deadLetters != null);
   }
 
@@ -98,8 +98,7 @@ public record SendLoopContext(
   }
 
   /** Creates a client-side error. */
-  public SenderError error(
-      Category category, Policy policy, Frames frames, String message, String host) {
+  SenderError error(Category category, Policy policy, Frames frames, String message, String host) {
     return error(category, policy, -1, -1, frames, message, host);
   }
 

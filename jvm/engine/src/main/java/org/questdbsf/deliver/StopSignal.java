@@ -6,9 +6,9 @@ import org.questdbsf.runtime.Clock;
  * Signals the loop's thread to stop. The thread is interrupted only when that is safe (connecting,
  * running the admission check), never while it writes a file.
  */
-public final class StopSignal {
+final class StopSignal {
   /** How to treat in-flight frames when stopping. */
-  public enum Stop {
+  enum Stop {
     /** Close gracefully and process the remaining acknowledgements. */
     CLOSE,
     /** Close quickly and send nothing more. */

@@ -1,6 +1,8 @@
 /**
  * Sends frames from the ring to the server. {@link org.questdbsf.deliver.Delivery} combines a ring
- * with its send loop. It is assembled by {@link org.questdbsf.deliver.DeliveryParts}.
+ * with its send loop. It is assembled by {@link org.questdbsf.deliver.DeliveryParts}. A producer
+ * sees the delivery and its {@link org.questdbsf.deliver.Outbox}; the loop and its state are
+ * package-private.
  *
  * <p>Then read in this order: {@code SendLoop} (states and events, with {@code SendLoopContext} and
  * {@code StopSignal}), {@code Connector} (gets the next connection, an {@code AdmittedConnection}:

@@ -177,7 +177,7 @@ public final class DrainCommand {
       }
       if (context.clock().nanoTime() - reportedAt >= REPORT_NANOS) {
         reportedAt = context.clock().nanoTime();
-        SenderState state = drainer.delivery().context().status().state();
+        SenderState state = drainer.delivery().state();
         progress.println(
             "frame " + acked + " of " + published + " acknowledged; " + describe(state));
       }

@@ -90,7 +90,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
   /** The terminal error, if any. */
   Optional<SfException> error() {
     try {
-      delivery.context().status().checkError();
+      delivery.checkError();
       return Optional.empty();
     } catch (SfException e) {
       return Optional.of(e);

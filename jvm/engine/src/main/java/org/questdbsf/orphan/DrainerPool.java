@@ -10,7 +10,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.Behavior;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
@@ -31,9 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>A huge slot or a slow server does not delay other slots, other pools or {@link #close}.
  *
  * <p>A slot is marked {@code .failed} only if recovery proved damage or the server rejected a
- * frame. With the plain sender's preset, it is also marked if the outage budget runs out,
- * credentials are refused, or durable acks are unavailable. All other failures leave {@code
- * .last_error} and are retried with back-off.
+ * frame. {@link Behavior#GIVE_UP_ON_ORPHANS} adds three more reasons. All other failures leave
+ * {@code .last_error} and are retried with back-off.
  */
 public final class DrainerPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrainerPool.class);
@@ -42,7 +41,7 @@ public final class DrainerPool implements AutoCloseable {
   private static final long CLOSE_MILLIS = 60_000;
   private static final Set<ErrorCode> PERMANENT =
       Set.of(ErrorCode.SLOT_REFUSED, ErrorCode.SERVER_REJECTED, ErrorCode.POISON_FRAME);
-  private static final Set<ErrorCode> PERMANENT_FOR_SENDER =
+  private static final Set<ErrorCode> UNDELIVERABLE =
       Set.of(
           ErrorCode.AUTH_FAILED,
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
@@ -106,8 +105,8 @@ public final class DrainerPool implements AutoCloseable {
             .with(ConnectKey.DRAIN_ORPHANS, "off")
             .with(ConnectKey.INITIAL_CONNECT_RETRY, "async")
             .with(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, "0");
-    boolean sink = drain.preset() == ConfigPreset.SINK;
-    this.config = sink ? drain.with(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, "0") : drain;
+    boolean hasBudget = drain.preset().has(Behavior.GIVE_UP_ON_ORPHANS);
+    this.config = hasBudget ? drain : drain.with(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, "0");
     this.scanner = new OrphanScanner(builder.config, builder.own, builder.context.disk());
     this.errors = builder.errors;
     this.listener = builder.listener;
@@ -291,9 +290,8 @@ public final class DrainerPool implements AutoCloseable {
   }
 
   private boolean givesUp(ErrorCode code) {
-    boolean forSender =
-        config.preset() == ConfigPreset.ENGINE && PERMANENT_FOR_SENDER.contains(code);
-    return forSender || PERMANENT.contains(code);
+    return PERMANENT.contains(code)
+        || config.preset().has(Behavior.GIVE_UP_ON_ORPHANS) && UNDELIVERABLE.contains(code);
   }
 
   private void report(String slot, SfException error, boolean givenUp) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.slot.dir.SlotDirectory;
@@ -77,8 +77,7 @@ final class OrphanScanner {
    */
   OrphanScanner(SenderConfig config, SlotTarget own, DiskIo io) {
     this.sfDir = config.sfDir().orElseThrow();
-    // A plain sender reopens the slot named sender_id. Lane slots have a numeric suffix.
-    this.ownSlot = config.preset() == ConfigPreset.ENGINE ? config.senderId() : null;
+    this.ownSlot = config.preset().has(Behavior.RESERVE_OWN_SLOT) ? config.senderId() : null;
     this.scope =
         switch (config.drainOrphans()) {
           case OFF -> slot -> false;
@@ -86,8 +85,7 @@ final class OrphanScanner {
           case ALL -> slot -> true;
         };
     this.own = own;
-    // Other clients write no .target, and the plain sender drains their slots.
-    this.adoptWithoutTarget = config.preset() == ConfigPreset.ENGINE;
+    this.adoptWithoutTarget = config.preset().has(Behavior.ADOPT_WITHOUT_TARGET);
     this.io = io;
   }
 

@@ -2,6 +2,7 @@ package org.questdbsf.reject;
 
 import java.util.Map;
 import java.util.Optional;
+import org.questdbsf.config.Behavior;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.Policy;
@@ -41,7 +42,7 @@ public record ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean ha
   private Policy byDefault(Category category, Retryability retryability) {
     return switch (category) {
       case NOT_WRITABLE -> Policy.RETRY_OTHER;
-      case UNKNOWN -> defaults == ConfigPreset.ENGINE ? Policy.HALT : Policy.RETRY;
+      case UNKNOWN -> defaults.has(Behavior.HALT_ON_UNKNOWN_STATUS) ? Policy.HALT : Policy.RETRY;
       case SCHEMA_MISMATCH, WRITE_ERROR, LOCAL_FAILURE ->
           retryability == Retryability.PERMANENT ? forBadRows() : Policy.RETRY;
       default -> retryability == Retryability.PERMANENT ? Policy.HALT : Policy.RETRY;
@@ -50,6 +51,6 @@ public record ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean ha
 
   /** The default policy if only the frame's own rows are at fault, so later frames can succeed. */
   private Policy forBadRows() {
-    return defaults == ConfigPreset.ENGINE && hasDeadLetters ? Policy.DROP : Policy.HALT;
+    return defaults.has(Behavior.DROP_BAD_ROWS) && hasDeadLetters ? Policy.DROP : Policy.HALT;
   }
 }

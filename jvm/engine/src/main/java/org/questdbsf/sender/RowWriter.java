@@ -2,14 +2,11 @@ package org.questdbsf.sender;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.deliver.SendLoopContext;
-import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
@@ -17,10 +14,6 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.reject.Category;
-import org.questdbsf.reject.DeadLetterSink;
-import org.questdbsf.reject.Refusal.Retryability;
-import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 
@@ -33,7 +26,7 @@ final class RowWriter {
 
   private final SenderConfig config;
   private final Clock clock;
-  private final SendLoopContext context;
+  private final Outbox outbox;
   private final FramePublisher publisher;
   private final SymbolEpochs symbols;
   private final Map<String, TableBlock> blocks = new LinkedHashMap<>();
@@ -42,11 +35,11 @@ final class RowWriter {
   private int rows;
   private long firstRowAt;
 
-  RowWriter(SendLoopContext context, FramePublisher publisher) {
-    this.config = context.config();
-    this.clock = context.clock();
-    this.context = context;
-    this.symbols = context.symbols();
+  RowWriter(SenderConfig config, Clock clock, Outbox outbox, FramePublisher publisher) {
+    this.config = config;
+    this.clock = clock;
+    this.outbox = outbox;
+    this.symbols = outbox.symbols();
     this.publisher = publisher;
   }
 
@@ -197,35 +190,13 @@ final class RowWriter {
 
   /**
    * Handles a block's first unpublished row, which no longer fits a frame because the servers
-   * lowered their caps. It follows the policy for frames that do not fit their table. If that is to
-   * drop, and no host accepts the row, it is stored as a dead letter, counted and reported.
-   * Otherwise it and all later rows wait.
+   * lowered their caps. Unless {@link Outbox#dropRow} drops it, it and all later rows wait.
    *
    * @throws SfException FRAME_TOO_LARGE if the row is not dropped
    */
   private void dropOversized(TableBlock block, long bytes, SfException tooLarge) {
-    Policy policy = context.errorPolicy().of(Category.LOCAL_FAILURE, Retryability.PERMANENT);
-    if (policy != Policy.DROP || !context.sizeLimit().fitsNoHost(bytes)) {
-      throw tooLarge;
-    }
-    long next = context.ring().publishedFsn() + 1;
-    Frames none = new Frames(next, next - 1, block.table(), 1);
-    SenderError error =
-        context.error(Category.LOCAL_FAILURE, Policy.DROP, none, tooLarge.getMessage(), null);
-    String keptIn = context.deadLetters() == null ? null : storeDeadLetter(block, error);
+    outbox.dropRow(block.table(), bytes, () -> message(block), tooLarge);
     block.published(block.published() + 1);
-    context.counters().rowsDropped.increment();
-    context.inbox().offer(error.withDeadLetter(keptIn));
-  }
-
-  private String storeDeadLetter(TableBlock block, SenderError error) {
-    try {
-      byte[] message = message(block);
-      return context.deadLetters().store(context.name(), DeadLetterSink.NO_FRAME, message, error);
-    } catch (IOException | RuntimeException e) { // third-party file systems throw both
-      String text = error.message() + "; not dropped, because the dead letter write failed: " + e;
-      throw new SfException(ErrorCode.FRAME_TOO_LARGE, text, e);
-    }
   }
 
   /** Encodes a message with only the first unpublished row and its symbols. */

@@ -1,21 +1,19 @@
 package org.questdbsf.sender;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import java.time.Instant;
 import java.util.Collection;
 import java.util.Optional;
 import org.questdbsf.Stable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
-import org.questdbsf.deliver.SendLoopContext;
+import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.SfException;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.TableSpec;
@@ -36,22 +34,20 @@ import org.questdbsf.table.TableTypes;
  */
 @Stable
 public final class Sender implements AutoCloseable {
-  private static final long STALL_MILLIS = 100;
-
+  private final SenderConfig config;
   private final Delivery delivery;
-  private final SendLoopContext context;
-  private final SegmentRing ring;
+  private final Outbox outbox;
   private final FramePublisher publisher;
   private final RowWriter rows;
   private final Row row;
   private volatile DrainerPool adopter;
 
-  Sender(Delivery delivery, PlainTables tables, long appendDeadlineMillis) {
+  Sender(SenderConfig config, Clock clock, Delivery delivery, PlainTables tables) {
+    this.config = config;
     this.delivery = delivery;
-    this.context = delivery.context();
-    this.ring = context.ring();
-    this.publisher = new FramePublisher(context, tables, appendDeadlineMillis);
-    this.rows = new RowWriter(context, publisher);
+    this.outbox = delivery.outbox();
+    this.publisher = new FramePublisher(config, outbox, tables);
+    this.rows = new RowWriter(config, clock, outbox, publisher);
     this.row = new Row(this, rows);
   }
 
@@ -110,12 +106,12 @@ public final class Sender implements AutoCloseable {
     delivery.checkOpen();
     try {
       rows.flush();
-      ring.persist();
+      outbox.persist();
     } catch (SfException e) {
       checkError();
       throw e;
     }
-    return ring.publishedFsn();
+    return delivery.publishedFsn();
   }
 
   /**
@@ -138,7 +134,7 @@ public final class Sender implements AutoCloseable {
    * switch to it when they are next published. Producer's thread only.
    */
   public SymbolDictionary dictionary() {
-    return context.symbols().current();
+    return outbox.symbols().current();
   }
 
   /**
@@ -165,7 +161,7 @@ public final class Sender implements AutoCloseable {
 
   /** Creates an empty block for a table's rows. Fill it and pass it to {@link #publish}. */
   public TableBlock newBlock(String table) {
-    return new TableBlock(table, dictionary(), context.config().maxNameLen());
+    return new TableBlock(table, dictionary(), config.maxNameLen());
   }
 
   /**
@@ -210,7 +206,7 @@ public final class Sender implements AutoCloseable {
    * @throws SfException the terminal error, or SENDER_CLOSED
    */
   public void awaitAcked(long fsn) throws InterruptedException {
-    context.status().await(() -> ring.ackedFsn() >= fsn, -1);
+    delivery.awaitAcked(fsn, -1);
   }
 
   /**
@@ -220,12 +216,12 @@ public final class Sender implements AutoCloseable {
    */
   public boolean awaitAcked(long fsn, long millis) throws InterruptedException {
     long nanos = MILLISECONDS.toNanos(Math.max(0, millis));
-    return context.status().await(() -> ring.ackedFsn() >= fsn, nanos);
+    return delivery.awaitAcked(fsn, nanos);
   }
 
   /** The maximum number of rows that {@link #publish} puts into one frame. */
   public int frameRows() {
-    return context.config().frameRows();
+    return config.frameRows();
   }
 
   /**
@@ -251,7 +247,7 @@ public final class Sender implements AutoCloseable {
    * cap.
    */
   public long frameBytes() {
-    return Math.min(context.config().frameBytes(), context.sizeLimit().limit());
+    return Math.min(config.frameBytes(), outbox.frameLimit());
   }
 
   /**
@@ -262,7 +258,7 @@ public final class Sender implements AutoCloseable {
    */
   @Deprecated
   public int maxFrameBytes() {
-    return context.sizeLimit().smallest() == 0 ? Integer.MAX_VALUE : context.sizeLimit().limit();
+    return outbox.serverCap() == 0 ? Integer.MAX_VALUE : outbox.frameLimit();
   }
 
   /**
@@ -271,7 +267,7 @@ public final class Sender implements AutoCloseable {
    */
   public void persist() throws InterruptedException {
     checkError();
-    ring.persist();
+    outbox.persist();
   }
 
   /**
@@ -287,47 +283,42 @@ public final class Sender implements AutoCloseable {
   /** Waits until all published frames are on stable storage. An in-memory ring does not wait. */
   public void force() throws InterruptedException {
     checkError();
-    ring.force();
+    outbox.force();
   }
 
   /** Throws the terminal error, if there is one. Any thread. */
   public void checkError() {
-    context.status().checkError();
+    delivery.checkError();
   }
 
   /** FSN of the newest published frame, −1 when there is none. Any thread. */
   public long publishedFsn() {
-    return ring.publishedFsn();
+    return delivery.publishedFsn();
   }
 
   /** Highest acknowledged or dropped FSN, −1 when there is none. Any thread. */
   public long ackedFsn() {
-    return ring.ackedFsn();
+    return delivery.ackedFsn();
   }
 
   /** Age of the oldest unacknowledged frame, or 0 if there is none. Any thread. */
   public long oldestUnackedMillis() {
-    long oldest = ring.ackedFsn() + 1;
-    if (oldest > ring.publishedFsn()) {
-      return 0;
-    }
-    long nanos = context.clock().nanoTime() - context.times().of(oldest);
-    return Math.max(0, NANOSECONDS.toMillis(nanos));
+    return delivery.oldestUnackedMillis();
   }
 
   /** Bytes in the ring's segments, the spare included. Any thread. */
   public long bytesUsed() {
-    return ring.bytesUsed();
+    return delivery.bytesUsed();
   }
 
   /** The number of times the producer waited for ring space. Any thread. */
   public long backpressureStalls() {
-    return ring.backpressureStalls();
+    return delivery.backpressureStalls();
   }
 
   /** The cumulative counters. Any thread. */
   public SenderCounters counters() {
-    return context.counters();
+    return delivery.counters();
   }
 
   /** The adopter of orphaned slots, if {@code drain_orphans} enables one. Any thread. */
@@ -337,24 +328,17 @@ public final class Sender implements AutoCloseable {
 
   /** The current state. Any thread. */
   public SenderState state() {
-    SenderState state = context.status().state();
-    long since = publisher.appendingSince();
-    long stalled = since == 0 ? 0 : NANOSECONDS.toMillis(context.clock().nanoTime() - since);
-    if (state.kind() != SenderState.Kind.OK || stalled < STALL_MILLIS) {
-      return state;
-    }
-    Instant began = context.clock().now().minusMillis(stalled);
-    return new SenderState(SenderState.Kind.BACKPRESSURE, began, state.cause(), state.host(), 0);
+    return delivery.state();
   }
 
   /** The terminal error, if any. Any thread. */
   public Optional<SenderError> terminalError() {
-    return context.status().terminalError();
+    return delivery.terminalError();
   }
 
   /** Name of the slot or lane. */
   public String name() {
-    return context.name();
+    return delivery.name();
   }
 
   /**

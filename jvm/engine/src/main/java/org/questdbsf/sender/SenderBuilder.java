@@ -1,7 +1,6 @@
 package org.questdbsf.sender;
 
 import org.questdbsf.Stable;
-import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.SenderConfig.DrainOrphans;
 import org.questdbsf.config.SenderConfig.InitialConnect;
@@ -9,7 +8,6 @@ import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.DeliveryParts;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.orphan.DrainerPool;
-import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.TableCheck;
 
 /**
@@ -50,23 +48,17 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     Delivery delivery = open(check == null ? admission : check);
     try {
       PlainTables tables = check == null ? null : new PlainTables(check, delivery.targetFile());
-      Sender sender = new Sender(delivery, tables, appendDeadlineMillis());
+      Sender sender = new Sender(config, context.clock(), delivery, tables);
       delivery.start();
       sender.adopt(adopter());
       if (config.initialConnect() != InitialConnect.ASYNC) {
-        SenderStatus status = delivery.context().status();
-        status.await(status::connectedOnce, -1);
+        delivery.awaitConnected();
       }
       return sender;
     } catch (Throwable e) {
       delivery.discard();
       throw e;
     }
-  }
-
-  /** A lane waits for ring space as long as its task runs. A plain sender has a deadline. */
-  private long appendDeadlineMillis() {
-    return config.preset() == ConfigPreset.SINK ? -1 : config.appendDeadlineMillis();
   }
 
   /** The adopter of a plain sender, or null. A caller that supplies slots runs its own. */

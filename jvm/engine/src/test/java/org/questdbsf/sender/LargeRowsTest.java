@@ -1,6 +1,5 @@
 package org.questdbsf.sender;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -305,7 +305,8 @@ class LargeRowsTest {
                   ? Upgrade.accept(CAP, "20000")
                   : Upgrade.refuse(503);
       server.run(() -> List.copyOf(server.open).forEach(ScriptServer.Session::reset));
-      assertEquals(ErrorCode.FRAME_TOO_LARGE, assertThrows(SfException.class, sender::close).code());
+      assertEquals(
+          ErrorCode.FRAME_TOO_LARGE, assertThrows(SfException.class, sender::close).code());
       script.database.assertComplete("small", 1);
     }
   }

@@ -1,0 +1,174 @@
+package org.questdbsf.deliver;
+
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.questdbsf.config.Behavior;
+import org.questdbsf.config.Policy;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.reject.Category;
+import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.SenderError;
+import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.SenderState;
+
+/**
+ * The producer's end of a {@link Delivery}: says how large a frame may be, and takes encoded
+ * frames. Producer's thread only, except for the limits.
+ */
+public final class Outbox {
+  private final SendLoopContext context;
+  private final SegmentRing ring;
+  private final FrameSizeLimit sizeLimit;
+  private final long deadlineMillis; // negative for no limit
+  private final Supplier<String> stallDetail = this::describeState;
+  private volatile long appendingSince;
+
+  Outbox(SendLoopContext context) {
+    this.context = context;
+    this.ring = context.ring();
+    this.sizeLimit = context.sizeLimit();
+    SenderConfig config = context.config();
+    this.deadlineMillis =
+        config.preset().has(Behavior.APPEND_DEADLINE) ? config.appendDeadlineMillis() : -1;
+  }
+
+  /** The dictionaries that new frames refer to. */
+  public SymbolEpochs symbols() {
+    return context.symbols();
+  }
+
+  /** The FSN that the next frame gets. */
+  public long nextFsn() {
+    return ring.publishedFsn() + 1;
+  }
+
+  /** The maximum size of a new frame in bytes. It follows the caps that the servers advertise. */
+  public int frameLimit() {
+    return sizeLimit.limit();
+  }
+
+  /** The smallest cap that a server has advertised, or 0 if none is known. */
+  public int serverCap() {
+    return sizeLimit.smallest();
+  }
+
+  /** The size of the largest frame that fits a segment; {@link #frameLimit} never exceeds it. */
+  public int segmentLimit() {
+    return ring.maxFrameBytes();
+  }
+
+  /** Whether a frame fits. If not, and no cap is known yet, waits for the first connection. */
+  public boolean fits(long bytes) throws InterruptedException {
+    if (bytes > frameLimit() && serverCap() == 0) {
+      await(context.status()::connectedOnce, "a server to advertise its frame size limit");
+    }
+    return bytes <= frameLimit();
+  }
+
+  /** Waits for the recovered frames that must be acknowledged before any append. */
+  public void awaitAppendable() throws InterruptedException {
+    long lastRecovered = context.plan().appendAfter();
+    if (ring.ackedFsn() < lastRecovered) {
+      await(() -> ring.ackedFsn() >= lastRecovered, "recovered frames to be acknowledged");
+    }
+  }
+
+  /**
+   * Publishes the first {@code length} bytes as a frame of {@code rows} rows. Waits for space in
+   * the ring.
+   *
+   * @throws SfException BACKPRESSURE_TIMEOUT, or the failure of the ring or the send loop
+   */
+  public void append(byte[] frame, int length, int rows) throws InterruptedException {
+    long now = context.clock().nanoTime();
+    context.times().published(nextFsn(), ring.ackedFsn(), now);
+    appendingSince = now;
+    try {
+      ring.append(frame, 0, length, deadlineMillis, stallDetail);
+    } finally {
+      appendingSince = 0;
+    }
+    context.counters().rowsWritten.add(rows);
+    context.counters().framesWritten.increment();
+    context.counters().bytesWritten.add(length);
+  }
+
+  /** Applies {@code sf_durability} to all published frames. */
+  public void persist() throws InterruptedException {
+    ring.persist();
+  }
+
+  /** Waits until all published frames are on stable storage, whatever the durability. */
+  public void force() throws InterruptedException {
+    ring.force();
+  }
+
+  /**
+   * Drops a row that fits no frame, if no host accepts it and the policy for frames that do not fit
+   * their table is to drop them. The row is stored as a dead letter, counted and reported.
+   *
+   * @param bytes the size of a message with only this row
+   * @param message encodes that message
+   * @throws SfException FRAME_TOO_LARGE if the row is not dropped
+   */
+  public void dropRow(String table, long bytes, Supplier<byte[]> message, SfException tooLarge) {
+    Policy policy = context.errorPolicy().of(Category.LOCAL_FAILURE, Retryability.PERMANENT);
+    if (policy != Policy.DROP || !sizeLimit.fitsNoHost(bytes)) {
+      throw tooLarge;
+    }
+    Frames none = new Frames(nextFsn(), nextFsn() - 1, table, 1);
+    SenderError error =
+        context.error(Category.LOCAL_FAILURE, Policy.DROP, none, tooLarge.getMessage(), null);
+    String keptIn = context.deadLetters() == null ? null : storeDeadLetter(message, error);
+    context.counters().rowsDropped.increment();
+    context.inbox().offer(error.withDeadLetter(keptIn));
+  }
+
+  private String storeDeadLetter(Supplier<byte[]> message, SenderError error) {
+    try {
+      DeadLetterSink sink = context.deadLetters();
+      return sink.store(context.name(), DeadLetterSink.NO_FRAME, message.get(), error);
+    } catch (IOException | RuntimeException e) { // third-party file systems throw both
+      String text = error.message() + "; not dropped, because the dead letter write failed: " + e;
+      throw new SfException(ErrorCode.FRAME_TOO_LARGE, text, e);
+    }
+  }
+
+  /** For how long the current append has waited, or 0 if none is in progress. Any thread. */
+  long stalledMillis() {
+    long since = appendingSince;
+    return since == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(context.clock().nanoTime() - since);
+  }
+
+  private void await(BooleanSupplier condition, String what) throws InterruptedException {
+    long nanos = deadlineMillis < 0 ? -1 : TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
+    if (!context.status().await(condition, nanos)) {
+      throw new SfException(
+          ErrorCode.BACKPRESSURE_TIMEOUT,
+          "sender '%s' waited %s ms (sf_append_deadline_millis) for %s; %s"
+              .formatted(context.name(), deadlineMillis, what, describeState()));
+    }
+  }
+
+  /** Describes the send loop's state for back-pressure messages. */
+  private String describeState() {
+    SenderState state = context.status().state();
+    String host = state.host() == null ? "no host yet" : "host " + state.host();
+    return switch (state.kind()) {
+      case OK, BACKPRESSURE -> "publishing to " + host;
+      case UNANSWERED -> "unanswered since " + state.since() + " by " + host;
+      case REJECTING -> "refused since " + state.since() + " by " + host + ": " + state.cause();
+      case RECONNECTING ->
+          "reconnecting since %s (UTC), %s attempts, %s, last: %s"
+              .formatted(state.since(), state.attempts(), host, state.cause());
+      case FAILED -> "failed: " + state.cause();
+    };
+  }
+}
