@@ -116,7 +116,7 @@ public final class LookupBench {
       all.add(
           () -> {
             while (System.nanoTime() - end < 0) {
-              look(check, load);
+              lookUp(check, load);
               LockSupport.parkNanos(FRAME_NANOS);
             }
             return null;
@@ -133,7 +133,7 @@ public final class LookupBench {
     return (queries.get() - before) * 1e9 / NANOS;
   }
 
-  private void look(TableCheck check, Load load) throws Exception {
+  private void lookUp(TableCheck check, Load load) throws Exception {
     long now = System.nanoTime();
     boolean quiet = load == Load.QUIET;
     if (load == Load.OPEN) {

@@ -4,8 +4,8 @@
  * org.questdbsf.check.CheckReport}; {@link org.questdbsf.check.CheckCommand} and {@link
  * org.questdbsf.check.SqlCommand} are the programs that the Python package starts.
  *
- * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: slots,
- * a loop.
+ * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
+ * slots, a loop.
  */
 @org.questdbsf.Internal
 package org.questdbsf.check;

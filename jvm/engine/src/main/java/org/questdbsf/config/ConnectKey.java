@@ -58,7 +58,7 @@ public enum ConnectKey {
   RECONNECT_MAX_DURATION_MILLIS(
       millis(0),
       is("300000", "0"),
-      "How long to retry during an outage or a transient rejection. 0 means no limit."),
+      "How long to retry during an outage or a transient refusal. 0 means no limit."),
   INITIAL_CONNECT_RETRY(
       oneOf("off", "false=off", "on", "sync=on", "true=on", "async"),
       is("off", "async"),
@@ -117,7 +117,7 @@ public enum ConnectKey {
       "Which orphaned slots in sf_dir to drain: none, those of the same sender_id family, or all."),
   MAX_BACKGROUND_DRAINERS(ints(0, 1024), is("4"), "Maximum number of slots to drain at once."),
 
-  // Rejections
+  // Refusals
   ON_SERVER_ERROR(
       policy(),
       is("auto"),

@@ -333,7 +333,7 @@ public class SenderConfig implements Serializable {
     return (int) number(ConnectKey.MAX_BACKGROUND_DRAINERS);
   }
 
-  // Rejections
+  // Refusals
 
   /** The policy set by one of the {@code on_*_error} keys; empty when unset or auto. */
   public Optional<Policy> errorPolicy(ConnectKey key) {

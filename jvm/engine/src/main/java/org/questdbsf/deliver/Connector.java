@@ -91,9 +91,9 @@ final class Connector {
     cause = disconnect.getMessage();
     switch (disconnect.kind) {
       case TRANSPORT -> hosts.recordMidStreamFailure(host);
-      case HOST_REFUSES -> hosts.recordRoleReject(host, Kind.ROLE_TOPOLOGY);
+      case HOST_REFUSES -> hosts.recordRoleRefusal(host, Kind.ROLE_TOPOLOGY);
       case CAP -> {
-        hosts.recordRoleReject(host, Kind.ROLE_TOPOLOGY);
+        hosts.recordRoleRefusal(host, Kind.ROLE_TOPOLOGY);
         batchLimits.tooSmall(host, clock.nanoTime());
       }
       case FRAME, DICTIONARY -> {}
@@ -113,7 +113,7 @@ final class Connector {
    * @throws InterruptedException when stopping
    */
   AdmittedConnection connect() throws InterruptedException, TerminalFailure {
-    boolean first = !context.status().connectedOnce();
+    boolean first = !context.progress().connectedOnce();
     outage = first ? outages.begin(clock) : new OutageClock.Start(clock.nanoTime(), clock.now());
     attempts = 0;
     while (true) {
@@ -132,7 +132,7 @@ final class Connector {
 
   private void pace(boolean firstOfRound) throws InterruptedException {
     if (!planned || attempts > 0) {
-      context.status().reconnecting(outage.at(), cause, lastHost, attempts);
+      context.progress().reconnecting(outage.at(), cause, lastHost, attempts);
     }
     noProgress.check(clock.nanoTime());
     long wait = pacer.waitNanos(firstOfRound, clock.nanoTime());
@@ -182,7 +182,7 @@ final class Connector {
     round.failed(failure.endpoint(), kind, cause);
     LOG.debug("sender '{}': {}", context.name(), cause);
     if (kind == Kind.ROLE_TOPOLOGY || kind == Kind.ROLE_TRANSIENT) {
-      hosts.recordRoleReject(next, kind);
+      hosts.recordRoleRefusal(next, kind);
     } else {
       hosts.recordTransportError(next);
     }
@@ -200,7 +200,7 @@ final class Connector {
     if (admitted.tooLarge(head)) {
       cause = tooLarge(head, connection.maxBatchBytes());
       round.failed(connection.endpoint(), Kind.ROLE_TOPOLOGY, cause);
-      hosts.recordRoleReject(next, Kind.ROLE_TOPOLOGY);
+      hosts.recordRoleRefusal(next, Kind.ROLE_TOPOLOGY);
       batchLimits.tooSmall(next, clock.nanoTime());
       return null;
     }
@@ -227,7 +227,7 @@ final class Connector {
   }
 
   private void connected(int next, AdmittedConnection admitted) {
-    boolean again = context.status().connectedOnce();
+    boolean again = context.progress().connectedOnce();
     outages.over();
     host = next;
     authRounds = 0;
@@ -236,7 +236,7 @@ final class Connector {
     if (again && !isRoutine()) {
       context.counters().reconnectsSucceeded.increment();
     }
-    context.status().connected(admitted.host());
+    context.progress().connected(admitted.host());
     log("sender '{}': connected to {} after {} attempts", context.name(), lastHost, attempts);
   }
 
@@ -278,7 +278,7 @@ final class Connector {
               .formatted(
                   context.config().catchUpCapGapMinEscalationWindowMillis(), round.describe()));
     }
-    if (!context.status().connectedOnce()
+    if (!context.progress().connectedOnce()
         && context.config().initialConnect() == InitialConnect.OFF) {
       throw failed(
           ErrorCode.CONNECT_FAILED,
@@ -286,7 +286,7 @@ final class Connector {
               .formatted(round.describe()));
     }
     boolean onlyRoles = round.only(Kind.ROLE_TOPOLOGY, Kind.ROLE_TRANSIENT); // includes small caps
-    long sleep = onlyRoles ? backoff.roleRejectSleepMillis() : backoff.nextSleepMillis();
+    long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();
     stopSignal.pause(Math.min(MILLISECONDS.toNanos(sleep), remainingBudget(now, round)));
     hosts.beginRound(true);
   }

@@ -133,7 +133,7 @@ public final class Delivery implements AutoCloseable {
 
   /** The send loop's state, or BACKPRESSURE if the loop is well and the producer waits. */
   public SenderState state() {
-    SenderState state = context.status().state();
+    SenderState state = context.progress().state();
     long stalled = outbox.stalledMillis();
     if (state.kind() != SenderState.Kind.OK || stalled < STALL_MILLIS) {
       return state;
@@ -143,12 +143,12 @@ public final class Delivery implements AutoCloseable {
   }
 
   public Optional<SenderError> terminalError() {
-    return context.status().terminalError();
+    return context.progress().terminalError();
   }
 
   /** Throws the terminal error, if there is one, and marks it as reported. */
   public void checkError() {
-    context.status().checkError();
+    context.progress().checkError();
   }
 
   /**
@@ -157,7 +157,7 @@ public final class Delivery implements AutoCloseable {
    * @throws SfException the terminal error, or SENDER_CLOSED
    */
   public void awaitConnected() throws InterruptedException {
-    context.status().await(context.status()::connectedOnce, -1);
+    context.progress().await(context.progress()::connectedOnce, -1);
   }
 
   /**
@@ -167,7 +167,7 @@ public final class Delivery implements AutoCloseable {
    * @throws SfException the terminal error, or SENDER_CLOSED
    */
   public boolean awaitAcked(long fsn, long nanos) throws InterruptedException {
-    return context.status().await(() -> ring.ackedFsn() >= fsn, nanos);
+    return context.progress().await(() -> ring.ackedFsn() >= fsn, nanos);
   }
 
   /** The slot's {@code .target} file, or null for an in-memory ring. */
@@ -178,7 +178,7 @@ public final class Delivery implements AutoCloseable {
   /** Throws SENDER_CLOSED once closing has begun. */
   public void checkOpen() {
     if (closing.get()) {
-      throw context.status().closed();
+      throw context.progress().closed();
     }
   }
 
@@ -218,7 +218,7 @@ public final class Delivery implements AutoCloseable {
     }
     SfException atRelease = release(StopSignal.Stop.CLOSE);
     warnOfDropped();
-    context.status().checkUnseenError();
+    context.progress().checkUnseenError();
     if (failure != null || atRelease != null) {
       throw failure != null ? failure : atRelease;
     }
@@ -231,7 +231,7 @@ public final class Delivery implements AutoCloseable {
       return null;
     } catch (SfException e) {
       // The terminal error is thrown last, and only if it has not been reported.
-      return context.status().terminalError().isPresent() ? null : e;
+      return context.progress().terminalError().isPresent() ? null : e;
     }
   }
 
@@ -250,10 +250,10 @@ public final class Delivery implements AutoCloseable {
   private void drain() throws InterruptedException {
     long millis = context.config().closeFlushTimeoutMillis();
     long published = ring.publishedFsn();
-    if (millis <= 0 || context.status().terminalError().isPresent()) {
+    if (millis <= 0 || context.progress().terminalError().isPresent()) {
       return;
     }
-    if (!context.status().awaitQuietly(() -> ring.ackedFsn() >= published, millis)) {
+    if (!context.progress().awaitQuietly(() -> ring.ackedFsn() >= published, millis)) {
       LOG.warn(
           "sender '{}': closed after {} ms (close_flush_timeout_millis) with frames {} to {} not"
               + " acknowledged; {}",

@@ -24,11 +24,11 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
+import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderErrorHandler;
-import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTarget;
 import org.questdbsf.target.SlotTargetFile;
@@ -191,8 +191,8 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
       targetFile = new SlotTargetFile(slot, target());
       sink = sink != null ? sink : new LocalDeadLetters(slot.directory().getParent());
     }
-    SenderCounters counters = SenderStatus.newCounters(plan.bytes());
-    SenderStatus status = new SenderStatus(name, context.clock());
+    SenderCounters counters = DeliveryProgress.newCounters(plan.bytes());
+    DeliveryProgress progress = new DeliveryProgress(name, context.clock());
     FrameSizeLimit sizeLimit =
         new FrameSizeLimit(
             ring.maxFrameBytes(),
@@ -212,10 +212,10 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
             check,
             sink,
             counters,
-            status,
+            progress,
             new PublishTimestamps(context.clock().nanoTime()),
             sizeLimit,
-            new ErrorInbox(name, capacity, errorHandler, status::delivered, counters, context),
+            new ErrorInbox(name, capacity, errorHandler, progress::delivered, counters, context),
             slot == null ? note -> {} : slot::noteOutage);
     if (slot != null) {
       reportMissing(slot, loop);

@@ -12,7 +12,7 @@ final class Disconnect extends Exception {
     FRAME,
     /** Not a failure: a connection has one dictionary, and the next frame needs an empty one. */
     DICTIONARY,
-    /** The host refuses writes. Treated as a role rejection. */
+    /** The host refuses writes. Treated as a role refusal. */
     HOST_REFUSES,
     /** The head frame exceeds the host's cap. */
     CAP

@@ -165,7 +165,7 @@ final class FrameTransmitter {
       ackedBefore = ring.ackedFsn();
       keepalive.confirmed(clock.nanoTime());
       connector.progressed();
-      context.status().progressed();
+      context.progress().progressed();
     }
   }
 
@@ -370,7 +370,7 @@ final class FrameTransmitter {
       case NOTHING -> {}
     }
     if (waited >= UNANSWERED_NANOS) {
-      context.status().unanswered(waited, admitted.host());
+      context.progress().unanswered(waited, admitted.host());
     }
     long nanos = keepalive.nanosToNextCheck(now, pending);
     nanos = Math.min(nanos, acks.untilLookup(now));

@@ -36,7 +36,7 @@ final class NoProgressLog {
   void check(long now) {
     String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn());
     if (line != null) {
-      SenderState state = context.status().state();
+      SenderState state = context.progress().state();
       LOG.warn(
           "sender '{}': {}; {}, host {}: {}",
           context.name(),

@@ -67,7 +67,7 @@ public final class Outbox {
   /** Whether a frame fits. If not, and no cap is known yet, waits for the first connection. */
   public boolean fits(long bytes) throws InterruptedException {
     if (bytes > frameLimit() && serverCap() == 0) {
-      await(context.status()::connectedOnce, "a server to advertise its frame size limit");
+      await(context.progress()::connectedOnce, "a server to advertise its frame size limit");
     }
     return bytes <= frameLimit();
   }
@@ -149,7 +149,7 @@ public final class Outbox {
 
   private void await(BooleanSupplier condition, String what) throws InterruptedException {
     long nanos = deadlineMillis < 0 ? -1 : TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
-    if (!context.status().await(condition, nanos)) {
+    if (!context.progress().await(condition, nanos)) {
       throw new SfException(
           ErrorCode.BACKPRESSURE_TIMEOUT,
           "sender '%s' waited %s ms (sf_append_deadline_millis) for %s; %s"
@@ -159,7 +159,7 @@ public final class Outbox {
 
   /** Describes the send loop's state for back-pressure messages. */
   private String describeState() {
-    SenderState state = context.status().state();
+    SenderState state = context.progress().state();
     String host = state.host() == null ? "no host yet" : "host " + state.host();
     return switch (state.kind()) {
       case OK, BACKPRESSURE -> "publishing to " + host;

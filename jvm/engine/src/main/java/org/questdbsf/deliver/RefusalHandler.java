@@ -156,7 +156,7 @@ final class RefusalHandler {
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED, error.asEnd(error.category(), text), null);
     }
     context.inbox().offer(error);
-    context.status().rejecting(error.describe(), error.endpoint());
+    context.progress().refusing(error.describe(), error.endpoint());
     if (byHost) {
       return Disconnect.of(Disconnect.Kind.HOST_REFUSES, error.describe());
     }
@@ -222,7 +222,7 @@ final class RefusalHandler {
     }
     if (disconnects >= UnansweredDisconnects.FIRST_REPORT) {
       SenderError error = headError(head, description, host);
-      context.status().rejecting(error.describe(), host);
+      context.progress().refusing(error.describe(), host);
       if (unanswered.isReportDue()) {
         context.inbox().offer(error);
       }

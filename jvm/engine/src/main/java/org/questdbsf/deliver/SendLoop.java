@@ -80,7 +80,7 @@ final class SendLoop {
       String text = "unexpected: " + e;
       fail(context.failure(ErrorCode.INTERNAL_FAULT, Category.LOCAL_FAILURE, text, null, e));
     } finally {
-      context.status().ended();
+      context.progress().ended();
     }
   }
 
@@ -110,7 +110,7 @@ final class SendLoop {
   private void fail(TerminalFailure failure) {
     LOG.debug("sender '{}' stops", context.name(), failure);
     // Latch first, so that a handler that queries the sender sees the error.
-    context.status().failed(failure);
+    context.progress().failed(failure);
     context.ring().endAppending(failure.toException(context.name()));
     context.inbox().offer(failure.error());
   }

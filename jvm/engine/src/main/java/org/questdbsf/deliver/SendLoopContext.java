@@ -15,10 +15,10 @@ import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
-import org.questdbsf.status.SenderStatus;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
@@ -49,7 +49,7 @@ record SendLoopContext(
     AdmissionCheck admission,
     DeadLetterSink deadLetters,
     SenderCounters counters,
-    SenderStatus status,
+    DeliveryProgress progress,
     PublishTimestamps times,
     FrameSizeLimit sizeLimit,
     ErrorInbox inbox,

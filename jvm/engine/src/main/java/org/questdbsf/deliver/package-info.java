@@ -11,8 +11,8 @@
  * Disconnect}; reads the {@code Mailbox}; {@code FrameSizeLimit}, {@code KeepaliveMonitor}), {@code
  * AckTracker}. When frames are refused: {@code RefusalHandler}, {@code StopAndWait}.
  *
- * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: rows,
- * {@code Sender}, an adopter of orphans.
+ * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
+ * rows, {@code Sender}, an adopter of orphans.
  */
 @org.questdbsf.Internal
 package org.questdbsf.deliver;

@@ -94,13 +94,13 @@ public enum ErrorCode {
       "No server was reachable or accepted the next frame within `reconnect_max_duration_millis`.",
       "Restore a server or fix the error that it reported, then restart. Rows in a slot are kept."),
   SERVER_REJECTED(
-      "The server rejected a frame, and a retry cannot succeed or is disabled (`on_*_error`).",
+      "The server refused a frame, and a retry cannot succeed or is disabled (`on_*_error`).",
       "Read the server's error in the message, and [what it"
           + " means](operating.md#what-the-server-refuses). Fix the table, the rows or the server."
           + " To save such frames as dead letters, set `on_*_error=drop` and `dead_letter_dir` (or"
           + " `sf_dir` for a plain `Sender`)."),
   POISON_FRAME(
-      "The same frame was rejected repeatedly, with a permanent error or while others succeeded.",
+      "The same frame was refused repeatedly, with a permanent error or while others succeeded.",
       "See `SERVER_REJECTED`; the message includes the server's last error."),
   PROTOCOL_VIOLATION(
       "The server sent an invalid reply, or closed the connection with a protocol error.",

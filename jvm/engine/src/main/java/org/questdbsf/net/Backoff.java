@@ -39,10 +39,10 @@ public final class Backoff {
   }
 
   /**
-   * The sleep after a round in which every endpoint sent a role reject. Resets the base, so a long
+   * The sleep after a round in which every endpoint sent a role refusal. Resets the base, so a long
    * failover is probed at a steady pace.
    */
-  public long roleRejectSleepMillis() {
+  public long roleRefusalSleepMillis() {
     reset();
     return jittered(initialMillis);
   }

@@ -20,11 +20,11 @@ public final class HostTracker {
     /** Not tried since the last round. */
     UNKNOWN,
     /** Will soon be a primary. */
-    TRANSIENT_REJECT,
+    TRANSIENT_REFUSAL,
     /** Could not be reached, or its connection broke. */
     TRANSPORT_ERROR,
     /** Is a replica, or cannot take our frames for another lasting reason. */
-    TOPOLOGY_REJECT
+    TOPOLOGY_REFUSAL
   }
 
   private final List<Endpoint> endpoints;
@@ -73,22 +73,22 @@ public final class HostTracker {
     lastSuccess = index;
   }
 
-  /** Records a connect failure other than a role reject. */
+  /** Records a connect failure other than a role refusal. */
   public void recordTransportError(int index) {
     demote(index, State.TRANSPORT_ERROR);
   }
 
   /**
-   * Records a role reject, during the upgrade or later (not writable, or a cap too small for the
+   * Records a role refusal, during the upgrade or later (not writable, or a cap too small for the
    * head frame).
    *
-   * @throws IllegalArgumentException when the kind is not a role reject
+   * @throws IllegalArgumentException when the kind is not a role refusal
    */
-  public void recordRoleReject(int index, ConnectFailure.Kind kind) {
+  public void recordRoleRefusal(int index, ConnectFailure.Kind kind) {
     switch (kind) {
-      case ROLE_TOPOLOGY -> demote(index, State.TOPOLOGY_REJECT);
-      case ROLE_TRANSIENT -> demote(index, State.TRANSIENT_REJECT);
-      default -> throw new IllegalArgumentException(kind + " is not a role reject");
+      case ROLE_TOPOLOGY -> demote(index, State.TOPOLOGY_REFUSAL);
+      case ROLE_TRANSIENT -> demote(index, State.TRANSIENT_REFUSAL);
+      default -> throw new IllegalArgumentException(kind + " is not a role refusal");
     }
   }
 

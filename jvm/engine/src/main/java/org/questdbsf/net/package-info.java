@@ -6,7 +6,7 @@
  * when. {@code ResponseSanitizer} removes credentials and control characters from responses. {@code
  * JsonString} writes JSON strings.
  *
- * <p>Two rooms build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.
+ * <p>Two packages build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.
  *
  * <p>May depend on: {@code runtime}; Netty, but only what 4.1.96 and 4.2 have in common.
  */

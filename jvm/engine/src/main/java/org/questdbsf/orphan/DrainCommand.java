@@ -33,10 +33,10 @@ import org.questdbsf.target.SlotTarget;
  * <pre>QDB_CLIENT_CONF='ws::addr=HOST:9000;' java -jar questdb-sf-standalone.jar drain SLOT</pre>
  *
  * <p>The connect string comes from the environment, never from the command line, which every user
- * of the host can read. Rejections are handled as in the sink. The outage budget, {@code
+ * of the host can read. Refusals are handled as in the sink. The outage budget, {@code
  * reconnect_max_duration_millis}, defaults to five minutes. Progress goes to standard error, one
  * JSON object to standard output at the end. Exit status: 0 drained; 1 the slot was refused, or the
- * server rejected a frame; 2 any other failure.
+ * server refused a frame; 2 any other failure.
  */
 public final class DrainCommand {
   static final int DRAINED = 0;

@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A huge slot or a slow server does not delay other slots, other pools or {@link #close}.
  *
- * <p>A slot is marked {@code .failed} only if recovery proved damage or the server rejected a
- * frame. {@link Behavior#GIVE_UP_ON_ORPHANS} adds three more reasons. All other failures leave
- * {@code .last_error} and are retried with back-off.
+ * <p>A slot is marked {@code .failed} only if recovery proved damage or the server refused a frame.
+ * {@link Behavior#GIVE_UP_ON_ORPHANS} adds three more reasons. All other failures leave {@code
+ * .last_error} and are retried with back-off.
  */
 public final class DrainerPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrainerPool.class);

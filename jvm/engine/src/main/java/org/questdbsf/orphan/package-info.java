@@ -4,8 +4,8 @@
  * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerRetries}); {@link
  * org.questdbsf.orphan.DrainCommand} drains one slot manually.
  *
- * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). It delivers frames that
- * are already in a ring. Must not depend on: rows.
+ * <p>May depend on: the packages below it ({@code PackagesTest} has the list). It delivers frames
+ * that are already in a ring. Must not depend on: rows.
  */
 @org.questdbsf.Internal
 package org.questdbsf.orphan;

@@ -10,7 +10,7 @@ import org.questdbsf.slot.log.SegmentRing;
 
 /**
  * Reads where a message's dictionary section starts and which table the message is for. A malformed
- * message has no table; rejecting it is left to the server.
+ * message has no table; refusing it is left to the server.
  */
 public final class FramePeek {
   /** Called for each symbol of a message. */

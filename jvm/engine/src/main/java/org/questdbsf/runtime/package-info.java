@@ -1,7 +1,7 @@
 /**
  * Process-wide state. {@link org.questdbsf.runtime.EngineContext} owns it: the {@link
  * org.questdbsf.runtime.Clock}, the disk, {@link org.questdbsf.runtime.WarnOnce}, and whatever
- * higher rooms declare as {@link org.questdbsf.runtime.PerContext}: threads, event loops,
+ * higher packages declare as {@link org.questdbsf.runtime.PerContext}: threads, event loops,
  * registries by server. Only this package reads the system clock or has mutable static state.
  *
  * <p>{@link org.questdbsf.runtime.LogContext} sets the MDC fields of a thread's log lines.

@@ -6,8 +6,8 @@
  * (registers tables for checking). {@link org.questdbsf.sender.BuildInfo} reports the running
  * version. The deprecated types are the old names of those in {@code config} and {@code status}.
  *
- * <p>May depend on: the rooms below it ({@code RoomsTest} has the list). Must not depend on: the
- * ring, {@code arrow}, Spark.
+ * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
+ * the ring, {@code arrow}, Spark.
  */
 @org.questdbsf.Internal
 package org.questdbsf.sender;

@@ -1,8 +1,8 @@
 /**
  * The observable state of a sender, readable from any thread: {@link
  * org.questdbsf.status.SenderState}, {@link org.questdbsf.status.SenderCounters}, {@code
- * SenderStatus} (state, terminal error, progress to wait for), {@code TerminalFailure} (why a send
- * loop failed), {@code PublishTimestamps} (latency), and errors on their way to the {@link
+ * DeliveryProgress} (state, terminal error, progress to wait for), {@code TerminalFailure} (why a
+ * send loop failed), {@code PublishTimestamps} (latency), and errors on their way to the {@link
  * org.questdbsf.status.SenderErrorHandler} ({@code ErrorInbox}).
  *
  * <p>May depend on: {@code error}, {@code runtime}, {@code config}, {@code reject}. Must not depend

@@ -4,7 +4,7 @@
  * has open.
  *
  * <p>May depend on: {@code config}, {@code table}, {@code slot.dir} and what they build on ({@code
- * RoomsTest} has the list). Must not depend on: anything that sends.
+ * PackagesTest} has the list). Must not depend on: anything that sends.
  */
 @org.questdbsf.Internal
 package org.questdbsf.target;

@@ -171,7 +171,7 @@ class OkAuditTest {
   /** At any age of the connection: its milliseconds pass 2^31 on day 25, and 2^32 on day 50. */
   @ParameterizedTest
   @ValueSource(longs = {0, (1L << 31) - 110, 1L << 31, (1L << 32) - 110, 1L << 32, 1L << 36})
-  void numbersThatANewTableMayHaveReachedStayOpenUntilTheTableIsKnown(long ageMillis) {
+  void numbersThatANewTableMayHaveReachedStayUndecidedUntilALookup(long ageMillis) {
     now += ageMillis * MILLI;
     send("t");
     now += 100 * MILLI;
@@ -312,7 +312,7 @@ class OkAuditTest {
           case PROVEN -> proven++;
           case UNDECIDED -> {
             open++;
-            alive = !lost && !replaced; // a look tells
+            alive = !lost && !replaced; // a lookup shows it
             audit.tablesUnchanged(now);
           }
           case UNPROVEN -> {

@@ -17,7 +17,7 @@ class ClearCredentialsTest {
     "'wss::addr=db:9000;token=t;',                              []",
     "'ws::addr=db:9000;',                                       []",
   })
-  void othersWithoutTls(String config, String exposed) {
+  void credentialsForRemoteHostsWithoutTls(String config, String exposed) {
     assertEquals(exposed, ClearCredentials.exposedTo(SenderConfig.parse(config)).toString());
   }
 }

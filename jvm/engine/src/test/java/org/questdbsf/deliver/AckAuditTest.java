@@ -31,8 +31,8 @@ import org.questdbsf.table.AdmissionCheck;
 class AckAuditTest {
   private final List<SenderError> told = new CopyOnWriteArrayList<>();
 
-  /** An admission check that looks at tables and finds what a test says. */
-  private static class Looks implements AdmissionCheck {
+  /** An admission check whose table lookups find what a test says. */
+  private static class ScriptedLookups implements AdmissionCheck {
     final AtomicInteger asked = new AtomicInteger();
     final List<String> unproven = new CopyOnWriteArrayList<>();
     volatile LookupResult found = LookupResult.SAME;
@@ -204,8 +204,8 @@ class AckAuditTest {
 
   /** Small numbers prove nothing where others may have written to a new table of the name. */
   @Test
-  void anOpenOkWaitsForALook() throws Exception {
-    Looks admission = new Looks();
+  void anUndecidedOkWaitsForALookup() throws Exception {
+    ScriptedLookups admission = new ScriptedLookups();
     admission.found = AdmissionCheck.LookupResult.UNKNOWN;
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
@@ -222,11 +222,11 @@ class AckAuditTest {
 
   /** It was made for another lane, and the table may have been replaced since. */
   @Test
-  void aLookThatIsOlderThanAnOpenOkDoesNotSettleIt() throws Exception {
+  void aLookupOlderThanAnUndecidedOkDoesNotSettleIt() throws Exception {
     long began = System.nanoTime();
     AtomicInteger old = new AtomicInteger();
-    Looks admission =
-        new Looks() {
+    ScriptedLookups admission =
+        new ScriptedLookups() {
           @Override
           public boolean isDue(boolean quiet, long now) {
             return true;
@@ -267,7 +267,7 @@ class AckAuditTest {
 
   /** The refusal is of the head then, and what was acknowledged is not sent again. */
   @Test
-  void anOpenOkIsSettledBeforeARefusalIsJudged() throws Exception {
+  void anUndecidedOkIsSettledBeforeARefusalIsHandled() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(
@@ -280,7 +280,7 @@ class AckAuditTest {
               }
             });
     try (ScriptServer server = new ScriptServer(self[0]);
-        Sender sender = builder(server, "").admission(new Looks()).build()) {
+        Sender sender = builder(server, "").admission(new ScriptedLookups()).build()) {
       Senders.publish(sender, "t", 0, 1);
       sender.awaitAcked(Senders.publish(sender, "t", 1, 2));
       assertEquals(List.of(Recorder.DICTIONARY, 1L), self[0].connections.get(1));
@@ -289,8 +289,8 @@ class AckAuditTest {
   }
 
   @Test
-  void anOpenOkOfAReplacedTableCountsNothing() throws Exception {
-    Looks admission = new Looks();
+  void anUndecidedOkOfAReplacedTableIsRejected() throws Exception {
+    ScriptedLookups admission = new ScriptedLookups();
     admission.found = AdmissionCheck.LookupResult.REPLACED;
     Recorder[] self = new Recorder[1];
     self[0] =
@@ -308,10 +308,10 @@ class AckAuditTest {
     }
   }
 
-  /** No look for a table that is older than any new one could be. */
+  /** No lookup for a table that is older than any new one could be. */
   @Test
-  void highNumbersNeedNoLook() throws Exception {
-    Looks admission = new Looks();
+  void highTransactionNumbersNeedNoLookup() throws Exception {
+    ScriptedLookups admission = new ScriptedLookups();
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     try (ScriptServer server = new ScriptServer(self[0]);
@@ -325,7 +325,7 @@ class AckAuditTest {
   }
 
   @Test
-  void aServerThatNeverNamesTablesIsBelievedAndSaidSo() throws Exception {
+  void aServerThatNeverNamesTablesIsTrustedAndReported() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(
@@ -377,8 +377,8 @@ class AckAuditTest {
 
   /** The same where SQL knows the table: it is the one it was, so that the rows are in it. */
   @Test
-  void aTableThatIsTheSameOnEveryConnectionIsBelieved() throws Exception {
-    Looks admission = new Looks();
+  void aTableThatIsTheSameOnEveryConnectionIsTrusted() throws Exception {
+    ScriptedLookups admission = new ScriptedLookups();
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(

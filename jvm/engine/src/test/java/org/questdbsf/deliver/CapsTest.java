@@ -153,7 +153,7 @@ class CapsTest {
   }
 
   @Test
-  void rowsThatServersHaveComeToRefuseAreKeptUntilTheyTakeThem() throws Exception {
+  void rowsAboveALoweredCapAreKeptUntilItRises() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     self[0].upgrades = c -> Upgrade.accept(CAP, c == 1 ? "20000" : "1000000");
@@ -177,7 +177,7 @@ class CapsTest {
   }
 
   @Test
-  void oneAnswerOfOneByteEndsNothing() throws Exception {
+  void aCapOfOneByteIsIgnored() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     self[0].upgrades = c -> Upgrade.accept(CAP, c == 0 ? "1" : "1000000");
@@ -190,7 +190,7 @@ class CapsTest {
   }
 
   @Test
-  void aLargeRowWaitsForTheFirstServerToSayWhatItTakes() throws Exception {
+  void aLargeRowWaitsForTheFirstAdvertisedCap() throws Exception {
     Recorder script = capped(1 << 20);
     try (ScriptServer server = new ScriptServer(script)) {
       SenderBuilder builder = Senders.builder(server.address(), BIG);
@@ -218,7 +218,7 @@ class CapsTest {
   }
 
   @Test
-  void aHostThatTakesLessIsSetAside() throws Exception {
+  void aHostWithATooSmallCapIsSkipped() throws Exception {
     boolean[] away = {false};
     Recorder wide = endingAfter(0, connection -> "1000000");
     IntFunction<Upgrade> capped = wide.upgrades;

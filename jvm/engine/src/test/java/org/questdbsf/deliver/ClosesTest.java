@@ -69,7 +69,7 @@ class ClosesTest {
 
   /** A server that cannot read what it gets ends the connection without a word, each time. */
   @Test
-  void endsWithoutAnAnswerAreToldAndDropNothing() throws Exception {
+  void unansweredDisconnectsAreReportedAndDropNothing() throws Exception {
     for (ConfigPreset defaults : ConfigPreset.values()) {
       for (Consumer<Session> way : List.<Consumer<Session>>of(Session::reset, Session::finish)) {
         Recorder script = endingFirst(12, way);
@@ -229,7 +229,7 @@ class ClosesTest {
   }
 
   @Test
-  void rubbishFromTheServerIsALostConnection() throws Exception {
+  void aMalformedReplyIsALostConnection() throws Exception {
     byte[][] rubbish = {
       {},
       {0},

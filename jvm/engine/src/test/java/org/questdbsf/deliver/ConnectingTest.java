@@ -245,7 +245,7 @@ class ConnectingTest {
   }
 
   @Test
-  void theGateIsAskedBeforeAnythingIsShipped() throws Exception {
+  void admissionIsCheckedBeforeAnythingIsSent() throws Exception {
     Recorder script = accepting();
     long[] version = new long[1];
     List<String> log = new CopyOnWriteArrayList<>();
@@ -287,7 +287,7 @@ class ConnectingTest {
   }
 
   @Test
-  void aGateThatWillNotOpenEndsTheSender() throws Exception {
+  void aPermanentDenialOfAdmissionEndsTheSender() throws Exception {
     Recorder script = accepting();
     AdmissionCheck admission =
         new AdmissionCheck() {

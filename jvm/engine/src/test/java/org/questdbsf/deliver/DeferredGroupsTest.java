@@ -30,10 +30,10 @@ import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.ErrorInbox;
 import org.questdbsf.status.PublishTimestamps;
 import org.questdbsf.status.SenderCounters;
-import org.questdbsf.status.SenderStatus;
 import org.questdbsf.table.AdmissionCheck;
 
 /** Tests the deferred groups that other clients leave in slots, using a memory ring. */
@@ -89,7 +89,7 @@ class DeferredGroupsTest {
               return "there";
             },
             counters,
-            new SenderStatus("foreign", Clock.SYSTEM),
+            new DeliveryProgress("foreign", Clock.SYSTEM),
             new PublishTimestamps(System.nanoTime()),
             new FrameSizeLimit(ring.maxFrameBytes(), 1, 0, cap -> {}),
             new ErrorInbox(
@@ -100,7 +100,7 @@ class DeferredGroupsTest {
   }
 
   private void awaitAcked(long fsn) throws InterruptedException {
-    context.status().await(() -> ring.ackedFsn() >= fsn, -1);
+    context.progress().await(() -> ring.ackedFsn() >= fsn, -1);
   }
 
   @Test
@@ -190,7 +190,7 @@ class DeferredGroupsTest {
   }
 
   @Test
-  void carefulSendingLetsAGroupThroughWhole() throws Exception {
+  void stopAndWaitSendsAGroupWhole() throws Exception {
     append(0, false);
     append(1, true);
     append(2, false);

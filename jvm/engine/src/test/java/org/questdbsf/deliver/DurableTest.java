@@ -75,7 +75,7 @@ class DurableTest {
   }
 
   @Test
-  void theSuspectWaitsForAllBelowToBeDurable() throws Exception {
+  void aRefusedFrameWaitsForAllBelowToBeDurable() throws Exception {
     List<String> log = new CopyOnWriteArrayList<>();
     Recorder[] self = new Recorder[1];
     self[0] =

@@ -75,7 +75,8 @@ class KnownRefusalsTest {
           8 | replica access is read-only                  | set addr to a writable one
           9 | designated timestamp column cannot be NULL   | cannot be NULL
           """)
-  void whatCannotPassEndsTheQueryAtOnce(int status, String text, String advice) throws Exception {
+  void aPermanentRefusalEndsTheQueryAtOnce(int status, String text, String advice)
+      throws Exception {
     Recorder script = refusing(Integer.MAX_VALUE, status, text);
     try (ScriptServer server = new ScriptServer(script)) {
       Sender sender = builder(server, "", ConfigPreset.SINK).build();
@@ -94,7 +95,7 @@ class KnownRefusalsTest {
   /** Asked to retry it, a sender does so for as long as a poison frame, and no longer. */
   @ParameterizedTest
   @CsvSource({"ENGINE,retry", "SINK,retry", "ENGINE,retriable_other", "SINK,retriable_other"})
-  void whatCannotPassIsNotRetriedForEver(ConfigPreset defaults, String policy) throws Exception {
+  void aPermanentRefusalIsNotRetriedForEver(ConfigPreset defaults, String policy) throws Exception {
     Recorder script = refusing(Integer.MAX_VALUE, 6, NO_TABLE);
     try (ScriptServer server = new ScriptServer(script)) {
       String keys = "on_internal_error=" + policy + ";max_frame_rejections=3;";
@@ -184,7 +185,7 @@ class KnownRefusalsTest {
   /** Nobody asked for dropping, and there is no place for what would be dropped. */
   @ParameterizedTest
   @CsvSource({"3,no such column", "9,designated timestamp column cannot be NULL"})
-  void withoutAPlaceToKeepThemRowsAreNotDropped(int status, String text) throws Exception {
+  void withoutADeadLetterSinkRowsAreNotDropped(int status, String text) throws Exception {
     Recorder script = refusing(Integer.MAX_VALUE, status, text);
     try (ScriptServer server = new ScriptServer(script)) {
       Sender sender = builder(server, "", ConfigPreset.ENGINE).build();
@@ -196,7 +197,7 @@ class KnownRefusalsTest {
   }
 
   @Test
-  void withAPlaceTheyAreSetAside() throws Exception {
+  void withADeadLetterSinkRowsAreDropped() throws Exception {
     Recorder script = refusing(1, 9, "designated timestamp column cannot be NULL");
     List<Long> kept = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(script);

@@ -16,7 +16,7 @@ class NoProgressLogTest {
   }
 
   @Test
-  void warnsAfterAWhileThenEachMinuteAndSaysWhenItIsOver() {
+  void warnsAfterTenSecondsThenEachMinuteAndLogsTheRecovery() {
     assertNull(at(0, -1, 0));
     assertNull(at(9, -1, 3));
     assertEquals("no frame was acknowledged for 10 s, 4 pending", at(10, -1, 3));
@@ -29,7 +29,7 @@ class NoProgressLogTest {
   }
 
   @Test
-  void anIdleSenderIsNoStalledOne() {
+  void anIdleSenderIsNotStalled() {
     assertNull(at(0, 4, 4));
     assertNull(at(3600, 4, 4));
     assertNull(at(7200, 4, 5));
@@ -38,7 +38,7 @@ class NoProgressLogTest {
   }
 
   @Test
-  void oneThatGoesOnSlowlyIsNot() {
+  void aSlowSenderIsNotStalled() {
     for (int i = 0; i < 100; i++) {
       assertNull(at(9L * i, i, i + 50L));
     }

@@ -106,7 +106,7 @@ class UnacknowledgedTest {
   }
 
   @Test
-  void aServerThatNeverAcknowledgesIsToldAndEndsTheBudget() throws Exception {
+  void aServerThatNeverAcknowledgesIsReportedAndExhaustsTheBudget() throws Exception {
     Recorder silent = new Recorder((session, sequence, n, message) -> {});
     List<SenderError> told = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(silent)) {

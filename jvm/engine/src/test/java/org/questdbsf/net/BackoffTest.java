@@ -39,12 +39,12 @@ class BackoffTest {
   }
 
   @Test
-  void roundsOfRoleRejectsKeepTheInitialPace() {
+  void roundsOfRoleRefusalsKeepTheInitialPace() {
     Backoff b = new Backoff(100, 5000, extreme(false));
     b.nextSleepMillis();
     b.nextSleepMillis();
-    assertEquals(100, b.roleRejectSleepMillis());
-    assertEquals(100, b.roleRejectSleepMillis());
+    assertEquals(100, b.roleRefusalSleepMillis());
+    assertEquals(100, b.roleRefusalSleepMillis());
     assertEquals(100, b.nextSleepMillis());
     assertEquals(200, b.nextSleepMillis());
   }
@@ -53,7 +53,7 @@ class BackoffTest {
   void zeroIsZeroAndDrawsNothing() {
     Backoff b = new Backoff(0, 0, extreme(true));
     assertEquals(0, b.nextSleepMillis());
-    assertEquals(0, b.roleRejectSleepMillis());
+    assertEquals(0, b.roleRefusalSleepMillis());
     assertEquals(0, new Backoff(0, 5000, extreme(true)).nextSleepMillis());
   }
 

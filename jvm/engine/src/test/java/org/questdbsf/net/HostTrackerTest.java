@@ -66,17 +66,17 @@ class HostTrackerTest {
   void aMidStreamFailureOfADemotedEndpointChangesNothing() {
     HostTracker t = tracker(2);
     t.recordSuccess(t.pickNext());
-    t.recordRoleReject(0, Kind.ROLE_TOPOLOGY);
+    t.recordRoleRefusal(0, Kind.ROLE_TOPOLOGY);
     t.recordMidStreamFailure(0);
-    assertEquals(State.TOPOLOGY_REJECT, t.state(0));
+    assertEquals(State.TOPOLOGY_REFUSAL, t.state(0));
   }
 
   @Test
   void knownStatesOrderARoundThatKeepsThem() {
     HostTracker t = tracker(5);
-    t.recordRoleReject(0, Kind.ROLE_TOPOLOGY);
+    t.recordRoleRefusal(0, Kind.ROLE_TOPOLOGY);
     t.recordTransportError(1);
-    t.recordRoleReject(2, Kind.ROLE_TRANSIENT);
+    t.recordRoleRefusal(2, Kind.ROLE_TRANSIENT);
     t.recordSuccess(4);
     t.beginRound(false);
     List<Integer> order = new ArrayList<>();
@@ -87,9 +87,9 @@ class HostTrackerTest {
   }
 
   @Test
-  void onlyRolesAreRoleRejects() {
+  void onlyRolesAreRoleRefusals() {
     HostTracker t = tracker(1);
-    assertThrows(IllegalArgumentException.class, () -> t.recordRoleReject(0, Kind.AUTH));
+    assertThrows(IllegalArgumentException.class, () -> t.recordRoleRefusal(0, Kind.AUTH));
     assertThrows(IllegalArgumentException.class, () -> new HostTracker(List.of()));
   }
 
@@ -154,8 +154,8 @@ class HostTrackerTest {
           }
           case 2 -> {
             boolean topology = random.nextBoolean();
-            t.recordRoleReject(i, topology ? Kind.ROLE_TOPOLOGY : Kind.ROLE_TRANSIENT);
-            m.state(i, topology ? State.TOPOLOGY_REJECT : State.TRANSIENT_REJECT);
+            t.recordRoleRefusal(i, topology ? Kind.ROLE_TOPOLOGY : Kind.ROLE_TRANSIENT);
+            m.state(i, topology ? State.TOPOLOGY_REFUSAL : State.TRANSIENT_REFUSAL);
           }
           case 3 -> {
             if (m.hosts.get(i).state == State.HEALTHY) {

@@ -108,7 +108,7 @@ class DrainCommandTest extends WithTestServer {
   }
 
   @Test
-  void anotherTargetNeedsTheWordOfTheOperator() throws Exception {
+  void anotherTargetNeedsTheAnyTargetFlag() throws Exception {
     Path slot = orphan("app-0", "10.0.0.1:9000");
     assertEquals(DrainCommand.REFUSED, run(here(), "drain", slot));
     assertTrue(progress.contains("10.0.0.1:9000") && progress.contains("--any-target"), progress);
@@ -130,7 +130,7 @@ class DrainCommandTest extends WithTestServer {
   }
 
   @Test
-  void aRejectedFrameEndsItAndStaysWhereItIs() throws Exception {
+  void aRefusedFrameFailsTheDrainAndStaysInTheSlot() throws Exception {
     Path slot = orphan("app-0", "127.0.0.1:" + server.port());
     server.script().nack(NackRule.always(0x03, "column n is SYMBOL"));
     assertEquals(DrainCommand.REFUSED, run(here(), "drain", slot));

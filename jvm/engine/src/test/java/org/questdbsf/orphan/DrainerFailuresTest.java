@@ -36,7 +36,7 @@ import org.questdbsf.testserver.NackRule;
 /** Tests slots that cannot be fully drained. */
 class DrainerFailuresTest extends OrphanSlots {
   @Test
-  void aRejectedFrameMarksTheSlot() throws Exception {
+  void aRefusedFrameMarksTheSlot() throws Exception {
     orphan("app-0", own());
     server.script().nack(NackRule.always(0x03, "column n is SYMBOL"));
     try (DrainerPool pool = pool()) {
@@ -203,7 +203,7 @@ class DrainerFailuresTest extends OrphanSlots {
   }
 
   @Test
-  void aFaultWhileLookingDoesNotEndTheLooking() throws Exception {
+  void aFailedScanDoesNotEndScanning() throws Exception {
     orphan("app-0", own());
     orphan("app-1", own());
     AtomicInteger told = new AtomicInteger();
@@ -297,7 +297,7 @@ class DrainerFailuresTest extends OrphanSlots {
   /** The first turns ask for one thread each, one that adopts for another. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6})
-  void aThreadThatIsNotToBeHadEndsNoAdopting(int refused) throws Exception {
+  void adoptionSurvivesAThreadThatCannotStart(int refused) throws Exception {
     orphan("app-0", own());
     try (DrainerPool pool = pool(new FewThreads(n -> n == refused))) {
       event("drained app-0");
@@ -310,7 +310,7 @@ class DrainerFailuresTest extends OrphanSlots {
   }
 
   @Test
-  void aPoolGivesItsSlotsBackAlsoWhereNoThreadIsToBeHad() throws Exception {
+  void aPoolReleasesItsSlotsEvenIfNoThreadCanStart() throws Exception {
     orphan("app-0", own());
     server.script().holdAcks(true);
     AtomicBoolean none = new AtomicBoolean();

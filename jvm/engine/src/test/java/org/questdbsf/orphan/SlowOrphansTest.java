@@ -38,7 +38,7 @@ class SlowOrphansTest extends OrphanSlots {
   }
 
   @Test
-  void whatTakesLongToReadDelaysNoOtherSlotAndNoOtherPoolAndNoClose() throws Exception {
+  void aSlowRecoveryDelaysNoOtherSlotPoolOrClose() throws Exception {
     orphan("app-0", own());
     StuckDisk disk = new StuckDisk("open", "app-0", 1);
     DrainerPool pool = pool(disk);
@@ -59,7 +59,7 @@ class SlowOrphansTest extends OrphanSlots {
   }
 
   @Test
-  void whatTakesLongToBeGivenBackDelaysNoOtherSlot() throws Exception {
+  void aSlowReleaseDelaysNoOtherSlot() throws Exception {
     orphan("app-0", own());
     StuckDisk disk = new StuckDisk("delete", "app-0", 1);
     try (DrainerPool pool = pool(disk, "max_background_drainers", "1")) {

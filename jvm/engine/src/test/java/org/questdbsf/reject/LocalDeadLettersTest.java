@@ -78,7 +78,7 @@ class LocalDeadLettersTest {
   }
 
   @Test
-  void whatIsLeftOfACrashIsInNobodysWay() throws IOException {
+  void aTemporaryFileLeftByACrashIsReplaced() throws IOException {
     Files.createDirectory(dir.resolve(".rejected"));
     Files.write(dir.resolve(".rejected/s-0-0000000000000007.qwp.tmp"), new byte[] {9});
     Path file = Path.of(new LocalDeadLetters(dir).store("s-0", 7, new byte[] {1}, error()));

@@ -83,7 +83,7 @@ class RefusalTest {
           77 | something
           4 | No space left [size=4096, fd=17]
           """)
-  void nobodyKnows(int status, String text) {
+  void unrecognizedRefusalsAreUnclear(int status, String text) {
     assertEquals(Retryability.UNCLEAR, classify(status, text));
   }
 
@@ -113,7 +113,7 @@ class RefusalTest {
   }
 
   @Test
-  void whatToDoFollowsTheServersWords() {
+  void adviceFollowsTheServersMessage() {
     Refusal view =
         Refusal.of(Category.INTERNAL_ERROR, "failed to create table update details for: v");
     String told = view.explain("failed to create table update details for: v");

@@ -50,7 +50,7 @@ class LargeRowsTest {
     return row.stringColumn("text", "x".repeat(textBytes)).symbol("s", "symbol " + n);
   }
 
-  /** A quick look at such a row says twice as much as it has. */
+  /** The estimate for such a row is twice its size. */
   @Test
   void aSparseRowOfAWideTableMayFillAFrameToTheLastByte() throws Exception {
     int limit = 36_000;
@@ -139,7 +139,7 @@ class LargeRowsTest {
 
   /** They are kept, counted and told as rows that a server refuses; they hold nobody up. */
   @Test
-  void rowsThatServersHaveComeToRefuseAreSetAside(@TempDir Path directory) throws Exception {
+  void rowsAboveALoweredCapBecomeDeadLetters(@TempDir Path directory) throws Exception {
     List<SenderError> told = new CopyOnWriteArrayList<>();
     Recorder script = shrinking();
     try (ScriptServer server = new ScriptServer(script);
@@ -229,8 +229,7 @@ class LargeRowsTest {
 
   /** The host with the least sets the size of frames; what it takes says nothing of the others. */
   @Test
-  void aRowIsSetAsideOnlyWhereAllHostsSaidThatTheyTakeLess(@TempDir Path directory)
-      throws Exception {
+  void aRowIsDroppedOnlyIfItExceedsTheCapOfEveryHost(@TempDir Path directory) throws Exception {
     Host first = new Host(1_000_000);
     Host second = new Host(0);
     try (ScriptServer one = first.server;

@@ -138,7 +138,7 @@ class LifecycleTest {
   }
 
   @Test
-  void aTerminalErrorWakesAProducerThatWaitsForRoom() throws Exception {
+  void aTerminalErrorWakesAProducerThatWaitsForSpace() throws Exception {
     try (ScriptServer server = new ScriptServer(silent())) {
       Sender sender =
           Senders.builder(server.address(), SMALL + "sf_append_deadline_millis=60000;")

@@ -158,7 +158,7 @@ class PartlyPublishedTest {
   /** Each block is published again in its turn, with others in between that stopped as well. */
   @ParameterizedTest
   @ValueSource(strings = {"memory", "slot"})
-  void blocksThatFoundNoRoomGoOnWhereTheyStopped(String where) throws Exception {
+  void blocksThatFoundTheRingFullResumeWhereTheyStopped(String where) throws Exception {
     Script script = new Script();
     script.answers = false;
     try (ScriptServer server = new ScriptServer(script);
@@ -285,7 +285,7 @@ class PartlyPublishedTest {
 
   /** Rows that are in frames already do not count as gathered, nor do they keep a flush due. */
   @Test
-  void whatIsPublishedIsNoLongerGathered() throws Exception {
+  void publishedRowsNoLongerCountAsBuffered() throws Exception {
     Script script = new Script();
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = open(server, "memory", "max_buf_size=90000;")) {

@@ -25,7 +25,7 @@ import org.questdbsf.sender.Sender;
 class ServersTablesTest extends WithTestServer {
   private static final int OTHERS = 20;
 
-  /** Looks at tables where an OK is doubtful only. */
+  /** Looks tables up only if an OK is undecided. */
   private static TableChangeDetector blind() {
     return new TableChangeDetector(Long.MAX_VALUE, Long.MAX_VALUE, 0, Clock.SYSTEM);
   }
@@ -103,7 +103,7 @@ class ServersTablesTest extends WithTestServer {
   }
 
   @Test
-  void oneThatIsDroppedAndMadeByTheServerAgainIsKnownToo() throws Exception {
+  void aTableThatTheServerRecreatedIsKnownToo() throws Exception {
     create();
     try (Sender sender = open(table)) {
       sender.awaitAcked(Senders.publish(sender, table, 0, 1));

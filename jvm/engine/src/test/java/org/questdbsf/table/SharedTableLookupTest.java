@@ -123,7 +123,7 @@ class SharedTableLookupTest {
   }
 
   @Test
-  void aLookThatBeganBeforeTheQuestionDoesNotAnswerIt() throws Exception {
+  void aLookupThatBeganBeforeTheRequestDoesNotAnswerIt() throws Exception {
     final Future<SharedTableLookup.Result> first =
         lanes.submit(() -> lookup(System.nanoTime(), "one"));
     arrived.acquire();
@@ -139,7 +139,7 @@ class SharedTableLookupTest {
   }
 
   @Test
-  void aLookThatRunsAnswersWhoeverIsContentWithIt() throws Exception {
+  void aRunningLookupAnswersRequestsThatAcceptItsAge() throws Exception {
     final long before = System.nanoTime();
     final Future<SharedTableLookup.Result> first = lanes.submit(() -> lookup(before, "one"));
     arrived.acquire();
@@ -150,7 +150,7 @@ class SharedTableLookupTest {
   }
 
   @Test
-  void anOlderLookAnswersWhereItIsGoodEnoughAndKnowsTheTables() throws Exception {
+  void anOlderLookupAnswersIfItIsFreshEnoughAndCoversTheTables() throws Exception {
     answers.release(1_000_000);
     SharedTableLookup.Result first = lookup(System.nanoTime(), "one");
     assertSame(first, lookup(first.began(), "one"));
@@ -162,7 +162,7 @@ class SharedTableLookupTest {
   }
 
   @Test
-  void aRefusalIsToldToAllAndTheNextLookIsMadeAllTheSame() throws Exception {
+  void aFailedLookupFailsAllWaitersAndTheNextOneRuns() throws Exception {
     refuses = true;
     answers.release(1_000_000);
     SqlFailure failure =
@@ -174,7 +174,7 @@ class SharedTableLookupTest {
 
   /** It is asked for its own tables, also where they were asked for long ago. */
   @Test
-  void whoWaitsLongForASlowServerIsAnsweredAllTheSame() throws Exception {
+  void aLongWaitForASlowServerIsStillAnswered() throws Exception {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
       Future<SharedTableLookup.Result> first =
           lanes.submit(() -> lookup(context, clock.nanoTime(), "other"));
@@ -192,14 +192,14 @@ class SharedTableLookupTest {
       clock.pass(TimeUnit.SECONDS.toNanos(11)); // how slow the server is
       answers.release(1_000_000);
       first.get();
-      clock.pass(TimeUnit.SECONDS.toNanos(1)); // no look waits longer than this
+      clock.pass(TimeUnit.SECONDS.toNanos(1)); // no lookup waits longer than this
       assertEquals(Set.of("one"), second.get().tables().keySet());
     }
   }
 
   /** A lane that has ended asks for its tables no more, and they cost nothing. */
   @Test
-  void tablesThatNobodyAskedForInTenSecondsAreNotLookedAt() throws Exception {
+  void tablesNotRequestedForTenSecondsAreNotLookedUp() throws Exception {
     answers.release(1_000_000);
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
       lookup(context, clock.nanoTime(), "one");
@@ -210,9 +210,9 @@ class SharedTableLookupTest {
     }
   }
 
-  /** However slow its SQL is, who asks next waits for little more than the look at hand. */
+  /** However slow its SQL is, the next request waits for little more than the running lookup. */
   @Test
-  void aSlowLookDelaysTheNextByASecondAtMost() throws Exception {
+  void aSlowLookupDelaysTheNextByASecondAtMost() throws Exception {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
       Future<SharedTableLookup.Result> first =
           lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
@@ -227,9 +227,9 @@ class SharedTableLookupTest {
     }
   }
 
-  /** Who makes the look for all may be told to stop: another one makes it. */
+  /** The thread that runs the lookup for all may be stopped; another one takes over. */
   @Test
-  void whereTheFirstIsInterruptedAnotherLooks() throws Exception {
+  void anotherWaiterRunsTheLookupIfTheFirstIsInterrupted() throws Exception {
     final Future<SharedTableLookup.Result> first =
         lanes.submit(() -> lookup(System.nanoTime(), "one"));
     arrived.acquire();
@@ -277,7 +277,7 @@ class SharedTableLookupTest {
 
   /** A doubt is answered by a check at the next connect, and holds up nobody who goes elsewhere. */
   @Test
-  void aDoubtAboutOneServerMakesNoLookAtAnother() {
+  void aDoubtAboutOneServerCausesNoLookupOnAnother() {
     TableChangeDetector detector = new TableChangeDetector(Clock.SYSTEM);
     Endpoint other = new Endpoint("other", 9000);
     TableFacts snapshot =

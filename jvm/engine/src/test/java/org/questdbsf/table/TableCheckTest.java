@@ -277,7 +277,7 @@ class TableCheckTest {
   }
 
   @Test
-  void aTableThatVanishedStopsOrIsMadeAgain() throws Exception {
+  void aDroppedTableHaltsOrIsRecreated() throws Exception {
     TableSpec.Builder spec =
         TableSpec.builder("vanishing")
             .column("a", QwpType.LONG)
@@ -294,7 +294,7 @@ class TableCheckTest {
   }
 
   @Test
-  void whatTheServerRefusesToCreateIsToldInItsWords() {
+  void aRefusedCreateReportsTheServersMessage() {
     TableSpec spec =
         TableSpec.builder("arrays")
             .column("x", QwpType.DOUBLE_ARRAY, "LONG[]")

@@ -172,7 +172,7 @@ class TableCheckWithoutSqlTest {
   }
 
   @Test
-  void thatTablesAreNotCheckedIsSaidOnceOfAServer() throws Exception {
+  void uncheckedTablesAreLoggedOncePerServer() throws Exception {
     status = 404;
     String said =
         Logs.of(
@@ -205,7 +205,7 @@ class TableCheckWithoutSqlTest {
   @CsvSource(
       nullValues = "-",
       value = {"-", "1"})
-  void aTableThatIsDroppedWhileItIsLookedAtIsMissing(Integer listedAfterwards) {
+  void aTableDroppedDuringItsLookupIsMissing(Integer listedAfterwards) {
     bodies = List.of(listed(1), NOT_THERE, listed(listedAfterwards));
     AdmissionDenied e =
         assertThrows(
@@ -215,7 +215,7 @@ class TableCheckWithoutSqlTest {
   }
 
   @Test
-  void aTableThatIsMadeAnewWhileItIsLookedAtIsLookedAtAgain() throws Exception {
+  void aTableRecreatedDuringItsLookupIsLookedUpAgain() throws Exception {
     String columns =
         "{\"columns\":[{\"name\":\"column\",\"type\":\"STRING\"},{\"name\":\"type\",\"type\":\"STRING\"},"
             + "{\"name\":\"upsertKey\",\"type\":\"BOOLEAN\"},{\"name\":\"designated\",\"type\":\"BOOLEAN\"}],"

@@ -53,12 +53,12 @@ class TableReplacedTest extends WithTestServer {
     return spec().dedupKeys(List.of(Database.NUMBER)).onMissing(OnMissingTable.CREATE).build();
   }
 
-  /** With a watch that never looks by itself: only acknowledgements can give a drop away. */
+  /** Without periodic lookups: only acknowledgements can reveal a drop. */
   private static TableChangeDetector blind() {
     return new TableChangeDetector(NEVER, NEVER, 0, Clock.SYSTEM);
   }
 
-  /** As after a pause: looks before each frame. */
+  /** As after a pause: a lookup before each frame. */
   private static TableChangeDetector attentive() {
     return new TableChangeDetector(0, 0, 0, Clock.SYSTEM);
   }
@@ -257,10 +257,10 @@ class TableReplacedTest extends WithTestServer {
     }
   }
 
-  /** Nothing looks at tables here: the acknowledgement alone tells. */
+  /** Without lookups, the acknowledgement alone reveals the drop. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void withoutAGateALostFrameIsSentAgain(boolean createdAgain) throws Exception {
+  void withoutAnAdmissionCheckALostFrameIsSentAgain(boolean createdAgain) throws Exception {
     server.sql(keyed().createDdl());
     SenderBuilder builder = Senders.builder("127.0.0.1:" + server.port(), "");
     try (Sender sender = builder.admission(AdmissionCheck.ADMIT_ALL).build()) {
@@ -289,7 +289,7 @@ class TableReplacedTest extends WithTestServer {
     assertRows(100, 200);
   }
 
-  /** A table without keys, or with others, at the first look is somebody's own: not touched. */
+  /** A table without keys, or with others, at the first lookup is somebody's own: not touched. */
   @Test
   void whatWasThereBeforeIsNotAltered() throws Exception {
     server.sql(spec().onMissing(OnMissingTable.CREATE).build().createDdl());

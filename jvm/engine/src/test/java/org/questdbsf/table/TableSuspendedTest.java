@@ -49,7 +49,7 @@ class TableSuspendedTest extends WithTestServer {
     return new Lane(Senders.builder(address, "").admission(check).build(), check);
   }
 
-  /** As after a pause: looks before each frame. */
+  /** As after a pause: a lookup before each frame. */
   private static TableChangeDetector attentive() {
     return new TableChangeDetector(0, 0, 0, Clock.SYSTEM);
   }

@@ -260,7 +260,7 @@ class TableTypesTest {
 
   /** The table is looked at again when the first value comes that a column could change. */
   @Test
-  void aNumberThatFitsFewerColumnsAsksForAnotherLook() {
+  void aNumberThatFitsFewerColumnsNeedsAnotherCheck() {
     TableBlock block = block();
     block.column("x", QwpType.LONG).putWholeNumber(5);
     block.endRow();

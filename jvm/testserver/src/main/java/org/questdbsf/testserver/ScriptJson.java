@@ -109,7 +109,7 @@ final class ScriptJson {
     return times != null && times == 0;
   }
 
-  /** A JSON object that rejects unknown keys. */
+  /** A JSON object that refuses unknown keys. */
   private static final class Keys {
     private final String path;
     private final Map<String, Object> left = new LinkedHashMap<>();

@@ -68,7 +68,7 @@ public final class SqlFailure extends Exception {
     return httpStatus == 0 ? text : "HTTP " + httpStatus + ", " + text;
   }
 
-  /** Whether the server rejected the statement itself. */
+  /** Whether the server refused the statement itself. */
   public boolean isStatementError() {
     String reason = PREFIX.matcher(rawText()).replaceFirst("");
     return httpStatus == BAD_REQUEST && TRANSIENT.stream().noneMatch(reason::startsWith);

@@ -52,7 +52,7 @@ public final class DurableAckLedger {
     return release();
   }
 
-  /** The same as {@code Names.fold}, which this room may not use. */
+  /** The same as {@code Names.fold}, which this package may not use. */
   private static String fold(TableTxn table) {
     char[] name = table.table().toCharArray();
     for (int i = 0; i < name.length; i++) {

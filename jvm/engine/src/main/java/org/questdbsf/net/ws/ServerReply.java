@@ -8,7 +8,7 @@ public sealed interface ServerReply {
   /**
    * All frames of this connection up to {@code sequence} are in the server's WAL: cumulative.
    *
-   * @param sequence index of a frame on this connection, from 0; the connection rejects one that
+   * @param sequence index of a frame on this connection, from 0; the connection refuses one that
    *     was not sent
    * @param tables the tables written since the last one, with their transactions
    */

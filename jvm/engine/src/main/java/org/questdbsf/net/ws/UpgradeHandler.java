@@ -28,7 +28,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
   /** Fits an acknowledgement of 10,000 tables with long names, with a margin. */
   private static final int MAX_REPLY_BYTES = 4 << 20;
 
-  /** The host is a placeholder, because names that java.net.URI rejects must work too. */
+  /** The host is a placeholder, because names that java.net.URI refuses must work too. */
   private static final URI PATH = URI.create("ws://host/write/v4");
 
   private final ConnectionEvents events;

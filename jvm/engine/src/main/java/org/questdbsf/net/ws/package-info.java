@@ -7,8 +7,8 @@
  * (a message framed in place, in {@code MessageBuffers}), {@code ReplyDecoder}. {@link
  * org.questdbsf.net.ws.DurableAckLedger} is a plain state machine without a socket.
  *
- * <p>May depend on: {@code net}, {@code runtime}. This room does not know what a message contains,
- * what a slot is, or who sends.
+ * <p>May depend on: {@code net}, {@code runtime}. This package does not know what a message
+ * contains, what a slot is, or who sends.
  */
 @org.questdbsf.Internal
 package org.questdbsf.net.ws;

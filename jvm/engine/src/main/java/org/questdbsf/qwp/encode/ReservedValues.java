@@ -4,7 +4,7 @@ import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * Scans bulk-filled columns for values that {@link ColumnBuffer} rejects individually: null
+ * Scans bulk-filled columns for values that {@link ColumnBuffer} refuses individually: null
  * sentinels and designated timestamps that QuestDB does not accept.
  *
  * @param slot the slot of the first row

@@ -47,7 +47,7 @@ public final class SourceSpans {
     if (wide) {
       for (int i = 0; i < count; i++) {
         long start = offsets.getLong((rows.from() + i) << 3) - base;
-        // An offset that overflows an int is out of bounds; check() rejects the -1.
+        // An offset that overflows an int is out of bounds; check() refuses the -1.
         starts[i] = start == (int) start ? (int) start : -1;
       }
     } else {

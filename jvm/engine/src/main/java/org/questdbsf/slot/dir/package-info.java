@@ -4,8 +4,8 @@
  * without locking it. {@code SlotLock} and {@code FlockOwners} handle locks. A {@link
  * org.questdbsf.slot.dir.Slot} is a locked, recovered slot with its ring.
  *
- * <p>May depend on: {@code error}, {@code runtime}, the other rooms of {@code slot}. A slot knows
- * nothing about the contents or the sender of its frames.
+ * <p>May depend on: {@code error}, {@code runtime}, the other packages of {@code slot}. A slot
+ * knows nothing about the contents or the sender of its frames.
  */
 @org.questdbsf.Internal
 package org.questdbsf.slot.dir;

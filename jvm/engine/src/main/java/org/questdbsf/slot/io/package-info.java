@@ -4,7 +4,7 @@
  * regular files of this user, and uses {@code LibC} (the system calls that Java lacks; it loads JNA
  * when the first slot is opened).
  *
- * <p>Must not depend on: any other room.
+ * <p>Must not depend on: any other package.
  */
 @org.questdbsf.Internal
 package org.questdbsf.slot.io;

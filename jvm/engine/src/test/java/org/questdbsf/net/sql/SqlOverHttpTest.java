@@ -110,7 +110,7 @@ class SqlOverHttpTest {
   }
 
   @Test
-  void keepsTheServersWordsAndThePlace() throws Exception {
+  void keepsTheServersMessageAndPosition() throws Exception {
     SqlFailure failure =
         failureOf(
             answering(
@@ -202,7 +202,7 @@ class SqlOverHttpTest {
   }
 
   @Test
-  void tellsOfAServerThatIsNotThere() {
+  void reportsAnUnreachableServer() {
     Endpoint e = new Endpoint("127.0.0.1", 1);
     SqlOverHttp http = new SqlOverHttp(settings(e, Credentials.NONE, 1000));
     SqlFailure failure = assertThrows(SqlFailure.class, () -> http.query(e, "select 1"));

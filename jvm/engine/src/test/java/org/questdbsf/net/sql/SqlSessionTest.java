@@ -103,7 +103,7 @@ class SqlSessionTest {
   }
 
   @Test
-  void silenceIsNotAskedTwice() throws Exception {
+  void aTimeoutIsNotRetried() throws Exception {
     Script script =
         peer -> {
           connections.incrementAndGet();

@@ -32,7 +32,7 @@ class MessageBuffersTest {
   }
 
   @Test
-  void aBufferIsEmptyAndHasTheRoomAskedFor() {
+  void aBufferIsEmptyAndHasTheRequestedCapacity() {
     for (int bytes : new int[] {0, 1, 65_536, 65_537, 3 * MEGABYTE}) {
       ByteBuf buffer = buffers.allocate(bytes);
       assertTrue(buffer.hasArray());

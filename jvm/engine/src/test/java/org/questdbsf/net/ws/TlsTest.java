@@ -228,7 +228,7 @@ class TlsTest {
   }
 
   @Test
-  void takesAnythingWhenToldSo() throws Exception {
+  void acceptsAnyCertificateIfVerificationIsOff() throws Exception {
     assertConnects("other", "localhost", new TlsSettings(false, null, () -> null));
   }
 

@@ -198,7 +198,7 @@ class MalformedMessageTest {
   }
 
   @Test
-  void aGapIsToldApartAndARefusedMessageChangesNothing() throws Exception {
+  void aGapIsRecognizedAndARefusedMessageChangesNothing() throws Exception {
     ConnectionSymbols symbols = new ConnectionSymbols();
     MessageDecoder decoder = new MessageDecoder(symbols);
     byte[] first = message(8, 0, "00 02 0161 0162");

@@ -64,7 +64,7 @@ class SteadyStateTest {
   }
 
   @Test
-  void anEncoderHasTheRoomThatWasAskedForAndGrowsFromAnySize() {
+  void anEncoderHasTheRequestedCapacityAndGrowsFromAnySize() {
     for (int row = 0; row < ROWS; row++) {
       block.column("l", QwpType.LONG).putLong(row);
       block.endRow();

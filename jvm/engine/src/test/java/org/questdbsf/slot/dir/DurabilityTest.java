@@ -41,7 +41,7 @@ class DurabilityTest {
   }
 
   @Test
-  void settlingForcesOnlyWhereTheDurabilitySaysSo() throws Exception {
+  void persistForcesOnlyIfTheDurabilitySaysSo() throws Exception {
     try (SlotFixture fix = SlotFixture.inMemory()) {
       for (Durability durability : Durability.values()) {
         FaultyDiskIo io = new FaultyDiskIo();

@@ -49,7 +49,7 @@ class SlotLifeTest {
   }
 
   @Test
-  void aThousandLivesGainNothing() throws Exception {
+  void repeatedOpeningAndClosingLeaksNothing() throws Exception {
     oneLife(0);
     oneLife(1);
     long descriptors = count("/proc/self/fd");

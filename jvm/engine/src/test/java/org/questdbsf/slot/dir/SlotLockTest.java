@@ -154,7 +154,7 @@ class SlotLockTest {
   }
 
   @Test
-  void lookingNeverTakesTheLock() throws Exception {
+  void inspectingNeverTakesTheLock() throws Exception {
     fix.open("s", DiskIo.PRODUCTION).close();
     FaultyDiskIo io = new FaultyDiskIo();
     SlotDirectory.list(fix.sfDir, io);
@@ -185,7 +185,7 @@ class SlotLockTest {
 
   /** The loser of the lock gets an error, whatever the owner writes or deletes meanwhile. */
   @Test
-  void whoLosesTheRaceIsToldSlotLocked() throws Exception {
+  void theLoserOfARaceGetsSlotLocked() throws Exception {
     Files.createDirectories(fix.slot("s"));
     CyclicBarrier start = new CyclicBarrier(2);
     Callable<Integer> work =

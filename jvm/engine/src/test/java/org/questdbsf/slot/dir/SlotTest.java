@@ -98,7 +98,7 @@ class SlotTest {
   }
 
   @Test
-  void theSecondOwnerIsToldWhoTheFirstIs() throws Exception {
+  void theErrorOfALockedSlotNamesItsHolder() throws Exception {
     try (Slot slot = fix.open("s", DiskIo.PRODUCTION)) {
       SfException e = assertThrows(SfException.class, () -> fix.open("s", DiskIo.PRODUCTION));
       assertEquals(ErrorCode.SLOT_LOCKED, e.code());

@@ -247,7 +247,7 @@ class SlotWitnessTest {
 
   /** The FSNs of the witness are those of other frames: none of the new ones goes by them. */
   @Test
-  void aSlotThatAnotherClientBeganAnewIsSentWhole() throws Exception {
+  void aSlotThatAnotherClientRestartedIsSentWhole() throws Exception {
     byte[][] rewritten = new byte[FRAMES + 3][];
     for (int i = 0; i < rewritten.length; i++) {
       rewritten[i] = frame(100 + i);
@@ -288,7 +288,7 @@ class SlotWitnessTest {
   }
 
   @Test
-  void theLowerOfTheTwoWitnessesIsBelieved() throws Exception {
+  void theLowerOfWatermarkAndWitnessWins() throws Exception {
     Path slot = make("s", 2, 0);
     Files.write(slot.resolve(AckWatermark.FILE), SlotFiles.watermark(1));
     try (Slot open = fix.open("s", SlotFixture.SEGMENT, Durability.FLUSH, DiskIo.PRODUCTION)) {
@@ -308,7 +308,7 @@ class SlotWitnessTest {
 
   /** Its owner ended between a rotation and the next look at how far the ring is. */
   @Test
-  void anAcknowledgedHeadMayGoWithoutAWord() throws Exception {
+  void aMissingAcknowledgedHeadIsNotReported() throws Exception {
     Path slot = fix.slot("s");
     SlotFiles.write(slot, SegmentFormat.fileName(0), SlotFiles.segment(4096, 0, frame(0)));
     SlotFiles.write(slot, SegmentFormat.fileName(1), SlotFiles.segment(4096, 1, frame(1)));
@@ -368,7 +368,7 @@ class SlotWitnessTest {
   }
 
   @Test
-  void aSlotThatIsOnlyLookedAtIsAsItWas() throws Exception {
+  void aSlotOpenedReadOnlyIsUnchanged() throws Exception {
     Path slot = fix.slot("s");
     byte[] torn = SlotFiles.segment(SlotFixture.SEGMENT, 0, frame(0), frame(1));
     torn[4000] = 1;

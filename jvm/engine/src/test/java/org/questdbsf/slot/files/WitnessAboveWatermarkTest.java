@@ -98,7 +98,7 @@ class WitnessAboveWatermarkTest {
 
   /** Neither file is forced when it is written, so the newer witness may survive alone. */
   @Test
-  void aWatermarkThatAPowerCutLeftBehindSoftensNoPromise() throws Exception {
+  void aWatermarkLeftByAPowerCutHidesNoLoss() throws Exception {
     final Path forced = make("forced", 0, 0, new Marks(1, 0, 8, 8));
     final Path unforced = make("unforced", 0, 0, new Marks(1, 0, 8, 2));
     DiskIo rebooted = FaultyDiskIo.afterReboot();

@@ -37,7 +37,7 @@ class SegmentBudgetTest {
 
   @Test
   @Timeout(180)
-  void roomForOneMoreRingCanBeAwaited() throws Exception {
+  void spaceForOneMoreRingCanBeAwaited() throws Exception {
     SegmentBudget budget = new SegmentBudget(60);
     SegmentBudget.Share a = budget.open(10);
     SegmentBudget.Share b = budget.open(10);
@@ -60,7 +60,7 @@ class SegmentBudgetTest {
   }
 
   @Test
-  void roomGoesToTheOneThatAskedFirst() {
+  void freedSpaceGoesToTheFirstWaiter() {
     SegmentBudget budget = new SegmentBudget(60);
     List<String> woken = new ArrayList<>();
     SegmentBudget.Share a = budget.open(10);

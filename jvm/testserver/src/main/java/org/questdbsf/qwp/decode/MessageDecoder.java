@@ -15,7 +15,7 @@ import org.questdbsf.qwp.decode.MalformedMessageException.Reason;
 
 /**
  * Decodes messages into rows (docs/protocol.md). The decoder is strict: it checks every length
- * before allocating, and rejects trailing bytes and invalid UTF-8. A rejected message leaves the
+ * before allocating, and refuses trailing bytes and invalid UTF-8. A refused message leaves the
  * connection's dictionary unchanged.
  *
  * <p>It accepts more than {@code MessageEncoder} writes: Gorilla timestamps, deferred messages,

@@ -3,7 +3,7 @@ package org.questdbsf.planted.error;
 import org.questdbsf.planted.deliver.UsesChannels;
 import org.questdbsf.planted.spark.Sink;
 
-class KnowsHigherRoom {
+class KnowsHigherPackage {
   UsesChannels higher;
   Sink sink;
 }

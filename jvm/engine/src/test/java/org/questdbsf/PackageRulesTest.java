@@ -14,31 +14,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.questdbsf.fixture.RuleMethods;
 
-/** Each room rule detects its violations in {@code planted}. */
-class RoomRulesTest {
+/** Each package rule detects its violations in {@code planted}. */
+class PackageRulesTest {
   private static final String ROOT = "org.questdbsf.planted";
 
-  private static final String ROOMS =
+  private static final String PACKAGES =
       """
       error
       deliver   error
       slot.log
       """;
 
-  private static final RoomRules RULES =
-      new RoomRules(ROOT, ROOMS, 1, new ClassFileImporter().importPackages(ROOT));
+  private static final PackageRules RULES =
+      new PackageRules(ROOT, PACKAGES, 1, new ClassFileImporter().importPackages(ROOT));
 
   /** What a rule names, by the rule. */
   private static final Map<String, List<String>> NAMED =
       Map.ofEntries(
-          Map.entry("roomsAreThoseOfTheList", List.of("[deliver, error, slot.log, spark]")),
+          Map.entry("packagesAreThoseOfTheList", List.of("[deliver, error, slot.log, spark]")),
           Map.entry(
-              "roomsKnowWhatTheListSays",
+              "dependenciesAreThoseOfTheList",
               List.of(
-                  "error.KnowsHigherRoom knows " + ROOT + ".deliver.UsesChannels",
-                  "error.KnowsHigherRoom knows " + ROOT + ".spark.Sink")),
+                  "error.KnowsHigherPackage knows " + ROOT + ".deliver.UsesChannels",
+                  "error.KnowsHigherPackage knows " + ROOT + ".spark.Sink")),
           Map.entry("noCycles", List.of("Slice deliver", "Slice error")),
-          Map.entry("noSpark", List.of("error.KnowsHigherRoom.sink")),
+          Map.entry("noSpark", List.of("error.KnowsHigherPackage.sink")),
           Map.entry("netty", List.of("error.UsesNetty.buffer")),
           Map.entry("nettyInDeliver", List.of("deliver.UsesChannels.channel")),
           Map.entry("jna", List.of("slot.log.UsesFiles.pointer")),
@@ -65,7 +65,7 @@ class RoomRulesTest {
                   "ChangesStatics.OWN ",
                   "ChangesStatics.OWNS",
                   "ChangesStatics$Constants.OF_INTERFACE")),
-          Map.entry("roomsAreSmall", List.of("error has 5")));
+          Map.entry("packagesAreSmall", List.of("error has 5")));
 
   @Test
   void eachRuleHasAPlantedViolation() {

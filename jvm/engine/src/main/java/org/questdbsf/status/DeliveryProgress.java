@@ -15,11 +15,11 @@ import org.questdbsf.status.SenderState.Kind;
  * Publishes the send loop's state, terminal error and acknowledgement progress. The loop writes and
  * never waits; any thread may read or wait.
  */
-public final class SenderStatus {
+public final class DeliveryProgress {
   private final String name;
   private final Clock clock;
-  private final Object progress = new Object();
-  private volatile int waiters; // written while holding the progress lock
+  private final Object lock = new Object();
+  private volatile int waiters; // written while holding the lock
   private volatile boolean connectedOnce;
   private volatile boolean ended;
   private volatile TerminalFailure failure;
@@ -27,7 +27,7 @@ public final class SenderStatus {
   private SenderState degraded; // applies until frames are acknowledged; loop's thread only
   private volatile SenderState state;
 
-  public SenderStatus(String name, Clock clock) {
+  public DeliveryProgress(String name, Clock clock) {
     this.name = name;
     this.clock = clock;
     this.state = new SenderState(Kind.OK, clock.now(), null, null, 0);
@@ -51,7 +51,7 @@ public final class SenderStatus {
   }
 
   /** Records that a server is refusing the head frame. */
-  public void rejecting(String cause, String host) {
+  public void refusing(String cause, String host) {
     degraded(Kind.REJECTING, clock.now(), cause, host);
   }
 
@@ -109,8 +109,8 @@ public final class SenderStatus {
     // Orders earlier writes before the read of the waiters; pairs with await.
     VarHandle.fullFence();
     if (waiters > 0) {
-      synchronized (progress) {
-        progress.notifyAll();
+      synchronized (lock) {
+        lock.notifyAll();
       }
     }
   }
@@ -124,7 +124,7 @@ public final class SenderStatus {
    */
   public boolean await(BooleanSupplier condition, long nanos) throws InterruptedException {
     long end = clock.nanoTime() + nanos;
-    synchronized (progress) {
+    synchronized (lock) {
       waiters++;
       try {
         VarHandle.fullFence();
@@ -138,7 +138,7 @@ public final class SenderStatus {
             return false;
           }
           // Round up, because wait(0) waits forever.
-          progress.wait(nanos < 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1);
+          lock.wait(nanos < 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1);
         }
         return true;
       } finally {

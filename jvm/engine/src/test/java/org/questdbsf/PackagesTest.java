@@ -1,22 +1,28 @@
 package org.questdbsf;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.sender.Sender;
 
-/** Checks the allowed dependencies of the engine's rooms, and prints each rule. */
-class RoomsTest {
+/** Checks the allowed dependencies of the engine's packages, and prints each rule. */
+class PackagesTest {
   private static final String ROOT = "org.questdbsf";
   private static final int MOST_CLASSES = 24;
 
-  /** Rooms from the lowest to the highest, and which rooms each may know. */
-  private static final String ROOMS =
+  /** Packages from the lowest to the highest, and which packages each may know. */
+  private static final String PACKAGES =
       """
       error
       qwp            error
@@ -51,7 +57,7 @@ class RoomsTest {
           .importPackages(ROOT)
           .that(JavaClass.Predicates.resideOutsideOfPackage(ROOT)); // only annotations are there
 
-  private static final RoomRules RULES = new RoomRules(ROOT, ROOMS, MOST_CLASSES, ENGINE);
+  private static final PackageRules RULES = new PackageRules(ROOT, PACKAGES, MOST_CLASSES, ENGINE);
 
   private static String engine() {
     return Sender.class.getProtectionDomain().getCodeSource().getLocation().getPath();
@@ -63,19 +69,19 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("Every engine class is in a listed room, and no room is empty")
-  void roomsAreThoseOfTheList() {
-    RULES.roomsAreThoseOfTheList();
+  @DisplayName("Every engine class is in a listed package, and no package is empty")
+  void packagesAreThoseOfTheList() {
+    RULES.packagesAreThoseOfTheList();
   }
 
   @Test
-  @DisplayName("A room depends only on its listed lower rooms")
-  void roomsKnowWhatTheListSays() {
-    RULES.roomsKnowWhatTheListSays();
+  @DisplayName("A package depends only on its listed lower packages")
+  void dependenciesAreThoseOfTheList() {
+    RULES.dependenciesAreThoseOfTheList();
   }
 
   @Test
-  @DisplayName("There are no cycles among rooms")
+  @DisplayName("There are no cycles among packages")
   void noCycles() {
     RULES.noCycles();
   }
@@ -87,7 +93,7 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("Only net and its rooms use Netty")
+  @DisplayName("Only net and its packages use Netty")
   void netty() {
     RULES.netty();
   }
@@ -123,8 +129,18 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("A room has at most " + MOST_CLASSES + " classes")
-  void roomsAreSmall() {
-    RULES.roomsAreSmall();
+  @DisplayName("Code asks a preset for a Behavior; it names a preset only to choose one")
+  void presets() {
+    Set<String> naming = new TreeSet<>();
+    for (JavaFieldAccess access : ENGINE.get(ConfigPreset.class).getFieldAccessesToSelf()) {
+      naming.add(access.getOriginOwner().getSimpleName());
+    }
+    assertEquals(Set.of("ConfigPreset", "ConnectKey", "DrainCommand", "SenderConfig"), naming);
+  }
+
+  @Test
+  @DisplayName("A package has at most " + MOST_CLASSES + " classes")
+  void packagesAreSmall() {
+    RULES.packagesAreSmall();
   }
 }

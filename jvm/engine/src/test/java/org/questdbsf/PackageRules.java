@@ -20,49 +20,50 @@ import java.util.stream.Collectors;
 import org.questdbsf.fixture.RuntimeRules;
 
 /**
- * The engine's room rules. Each method checks one rule and throws {@link AssertionError} on a
- * violation. {@link RoomsTest} describes them.
+ * The engine's package rules. Each method checks one rule and throws {@link AssertionError} on a
+ * violation. {@link PackagesTest} describes them.
  */
-final class RoomRules {
+final class PackageRules {
   private final String root;
   private final JavaClasses classes;
   private final int mostClasses;
   private final Map<String, Set<String>> mayKnow = new LinkedHashMap<>();
 
   /**
-   * @param root package of the rooms
-   * @param rooms a line for each, from the lowest to the highest: its name, and the rooms it knows
-   * @param mostClasses of a room
+   * @param root the package that contains all others
+   * @param packages a line for each, from the lowest to the highest: its name, and the packages it
+   *     knows
+   * @param mostClasses of a package
    */
-  RoomRules(String root, String rooms, int mostClasses, JavaClasses classes) {
+  PackageRules(String root, String packages, int mostClasses, JavaClasses classes) {
     this.root = root;
     this.classes = classes;
     this.mostClasses = mostClasses;
-    rooms
+    packages
         .lines()
         .map(line -> List.of(line.trim().split("\\s+")))
         .forEach(
             words -> {
               Set<String> known = Set.copyOf(words.subList(1, words.size()));
-              assertTrue(mayKnow.keySet().containsAll(known), words + ": only rooms below");
+              assertTrue(mayKnow.keySet().containsAll(known), words + ": only packages below");
               mayKnow.put(words.get(0), known);
             });
   }
 
-  void roomsAreThoseOfTheList() {
-    Set<String> rooms = classes.stream().map(this::room).collect(Collectors.toSet());
-    assertEquals(new TreeSet<>(mayKnow.keySet()), new TreeSet<>(rooms));
+  void packagesAreThoseOfTheList() {
+    Set<String> packages = classes.stream().map(this::packageOf).collect(Collectors.toSet());
+    assertEquals(new TreeSet<>(mayKnow.keySet()), new TreeSet<>(packages));
   }
 
-  void roomsKnowWhatTheListSays() {
+  void dependenciesAreThoseOfTheList() {
     Set<String> unlisted = new TreeSet<>();
     for (JavaClass c : classes) {
       for (Dependency dependency : c.getDirectDependenciesFromSelf()) {
         JavaClass target = dependency.getTargetClass();
         boolean ours = target.getPackageName().startsWith(root + ".");
         if (ours
-            && !room(target).equals(room(c))
-            && !mayKnow.getOrDefault(room(c), Set.of()).contains(room(target))) {
+            && !packageOf(target).equals(packageOf(c))
+            && !mayKnow.getOrDefault(packageOf(c), Set.of()).contains(packageOf(target))) {
           unlisted.add(c.getName() + " knows " + target.getName());
         }
       }
@@ -142,16 +143,16 @@ final class RoomRules {
     RuntimeRules.constants(root + ".runtime").check(classes);
   }
 
-  void roomsAreSmall() {
+  void packagesAreSmall() {
     Map<String, Long> sizes =
         classes.stream()
             .filter(JavaClass::isTopLevelClass)
             .filter(c -> !c.getSimpleName().equals("package-info"))
-            .collect(Collectors.groupingBy(this::room, TreeMap::new, Collectors.counting()));
-    sizes.forEach((room, n) -> assertTrue(n <= mostClasses, () -> room + " has " + n));
+            .collect(Collectors.groupingBy(this::packageOf, TreeMap::new, Collectors.counting()));
+    sizes.forEach((name, n) -> assertTrue(n <= mostClasses, () -> name + " has " + n));
   }
 
-  private String room(JavaClass c) {
+  private String packageOf(JavaClass c) {
     return c.getPackageName().substring(root.length() + 1);
   }
 }

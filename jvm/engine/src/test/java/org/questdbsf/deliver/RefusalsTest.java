@@ -32,7 +32,7 @@ import org.questdbsf.status.SenderState;
 
 /** Tests the handling of error replies. Each frame has one row, so row numbers equal FSNs. */
 @Timeout(180)
-class RejectionsTest {
+class RefusalsTest {
   private final List<SenderError> errors = new CopyOnWriteArrayList<>();
 
   private SenderBuilder builder(ScriptServer server, String keys) {
@@ -127,7 +127,7 @@ class RejectionsTest {
   }
 
   @Test
-  void oneAtATimeUpToTheSuspect() throws Exception {
+  void stopAndWaitUpToTheRefusedFrame() throws Exception {
     AtomicInteger unanswered = new AtomicInteger();
     AtomicInteger worst = new AtomicInteger();
     Recorder[] holder = new Recorder[1];
@@ -222,7 +222,7 @@ class RejectionsTest {
   }
 
   @Test
-  void closeThrowsWhatNobodyHeardOf() throws Exception {
+  void closeThrowsAnUnreportedError() throws Exception {
     Recorder script =
         new Recorder((session, sequence, n, message) -> session.nack(0x08, sequence, "forbidden"));
     try (ScriptServer server = new ScriptServer(script)) {
@@ -241,7 +241,7 @@ class RejectionsTest {
   }
 
   @Test
-  void whatNobodyKnowsHaltsThePlainSender() throws Exception {
+  void anUnknownStatusHaltsThePlainSender() throws Exception {
     for (int status : new int[] {0x04, 0x07, 0xFF}) {
       Recorder script =
           new Recorder((session, sequence, n, message) -> session.nack(status, sequence, "?"));

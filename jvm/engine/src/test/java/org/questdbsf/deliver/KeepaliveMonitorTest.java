@@ -1,0 +1,51 @@
+package org.questdbsf.deliver;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** Tests when a silent connection is pinged and given up. */
+class KeepaliveMonitorTest {
+  private final SplittableRandom random = new SplittableRandom(7);
+
+  @Test
+  void keepalive() {
+    KeepaliveMonitor watch = new KeepaliveMonitor(30_000, 0, 0);
+    assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(SECONDS.toNanos(90), false));
+    watch.unacknowledged(true, SECONDS.toNanos(100));
+    assertEquals(
+        KeepaliveMonitor.Verdict.NOTHING,
+        watch.check(MILLISECONDS.toNanos(100_900), false),
+        "time before there was anything to wait for does not count");
+    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(101), false));
+    watch.pinged(SECONDS.toNanos(101));
+    assertEquals(
+        KeepaliveMonitor.Verdict.NOTHING, watch.check(MILLISECONDS.toNanos(101_500), false));
+    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(102), false));
+    assertEquals(KeepaliveMonitor.Verdict.DEAD, watch.check(SECONDS.toNanos(130), false));
+    watch.progressed(SECONDS.toNanos(129));
+    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(130), false));
+  }
+
+  @Test
+  void nextCheckIsNeverTooLate() {
+    for (int i = 0; i < 20_000; i++) {
+      long now = random.nextLong(SECONDS.toNanos(100));
+      KeepaliveMonitor watch =
+          new KeepaliveMonitor(1 + random.nextLong(40_000), random.nextLong(500), now);
+      watch.unacknowledged(random.nextBoolean(), now - random.nextLong(SECONDS.toNanos(20)));
+      boolean pending = random.nextBoolean();
+      if (watch.check(now, pending) == KeepaliveMonitor.Verdict.NOTHING) {
+        long next = watch.nanosToNextCheck(now, pending);
+        long before = now + random.nextLong(next);
+        assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(before, pending), "early");
+        boolean idle = next >= SECONDS.toNanos(3600);
+        assertEquals(
+            idle, watch.check(now + next, pending) == KeepaliveMonitor.Verdict.NOTHING, "late");
+      }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package org.questdbsf.status;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.status.SenderState.Kind;
+
+/** Tests the state that a sender reports while it connects, waits and is refused. */
+class DeliveryProgressTest {
+  private final ManualClock clock = new ManualClock();
+  private final DeliveryProgress progress = new DeliveryProgress("s", clock);
+
+  private void reconnecting(int attempts) {
+    progress.reconnecting(clock.now(), "refused", "h:1", attempts);
+  }
+
+  @Test
+  void theFirstAttemptEverIsNoOutage() {
+    reconnecting(0);
+    assertEquals(Kind.OK, progress.state().kind(), "however long it takes");
+    reconnecting(1);
+    assertEquals(Kind.RECONNECTING, progress.state().kind());
+    progress.connected("h:1");
+    assertEquals(Kind.OK, progress.state().kind());
+    reconnecting(0);
+    assertEquals(Kind.RECONNECTING, progress.state().kind(), "a connection was lost");
+  }
+
+  @Test
+  void aDegradedStateLastsUntilAFrameIsAcknowledged() {
+    progress.connected("h:1");
+    progress.unanswered(TimeUnit.SECONDS.toNanos(7), "h:1");
+    assertEquals(Kind.UNANSWERED, progress.state().kind());
+    assertEquals(clock.now().minusSeconds(7), progress.state().since());
+    reconnecting(0);
+    progress.connected("h:1");
+    assertEquals(Kind.UNANSWERED, progress.state().kind(), "a connection acknowledges nothing");
+    progress.refusing("no", "h:1");
+    assertEquals(Kind.REJECTING, progress.state().kind());
+    progress.progressed();
+    assertEquals(Kind.OK, progress.state().kind());
+  }
+}
