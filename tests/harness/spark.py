@@ -164,7 +164,8 @@ def differences(server: Any, table: str, total: int) -> list[str]:
 
 def assert_written(server: Any, table: str, total: int) -> None:
     """Asserts that a table ends up with rows 0 to ``total - 1``, each once and unchanged."""
-    assert_written(server, table, total)
+    server.await_count(table, total)
+    assert differences(server, table, total) == []
 
 
 def missing(server: Any, table: str, total: int) -> list[str]:

@@ -22,9 +22,9 @@ def test_no_lane_outlives_its_test(spark, tmp_path):
     options = keyed(f"127.0.0.1:{free_port()}", tmp_path / "sf", "store", sender_id="left")
     stream = feed(tmp_path / "source", 1).stream(spark)
     write_stream(stream, tmp_path / "cp", options).processAllAvailable()
-    assert slots.inspect(tmp_path / "sf/left-0").holder is not None
+    assert slots.inspect(tmp_path / "sf/left-0").held
     end_writes(spark)
-    assert slots.inspect(tmp_path / "sf/left-0").holder is None
+    assert not slots.inspect(tmp_path / "sf/left-0").held
 
 
 @pytest.mark.scripted

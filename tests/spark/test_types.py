@@ -327,7 +327,7 @@ REFUSED_BY_ROW = {
         "DATE",
         "DATE",
     ),
-    "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "2262-04-12"),
+    "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "9223372800"),
 }
 """The value, the column type and an expected error fragment."""
 
