@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.fixture.Seeds;
 
 /** Tests the mapping of wire sequences to frames and their sizes. */
 class InFlightTest {
@@ -39,7 +40,7 @@ class InFlightTest {
 
   @Test
   void sizesOfFramesAreAddedUpWhicheverWayTheyWereSent() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     InFlight flight = new InFlight();
     TreeMap<Long, Integer> sent = new TreeMap<>();

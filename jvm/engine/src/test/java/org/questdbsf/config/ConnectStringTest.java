@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.EnumMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.Seeds;
 
 class ConnectStringTest {
   @Test
@@ -38,7 +40,7 @@ class ConnectStringTest {
   /** Whatever the values are, writing and reading them gives them back. */
   @Test
   void whatIsWrittenIsReadBack() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     String letters = "ab;=:,${}'\" é€😀/\\-_.0";
     for (int round = 0; round < 2000; round++) {
@@ -62,7 +64,7 @@ class ConnectStringTest {
   /** No text may do anything but parse or be refused with our own exception. */
   @Test
   void anyTextIsReadOrRefused() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     List<String> parts =
         List.of("ws", "::", "wss::", "addr", "=", ";", ";;", "h:1", "token", "\n", "sf_dir", "é");
@@ -136,7 +138,7 @@ class ConnectStringTest {
     }
     SfException e =
         assertThrows(SfException.class, () -> ConnectString.parse("ws::addr=h;token=a;sf_dri=/x"));
-    assertTrue(e.getMessage().contains("did you mean sf_dir"), e.getMessage());
+    assertNames(e.getMessage(), "sf_dir");
     assertTrue(e.getMessage().contains("write ;;"), e.getMessage());
   }
 

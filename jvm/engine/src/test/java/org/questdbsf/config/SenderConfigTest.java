@@ -223,7 +223,8 @@ class SenderConfigTest {
 
   @Test
   void theEnvironmentVariableMustBeSet() {
-    Assumptions.assumeTrue(System.getenv(SenderConfig.ENVIRONMENT_VARIABLE) == null);
+    Assumptions.assumeTrue(
+        System.getenv(SenderConfig.ENVIRONMENT_VARIABLE) == null, "the variable is set here");
     SfException e = assertThrows(SfException.class, SenderConfig::fromEnvironment);
     assertEquals(ErrorCode.CONFIG_MISSING, e.code());
   }

@@ -11,7 +11,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -27,7 +26,6 @@ import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
 
 /** Tests how a sender handles an OK that does not account for its frames. */
-@Timeout(180)
 class AckAuditTest {
   private final List<SenderError> told = new CopyOnWriteArrayList<>();
 

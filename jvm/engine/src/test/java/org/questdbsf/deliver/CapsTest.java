@@ -9,7 +9,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
@@ -26,7 +25,6 @@ import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
 
 /** Tests frame sizes against server caps. */
-@Timeout(180)
 class CapsTest {
   private static final String BIG = "sf_max_segment_bytes=1m;frame_bytes=1m;sf_max_total_bytes=8m;";
   private static final String CAP = "X-QWP-Max-Batch-Size";
@@ -146,7 +144,7 @@ class CapsTest {
         }
         sender.table("t").longColumn(Database.NUMBER, n).stringColumn("text", "x").atNow();
       }
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       script.database.assertComplete("t", 1_000);
       assertEquals(1_000, sender.counters().rowsWritten());
     }
@@ -171,7 +169,7 @@ class CapsTest {
       assertEquals(0, sender.counters().rowsDropped());
       server.run(() -> server.open.forEach(ScriptServer.Session::reset));
       assertTrueEventually(() -> sender.frameBytes() > 100_000, "what the third said");
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       self[0].database.assertComplete("t", 3);
     }
   }

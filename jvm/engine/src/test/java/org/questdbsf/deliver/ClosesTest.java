@@ -3,12 +3,12 @@ package org.questdbsf.deliver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
@@ -24,7 +24,6 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.status.SenderState;
 
 /** Tests how a sender reacts when its connection closes. */
-@Timeout(180)
 class ClosesTest {
   private static final String TOUCHY =
       "max_frame_rejections=1;poison_min_escalation_window_millis=0;";
@@ -96,11 +95,11 @@ class ClosesTest {
           assertEquals("t", error.table());
           assertEquals(3, error.rows());
           assertEquals(0, error.fromFsn());
-          assertTrue(error.message().startsWith("5 connections in a row"), error.message());
+          assertTrue(error.message().startsWith("5 connections"), error.message());
           assertTrue(told.get(1).message().startsWith("10 connections"), told.get(1).message());
           SenderState last = states.get(states.size() - 1);
           assertEquals(SenderState.Kind.REJECTING, last.kind());
-          assertTrue(last.cause().contains("12 connections in a row"), last.cause());
+          assertNames(last.cause(), "12 connections");
           assertEquals(SenderState.Kind.OK, sender.state().kind());
           script.database.assertComplete("t", 3);
           assertEquals(0, sender.counters().framesDropped());

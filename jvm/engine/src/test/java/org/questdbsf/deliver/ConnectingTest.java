@@ -10,7 +10,6 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
@@ -31,7 +30,6 @@ import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
 
 /** Tests connecting, and running without a connection. */
-@Timeout(180)
 class ConnectingTest {
   private static Recorder accepting() {
     return Recorder.accepting();

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
@@ -37,7 +36,6 @@ import org.questdbsf.status.SenderCounters;
 import org.questdbsf.table.AdmissionCheck;
 
 /** Tests the deferred groups that other clients leave in slots, using a memory ring. */
-@Timeout(180)
 class DeferredGroupsTest {
   private final SegmentRing ring =
       SegmentRing.memory(

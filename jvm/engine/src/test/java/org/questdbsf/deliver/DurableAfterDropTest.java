@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.sender.Sender;
 
 /** Durable acks for a dropped table must not count for its replacement. */
-@Timeout(300)
 class DurableAfterDropTest extends WithTestServer {
   private static final int ROWS = 5;
 
@@ -24,7 +22,7 @@ class DurableAfterDropTest extends WithTestServer {
       for (int n = 0; n < ROWS; n++) {
         Senders.writeRow(sender, table, n);
         sender.flush();
-        assertTrue(sender.drain(120_000), "durable");
+        assertTrue(sender.drain(30_000), "durable");
       }
       server.sql("DROP TABLE " + table);
       server.script().holdDurableAcks(true);
@@ -33,7 +31,7 @@ class DurableAfterDropTest extends WithTestServer {
       assertFalse(sender.drain(3000), "released though not durable");
       assertEquals(ROWS - 1, sender.ackedFsn());
       server.script().holdDurableAcks(false);
-      assertTrue(sender.drain(120_000), "durable after all");
+      assertTrue(sender.drain(30_000), "durable after all");
       server.awaitRows(table, 1);
     }
   }

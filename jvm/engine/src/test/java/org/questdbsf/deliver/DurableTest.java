@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
@@ -20,7 +19,6 @@ import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.sender.Sender;
 
 /** Durable acknowledgements. */
-@Timeout(180)
 class DurableTest {
   private static final String DURABLE =
       "request_durable_ack=on;durable_ack_keepalive_interval_millis=10;"

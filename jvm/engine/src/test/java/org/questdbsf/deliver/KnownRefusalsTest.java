@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -26,7 +26,6 @@ import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
 
 /** Tests how senders handle recognized refusals. */
-@Timeout(180)
 class KnownRefusalsTest {
   private static final String NO_TABLE = "failed to create table update details for: t";
   private static final String FULL = "No space left [size=131072, fd=843961074051]";
@@ -104,7 +103,7 @@ class KnownRefusalsTest {
       Senders.publish(sender, "t", 0, 1);
       SfException end = thrown(sender);
       assertEquals(ErrorCode.POISON_FRAME, end.code());
-      assertTrue(end.getMessage().contains("The target is a view"), end.getMessage());
+      assertNames(end.getMessage(), "view");
       assertEquals(3, script.connections.size());
       sender.close();
     }

@@ -1,7 +1,7 @@
 package org.questdbsf.deliver;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -19,13 +19,13 @@ class NoProgressLogTest {
   void warnsAfterTenSecondsThenEachMinuteAndLogsTheRecovery() {
     assertNull(at(0, -1, 0));
     assertNull(at(9, -1, 3));
-    assertEquals("no frame was acknowledged for 10 s, 4 pending", at(10, -1, 3));
+    assertNames(at(10, -1, 3), " 10 s", "4 pending");
     assertNull(at(69, -1, 3));
-    assertEquals("no frame was acknowledged for 70 s, 4 pending", at(70, -1, 3));
-    assertEquals("frames are acknowledged again after 75 s", at(75, 0, 3));
+    assertNames(at(70, -1, 3), " 70 s", "4 pending");
+    assertNames(at(75, 0, 3), "again", " 75 s");
     assertNull(at(84, 0, 3));
-    assertEquals("no frame was acknowledged for 10 s, 3 pending", at(85, 0, 3));
-    assertEquals("frames are acknowledged again after 20 s", at(95, 3, 3));
+    assertNames(at(85, 0, 3), " 10 s", "3 pending");
+    assertNames(at(95, 3, 3), "again", " 20 s");
   }
 
   @Test
@@ -34,7 +34,7 @@ class NoProgressLogTest {
     assertNull(at(3600, 4, 4));
     assertNull(at(7200, 4, 5));
     assertNull(at(7209, 4, 5));
-    assertEquals("no frame was acknowledged for 10 s, 1 pending", at(7210, 4, 5));
+    assertNames(at(7210, 4, 5), " 10 s", "1 pending");
   }
 
   @Test

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.ManualClock;
@@ -18,7 +17,6 @@ import org.questdbsf.fixture.Senders;
 import org.questdbsf.sender.Sender;
 
 /** A sender that replaces another continues its outage clock. */
-@Timeout(180)
 class OutageClockTest {
   private static String sinceWhenNoServer(OutageClock outages) throws Exception {
     Sender sender =

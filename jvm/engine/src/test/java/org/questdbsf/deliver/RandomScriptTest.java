@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.decode.QwpMessage;
@@ -27,11 +27,10 @@ import org.questdbsf.sender.SenderBuilder;
  * refused frames are dropped, no acknowledged frame is resent, and the watermark never passes the
  * server's acks.
  */
-@Timeout(300)
 class RandomScriptTest {
   private static final int FRAMES = 120;
   private static final int ROWS = 3;
-  private static final long BUDGET_NANOS = 12_000_000_000L;
+  private static final int RUNS = 30;
 
   /** One run; everything in it happens on the server's thread unless it says otherwise. */
   private static final class Run implements ScriptServer.Script {
@@ -166,18 +165,13 @@ class RandomScriptTest {
 
   @Test
   void nothingIsLostAndNothingInventedWhateverTheServerDoes() throws Exception {
-    long first = Long.getLong("seed", System.nanoTime());
-    long end = System.nanoTime() + BUDGET_NANOS;
-    int runs = 0;
-    for (long seed = first; System.nanoTime() < end; seed++, runs++) {
+    for (long seed = Seeds.SEED; seed < Seeds.SEED + RUNS; seed++) {
       try {
         run(new Run(seed));
       } catch (AssertionError | Exception e) {
-        throw new AssertionError("-Dseed=" + seed + " (run " + runs + ")", e);
+        throw new AssertionError("-Dseed=" + seed, e);
       }
     }
-    System.err.println(runs + " runs from seed " + first);
-    assertTrue(runs > 3, "runs: " + runs);
   }
 
   private static void run(Run run) throws Exception {

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
@@ -31,7 +30,6 @@ import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
 
 /** Tests the handling of error replies. Each frame has one row, so row numbers equal FSNs. */
-@Timeout(180)
 class RefusalsTest {
   private final List<SenderError> errors = new CopyOnWriteArrayList<>();
 

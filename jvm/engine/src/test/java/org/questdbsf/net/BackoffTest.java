@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.fixture.Seeds;
 
 class BackoffTest {
 
@@ -67,7 +68,7 @@ class BackoffTest {
 
   @Test
   void agreesWithTheFormula() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int run = 0; run < 5000; run++) {
       long initial = random.nextInt(1000);

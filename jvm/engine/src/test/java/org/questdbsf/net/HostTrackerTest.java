@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.HostTracker.State;
 
@@ -132,7 +133,7 @@ class HostTrackerTest {
 
   @Test
   void agreesWithTheModel() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int run = 0; run < 2000; run++) {
       int n = 1 + random.nextInt(5);

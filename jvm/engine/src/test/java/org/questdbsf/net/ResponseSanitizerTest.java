@@ -14,7 +14,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.sql.SqlFailure;
@@ -25,7 +24,6 @@ import org.questdbsf.net.ws.QwpConnectionTest;
 import org.questdbsf.net.ws.ServerReply;
 
 /** Credentials echoed by a server or proxy never appear in our messages. */
-@Timeout(300)
 class ResponseSanitizerTest {
   private static final String PASSWORD = "pä$$ w+rd/9";
   private static final String TOKEN = "tok-3n.abc_DEF+/=";

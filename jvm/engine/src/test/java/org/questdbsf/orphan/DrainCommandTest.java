@@ -99,7 +99,7 @@ class DrainCommandTest extends WithTestServer {
     Path slot = orphan("app-0", "127.0.0.1:" + server.port());
     Files.writeString(slot.resolve(".failed"), "rejected on another day\n");
     assertEquals(DrainCommand.DRAINED, run(here(), "drain", slot), () -> progress);
-    server.awaitRows(table, ROWS);
+    assertRowCount(ROWS);
     assertTrue(result.contains("\"drained\": true"), result);
     assertTrue(result.contains("\"acked_fsn\": " + (ROWS - 1)), result);
     assertFalse(holdsFrames("app-0"));
@@ -114,7 +114,7 @@ class DrainCommandTest extends WithTestServer {
     assertTrue(progress.contains("10.0.0.1:9000") && progress.contains("--any-target"), progress);
     assertTrue(holdsFrames("app-0"));
     assertEquals(DrainCommand.DRAINED, run(here(), "drain", slot, "--any-target"), () -> progress);
-    server.awaitRows(table, ROWS);
+    assertRowCount(ROWS);
 
     Path unsaid = orphan("app-1", "127.0.0.1:" + server.port());
     Files.delete(unsaid.resolve(".target"));
@@ -126,7 +126,7 @@ class DrainCommandTest extends WithTestServer {
     assertEquals(DrainCommand.REFUSED, run(here(), "drain", garbled));
     assertEquals(
         DrainCommand.DRAINED, run(here(), "drain", garbled, "--any-target"), () -> progress);
-    server.awaitRows(table, 2L * ROWS);
+    assertRowCount(2L * ROWS);
   }
 
   @Test

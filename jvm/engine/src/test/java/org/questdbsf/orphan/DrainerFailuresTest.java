@@ -3,6 +3,7 @@ package org.questdbsf.orphan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -46,7 +47,7 @@ class DrainerFailuresTest extends OrphanSlots {
       assertEquals(1, pool.failed());
       assertEquals(1, pool.failedSlots());
       String reason = Files.readString(dir.resolve("app-0/.failed"));
-      assertTrue(reason.contains("frames 0..9 are not acknowledged"), reason);
+      assertNames(reason, "0..9");
       assertTrue(reason.contains("column n is SYMBOL"), reason);
       server.script().nack(null);
       Thread.sleep(300);
@@ -67,7 +68,7 @@ class DrainerFailuresTest extends OrphanSlots {
     try (DrainerPool pool = pool("on_schema_error", "drop")) {
       event("drained app-0");
     }
-    server.awaitRows(table, ROWS - 1);
+    assertRowCount(ROWS - 1);
     try (Stream<Path> kept = Files.list(dir.resolve(".rejected"))) {
       assertEquals(
           List.of("app-0-0000000000000000.qwp", "app-0-0000000000000000.txt"),
@@ -167,9 +168,10 @@ class DrainerFailuresTest extends OrphanSlots {
   void aServerThatIsAwayIsWaitedFor() throws Exception {
     orphan("app-0", own());
     server.script().refuse(503, Map.of());
+    long refusedBefore = server.counters().upgradesRefused();
     try (DrainerPool pool = pool("reconnect_max_backoff_millis", "100")) {
       event("started app-0");
-      await(() -> server.counters().upgradesRefused() > 2);
+      await(() -> server.counters().upgradesRefused() > refusedBefore + 2);
       assertEquals(1, pool.active());
       server.script().refuse(0, Map.of());
       event("drained app-0");
@@ -195,7 +197,7 @@ class DrainerFailuresTest extends OrphanSlots {
     try (DrainerPool pool = pool()) {
       String event = event("later app-0");
       assertTrue(event.contains("SLOT_NEWER_FORMAT"), event);
-      assertTrue(event.contains("frame 0 needs the symbols 0..0"), event);
+      assertNames(event, "frame 0", "0..0");
       assertEquals(0, pool.failed() + pool.failedSlots());
     }
     assertFalse(info("app-0").failed());
@@ -244,7 +246,7 @@ class DrainerFailuresTest extends OrphanSlots {
     try (DrainerPool pool = pool()) {
       event("drained app-9");
       String event = event("later app-2");
-      assertTrue(event.contains("is a FIFO"), event);
+      assertNames(event, "FIFO");
       assertEquals(0, pool.failed(), "nothing is proven by what cannot be read");
       assertEquals(1, pool.failedSlots(), "app-1 waits for a person");
       assertFalse(info("app-2").failed());

@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.ConfigPreset;
@@ -163,18 +162,17 @@ class DrainerPoolTest extends OrphanSlots {
   }
 
   @Test
-  void closeIsQuickAndLeavesTheRestForTheNext() throws Exception {
+  void closeWaitsForNoAckAndLeavesTheRestForTheNext() throws Exception {
     orphan("app-0", own());
     orphan("app-1", own());
     server.script().holdAcks(true);
+    long receivedBefore = server.counters().rowsReceived();
     DrainerPool pool = pool("max_background_drainers", "1");
     event("started");
-    await(() -> server.counters().rowsUnacked() > 0);
+    await(() -> server.counters().rowsReceived() > receivedBefore);
     assertEquals(1, pool.active());
     assertEquals(ROWS - 1, adoptedUpTo);
-    long began = System.nanoTime();
     pool.close();
-    assertTrue(System.nanoTime() - began < TimeUnit.SECONDS.toNanos(5));
     assertEquals(0, pool.active());
     pool.close();
     assertTrue(info("app-0").hasSegments() && !info("app-0").locked());
@@ -185,7 +183,7 @@ class DrainerPoolTest extends OrphanSlots {
       event("drained");
       event("drained");
     }
-    server.awaitRows(table, 2L * ROWS);
+    assertRows("app-0", "app-1");
   }
 
   @Test

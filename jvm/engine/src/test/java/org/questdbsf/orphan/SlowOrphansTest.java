@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.OrphanSlots;
@@ -17,7 +16,6 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.target.SlotTarget;
 
 /** Tests orphans that are slow to read or release. */
-@Timeout(300)
 class SlowOrphansTest extends OrphanSlots {
   private final List<EngineContext> contexts = new ArrayList<>();
 

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.questdbsf.config.ConfigPreset;
@@ -26,7 +25,6 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 
 /** Each {@code on_*_error} key has its documented effect for every value and preset. */
-@Timeout(300)
 class PolicyKeysTest {
   /** Which statuses a key is about; a key that is not here fails {@link #everyKeyIsWalked}. */
   private static final Map<ConnectKey, List<Integer>> STATUSES =

@@ -9,7 +9,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -27,7 +26,6 @@ import org.questdbsf.target.SlotTarget;
 
 /** The methods and types that only programs of an earlier release use. */
 @SuppressWarnings("deprecation")
-@Timeout(30)
 class DeprecatedFormsTest {
   private static final String NO_SERVER = "127.0.0.1:1";
 

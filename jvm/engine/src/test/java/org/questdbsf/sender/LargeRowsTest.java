@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
@@ -30,7 +30,6 @@ import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.reject.SenderError;
 
 /** Tests rows that are close to the frame size. */
-@Timeout(300)
 class LargeRowsTest {
   private static final String CAP = "X-QWP-Max-Batch-Size";
   private static final String KEYS =
@@ -64,22 +63,22 @@ class LargeRowsTest {
         }
         row.atNow();
       }
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       row(sender, 20, 1_000).atNow();
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       int text = 1_000 + limit - server.sizes.get(server.sizes.size() - 1);
       assertTrue(text > 10_000, "there is much room: " + text);
       row(sender, 21, text - 20).atNow();
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       int longest = text - 20 + limit - server.sizes.get(server.sizes.size() - 1);
       Row more = row(sender, 22, longest + 1);
       SfException thrown = assertThrows(SfException.class, more::atNow);
       assertEquals(ErrorCode.FRAME_TOO_LARGE, thrown.code());
-      assertTrue(thrown.getMessage().contains("takes 36001 bytes"), thrown.getMessage());
+      assertNames(thrown.getMessage(), "36001 bytes");
       assertTrue(thrown.getMessage().contains("column 'text'"), thrown.getMessage());
       sender.cancelRow();
       row(sender, 22, longest).atNow();
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(limit, server.sizes.get(server.sizes.size() - 1));
       script.database.assertComplete("wide", 23);
     }
@@ -98,7 +97,7 @@ class LargeRowsTest {
       for (int n = 1; n < 10; n++) {
         row(sender, n, n).longColumn("later" + n, n).atNow();
       }
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       script.database.assertComplete("wide", 10);
       assertTrue(server.sizes.contains(18_000), server.sizes.toString());
     }
@@ -145,7 +144,7 @@ class LargeRowsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = open(server, directory, told)) {
       writeThenShrink(sender, server);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(2 * LARGE.size(), sender.counters().rowsDropped());
       assertEquals(20 - 2 * LARGE.size(), sender.counters().rowsWritten());
       for (String table : List.of("x", "y")) {
@@ -173,7 +172,7 @@ class LargeRowsTest {
           List.of("x0", "x4", "x5", "x9", "y0", "y4", "y5", "y9"), kept.stream().sorted().toList());
       // Nothing of them is left in the way of later rows.
       sender.table("x").longColumn(Database.NUMBER, 10).atNow();
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(2 * LARGE.size(), sender.counters().rowsDropped());
       assertTrue(script.database.all("x").contains(10L));
     }
@@ -190,7 +189,7 @@ class LargeRowsTest {
         row(sender, 7, 30_000).atNow();
       }
       shrink(sender, server);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(3, sender.counters().rowsDropped());
       assertTrueEventually(() -> told.size() == 3, "all told");
       assertEquals(3, told.stream().map(SenderError::deadLetter).distinct().count());
@@ -254,7 +253,7 @@ class LargeRowsTest {
 
       second.becomes(19_000);
       assertTrueEventually(() -> sender.frameBytes() == 17_100, "what the second says now");
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(1, sender.counters().rowsDropped());
     }
   }
@@ -281,7 +280,7 @@ class LargeRowsTest {
       assertTrue(thrown.getMessage().contains("no room"), thrown.getMessage());
       assertEquals(0, sender.counters().rowsDropped());
       full[0] = false;
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(2 * LARGE.size(), sender.counters().rowsDropped());
       assertEquals(20 - 2 * LARGE.size(), sender.counters().rowsWritten());
     }

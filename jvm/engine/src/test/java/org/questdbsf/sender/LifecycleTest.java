@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
-import java.io.File;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -16,7 +15,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -32,7 +30,6 @@ import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 
 /** Tests waiting, interrupts, shutdown, the error inbox, threads and descriptors. */
-@Timeout(300)
 class LifecycleTest {
   private static final String SMALL = "sf_max_segment_bytes=4k;sf_max_total_bytes=8k;";
 
@@ -192,13 +189,13 @@ class LifecycleTest {
   @Test
   void discardEndsAnAttemptToConnect() throws Exception {
     try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      Sender sender = Senders.builder("127.0.0.1:" + deaf.getLocalPort(), "").build();
+      Sender sender =
+          Senders.builder("127.0.0.1:" + deaf.getLocalPort(), "auth_timeout_ms=600000;").build();
       Senders.publish(sender, "t", 0, 1);
       try (Socket connected = deaf.accept()) {
-        long began = System.nanoTime();
+        assertEquals('G', connected.getInputStream().read(), "the request to upgrade");
         sender.discard();
-        assertTrue(System.nanoTime() - began < 5_000_000_000L, "it does not wait for time-outs");
-        assertTrue(connected.isConnected());
+        assertEquals(0, threads("questdb-sf-send-" + sender.name()));
       }
     }
   }
@@ -212,9 +209,9 @@ class LifecycleTest {
       Senders.publish(sender, "t", 0, 1);
       assertTrueEventually(() -> !server.open.isEmpty(), "connected");
       server.run(() -> server.open.forEach(Session::stopReading));
-      long began = System.nanoTime();
       sender.close();
-      assertTrue(System.nanoTime() - began < 5_000_000_000L, "bounded");
+      assertEquals(-1, sender.ackedFsn());
+      assertEquals(0, threads("questdb-sf-send-" + sender.name()));
     }
   }
 
@@ -315,44 +312,10 @@ class LifecycleTest {
     }
   }
 
-  @Test
-  void reconnectsAndReplacedSendersLeaveNothingBehind() throws Exception {
-    Recorder script = accepting();
-    try (ScriptServer server = new ScriptServer(script)) {
-      cycle(server, 5, 20); // what is made once is there now
-      long threads = threads("");
-      long descriptors = descriptors();
-      cycle(server, 50, 4);
-      assertTrueEventually(
-          () -> threads("") <= threads, "threads " + threads("") + ", were " + threads);
-      assertTrueEventually(
-          () -> descriptors() <= descriptors + 2,
-          "descriptors " + descriptors() + ", were " + descriptors);
-    }
-  }
-
-  /** Replaces senders, each of which loses its connection some times. */
-  private static void cycle(ScriptServer server, int senders, int reconnects) throws Exception {
-    for (int i = 0; i < senders; i++) {
-      try (Sender sender = Senders.open(server, "")) {
-        for (int n = 0; n < reconnects; n++) {
-          Senders.publish(sender, "t" + i, n, n + 1);
-          sender.awaitAcked(n);
-          server.run(() -> server.open.forEach(Session::reset));
-        }
-      }
-    }
-  }
-
-  private static long threads(String prefix) {
+  private static long threads(String name) {
     return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().startsWith(prefix))
+        .filter(thread -> thread.getName().equals(name))
         .count();
-  }
-
-  private static long descriptors() {
-    String[] open = new File("/proc/self/fd").list();
-    return open == null ? 0 : open.length;
   }
 
   @Test

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,7 +31,6 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.status.SenderState;
 
 /** Tests more symbols than fit in a connection's dictionary or in a frame. */
-@Timeout(300)
 class ManySymbolsTest {
   private static final String CAP = "X-QWP-Max-Batch-Size";
 
@@ -117,7 +115,7 @@ class ManySymbolsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.open(server, "max_symbols_per_slot=100;auto_flush_rows=20;")) {
       write(sender, "t", 0, 2_000);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       script.assertHas("t", 2_000);
       int connections = script.dictionaries.size();
       assertTrue(connections > 20, connections + " connections");
@@ -140,7 +138,7 @@ class ManySymbolsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.open(server, slot() + "initial_connect_retry=on;")) {
       write(sender, "t", 0, 5_000);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       script.assertHas("t", 5_000);
     }
   }
@@ -156,7 +154,7 @@ class ManySymbolsTest {
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.open(server, slot() + "sf_max_segment_bytes=1m;")) {
       write(sender, "t", 30_000, 40_000);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       script.assertHas("t", 40_000);
     }
   }
@@ -173,7 +171,7 @@ class ManySymbolsTest {
       write(sender, "few", 0, 1);
       write(sender, "many", 0, 3_000);
       write(sender, "few", 1, 2);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       script.assertHas("many", 3_000);
       script.assertHas("few", 2);
     }
@@ -229,7 +227,7 @@ class ManySymbolsTest {
                   SenderState state = sender.state();
                   assertEquals(SenderState.Kind.OK, state.kind(), state.toString());
                 }
-                assertTrue(sender.drain(120_000));
+                assertTrue(sender.drain(30_000));
               });
       assertFalse(said.contains("connect"), said);
       assertTrueEventually(() -> script.dictionaries.size() > 40, "a connection each");

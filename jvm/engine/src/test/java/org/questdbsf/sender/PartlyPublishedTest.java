@@ -14,7 +14,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,9 +21,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
+import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
@@ -32,8 +33,7 @@ import org.questdbsf.qwp.decode.DecodedTable;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.TableBlock;
 
-/** Tests a flush of several tables that fails partway. */
-@Timeout(600)
+/** Tests blocks and flushes whose publishing fails partway. */
 class PartlyPublishedTest {
   private static final String CAP = "X-QWP-Max-Batch-Size";
   private static final String WIDE = "1000000";
@@ -43,6 +43,9 @@ class PartlyPublishedTest {
   private static final String KEYS =
       "auto_flush=off;initial_connect_retry=on;frame_rows=3;max_symbols_per_slot=40;"
           + "close_flush_timeout_millis=0;";
+
+  private static final String FULL_SOON =
+      "sf_max_segment_bytes=4k;sf_max_total_bytes=8k;frame_rows=20;sf_append_deadline_millis=100;";
 
   @TempDir Path directory;
 
@@ -147,7 +150,7 @@ class PartlyPublishedTest {
         write(sender, table, 10, 10);
       }
       changeCap(server, script, sender, WIDE);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(33, sender.counters().rowsWritten());
       for (String table : tables) {
         script.assertHas(table, 11);
@@ -187,7 +190,7 @@ class PartlyPublishedTest {
       }
       script.answers = true;
       server.run(() -> server.open.forEach(PartlyPublishedTest::acknowledge));
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(900, sender.counters().rowsWritten());
       for (TableBlock block : blocks) {
         script.assertHas(block.table(), 300);
@@ -213,7 +216,7 @@ class PartlyPublishedTest {
   @ParameterizedTest
   @ValueSource(strings = {"memory", "slot"})
   void whateverFailsInBetweenEachRowIsPublishedOnce(String where) throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, Long> written = new HashMap<>();
     Script script = new Script();
@@ -241,7 +244,7 @@ class PartlyPublishedTest {
       while (!tryFlush(sender)) {
         Thread.onSpinWait(); // frames find room as the server acknowledges
       }
-      assertTrue(sender.drain(120_000), "seed " + seed);
+      assertTrue(sender.drain(30_000), "seed " + seed);
       long all = written.values().stream().mapToLong(n -> n).sum();
       assertEquals(all, sender.counters().rowsWritten(), "seed " + seed);
       for (Map.Entry<String, Long> of : written.entrySet()) {
@@ -299,9 +302,75 @@ class PartlyPublishedTest {
         write(sender, "x", n, 2_000);
       }
       changeCap(server, script, sender, WIDE);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       assertEquals(60, sender.counters().rowsWritten());
       script.assertHas("x", 60);
+    }
+  }
+
+  @Test
+  void aBlockThatWasClearedMeanwhileStartsAfresh() throws Exception {
+    Recorder silent = new Recorder((session, sequence, n, message) -> {});
+    try (ScriptServer server = new ScriptServer(silent);
+        Sender sender = Senders.open(server, FULL_SOON + "close_flush_timeout_millis=0;")) {
+      TableBlock block = sender.newBlock("t");
+      add(block, 0, 1000);
+      overfill(sender, block);
+      long published = sender.publishedFsn();
+      assertTrueEventually(() -> silent.all().size() > published, "sent");
+      block.clear();
+      add(block, 5000, 7000);
+      server.run(() -> server.open.forEach(s -> s.ok(s.received() - 1)));
+      assertTrueEventually(() -> sender.ackedFsn() >= published, "space");
+      assertThrows(SfException.class, () -> sender.publish(block));
+      assertTrueEventually(() -> silent.all().contains(5000L), "from its first row on");
+    }
+  }
+
+  /** Publishes more than the ring holds. */
+  private static void overfill(Sender sender, TableBlock block) {
+    SfException thrown = assertThrows(SfException.class, () -> sender.publish(block));
+    assertEquals(ErrorCode.BACKPRESSURE_TIMEOUT, thrown.code());
+    assertTrue(sender.publishedFsn() > 0, "some frames were published");
+  }
+
+  private static void add(TableBlock block, long from, long to) {
+    for (long n = from; n < to; n++) {
+      Senders.addRow(block, n);
+    }
+  }
+
+  @Test
+  void rowsAddedToAPartlyPublishedBlockFollowInOrder() throws Exception {
+    Database database = new Database();
+    Recorder[] self = new Recorder[1];
+    boolean[] answers = {false};
+    self[0] =
+        new Recorder(
+            (session, sequence, n, message) -> {
+              database.accept(message);
+              if (answers[0]) {
+                session.ok(sequence);
+              }
+            });
+    try (ScriptServer server = new ScriptServer(self[0]);
+        Sender sender = Senders.open(server, FULL_SOON)) {
+      TableBlock block = sender.newBlock("t");
+      add(block, 0, 1000);
+      overfill(sender, block);
+      assertTrueEventually(() -> self[0].all().size() > sender.publishedFsn(), "sent");
+      server.run(
+          () -> {
+            answers[0] = true;
+            server.open.forEach(s -> s.ok(s.received() - 1));
+          });
+      add(block, 1000, 1100);
+      while (block.rows() > 0) {
+        tryPublish(sender, block);
+      }
+      assertTrue(sender.drain(30_000));
+      database.assertComplete("t", 1100);
+      assertEquals(1100, database.all("t").size(), "none twice");
     }
   }
 }

@@ -5,13 +5,13 @@ import static java.time.temporal.ChronoUnit.NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,7 +33,6 @@ import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Plain rows are not sent if the table would alter or lose them. */
-@Timeout(300)
 class PlainTablesTest extends WithTestServer {
   private static final String DESIGNATED = ", ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL";
 
@@ -74,9 +73,9 @@ class PlainTablesTest extends WithTestServer {
     run("CREATE TABLE " + table + " (n LONG, \"timestamp\" VARCHAR" + DESIGNATED);
     try (Sender sender = open()) {
       sender.table(table).longColumn("n", 1).stringColumn(name, "x").at(1, MICROS);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
-    server.awaitRows(table, 1);
+    assertRowCount(1);
   }
 
   /** It would shift the times of later rows, also of other connections. */
@@ -85,11 +84,11 @@ class PlainTablesTest extends WithTestServer {
     run("CREATE TABLE " + table + " (n LONG" + DESIGNATED);
     try (Sender sender = open()) {
       sender.table(table).longColumn("n", 1).at(1, MICROS);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       sender.table(table).longColumn("n", 2).timestampColumn("TS", 5, MICROS).at(2, MICROS);
       refused(sender, "'" + table + "'", "'TS' is its designated timestamp");
     }
-    server.awaitRows(table, 1);
+    assertRowCount(1);
   }
 
   private void assertRefused(String column, Consumer<Row> cell, String carried) throws Exception {
@@ -135,7 +134,7 @@ class PlainTablesTest extends WithTestServer {
     run("CREATE TABLE " + table + " (n LONG, x DOUBLE" + DESIGNATED);
     try (Sender sender = open()) {
       sender.table(table).longColumn("n", 1).doubleColumn("x", 1).at(1, MICROS);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       TableBlock block = sender.newBlock(table);
       block.column("x", QwpType.LONG).putLong(1);
       block.designated(QwpType.TIMESTAMP).putLong(1);
@@ -144,7 +143,7 @@ class PlainTablesTest extends WithTestServer {
       refused(sender, "column 'x' is DOUBLE and the rows carry LONG");
       assertEquals(1, sender.counters().framesSent());
     }
-    server.awaitRows(table, 1);
+    assertRowCount(1);
   }
 
   /** New columns are looked at when they come; those of a cancelled row never were. */
@@ -155,13 +154,13 @@ class PlainTablesTest extends WithTestServer {
       sender.table(table).longColumn("n", 1).longColumn("x", 1).cancel();
       for (int n = 0; n < 3; n++) {
         sender.table(table).longColumn("n", n).longColumn("fresh", n).at(n, MICROS);
-        assertTrue(sender.drain(120_000));
+        assertTrue(sender.drain(30_000));
       }
       sender.table(table).longColumn("n", 3).longColumn("x", (1L << 53) + 1).at(3, MICROS);
       refused(sender, "column 'x' is DOUBLE and the rows carry LONG");
       assertEquals(3, sender.counters().framesSent());
     }
-    server.awaitRows(table, 3);
+    assertRowCount(3);
   }
 
   /** The server makes it; at the next connect it is there, and looked at as any other. */
@@ -180,7 +179,7 @@ class PlainTablesTest extends WithTestServer {
     assertTrue(check.facts(table).isEmpty());
     run("CREATE TABLE " + table + " (a INT" + DESIGNATED);
     AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> check.admit(endpoint));
-    assertTrue(e.getMessage().contains("column 'a' is INT and the rows carry LONG"), e.toString());
+    assertNames(e.getMessage(), "'a'", "INT", "LONG");
   }
 
   private SenderBuilder onDisk(String address) {
@@ -203,9 +202,9 @@ class PlainTablesTest extends WithTestServer {
     }
     run("CREATE TABLE " + table + " (n LONG, \"timestamp\" LONG" + DESIGNATED);
     try (Sender sender = onDisk(here()).build()) {
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
-    server.awaitRows(table, 1);
+    assertRowCount(1);
   }
 
   @Test
@@ -228,7 +227,7 @@ class PlainTablesTest extends WithTestServer {
         Sender sender =
             Senders.builder(scripted.address(), "close_flush_timeout_millis=0;").build()) {
       Senders.writeRow(sender, "t", 0);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       sender.table("u").longColumn("TimeStamp", 1).at(1, MICROS);
       refused(sender, "'u'", "cannot be checked", "HTTP 404", "'TimeStamp'", "Rename");
       assertEquals(1, sender.counters().framesSent());

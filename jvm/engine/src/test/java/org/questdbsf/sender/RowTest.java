@@ -15,7 +15,6 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.error.ErrorCode;
@@ -33,7 +32,6 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
 /** Tests the row API. */
-@Timeout(180)
 class RowTest {
   private final List<QwpMessage> messages = new CopyOnWriteArrayList<>();
   private final ScriptServer.Script script =
@@ -81,7 +79,7 @@ class RowTest {
           .timestampColumn("nanos", 8, ChronoUnit.NANOS)
           .timestampColumn("instant", Instant.ofEpochSecond(1, 5_999))
           .at(9, ChronoUnit.SECONDS);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
     assertEquals("a", column(0, "symbol").getText(0));
     assertEquals("ä\uD83D\uDE00", column(0, "text").getText(0));
@@ -118,7 +116,7 @@ class RowTest {
       assertEquals(0, sender.dictionary().size(), "its symbol is gone with the row");
       sender.table("t").symbol("s", null).longColumn("n", 3).binaryColumn("b", null).atNow();
       sender.table("t").symbol("s", "kept").longColumn("n", 4).decimalColumn("d", null).atNow();
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
     DecodedTable table = messages.get(0).tables().get(0);
     assertEquals(3, table.rows());
@@ -181,7 +179,7 @@ class RowTest {
       Senders.publish(sender, "t", 0, 5);
       Senders.publish(sender, "t", 3, 8);
       Senders.publish(sender, "t", 0, 2);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
     assertEquals(List.of("s0", "s1", "s2", "s3", "s4"), messages.get(0).delta());
     assertEquals(5, messages.get(1).deltaStart());
@@ -200,7 +198,7 @@ class RowTest {
         int table = i * 7 % 3;
         Senders.writeRow(sender, "t" + table, next[table]++);
       }
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       for (int table = 0; table < 3; table++) {
         database.assertComplete("t" + table, next[table]);
       }
@@ -228,7 +226,7 @@ class RowTest {
       assertTrue(e.getMessage().contains("table 't', row 1"), e.getMessage());
       row.cancel();
       sender.flush();
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
     assertEquals(1, messages.get(0).tables().get(0).rows());
     assertEquals(1, column(0, "n").getLong(0));

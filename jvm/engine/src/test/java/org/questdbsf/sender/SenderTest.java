@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
 
 /** Tests the happy path from rows to acks. */
-@Timeout(180)
 class SenderTest {
   @Test
   void rowsArriveAndAreAcknowledged() throws Exception {
@@ -21,7 +19,7 @@ class SenderTest {
       for (int n = 0; n < 1005; n++) {
         Senders.writeRow(sender, "t", n);
       }
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
       database.assertComplete("t", 1005);
       assertEquals(sender.publishedFsn(), sender.ackedFsn());
       assertEquals(1005, sender.counters().rowsWritten());

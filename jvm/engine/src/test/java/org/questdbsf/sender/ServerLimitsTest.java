@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.config.SenderConfig;
@@ -34,7 +33,6 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
 /** Frames stay small enough for every server to accept them and name their tables in the ack. */
-@Timeout(300)
 class ServerLimitsTest {
   @ParameterizedTest
   @CsvSource({"frame_rows, 999999", "max_symbols_per_slot, 900000"})
@@ -88,7 +86,7 @@ class ServerLimitsTest {
         Sender sender =
             Senders.open(server, "frame_rows=1000000;frame_bytes=1m;sf_max_segment_bytes=2m;")) {
       Senders.publish(sender, "first", 0, 1);
-      assertTrue(sender.drain(120_000), "the server has said how large a frame may be");
+      assertTrue(sender.drain(30_000), "the server has said how large a frame may be");
       TableBlock block = sender.newBlock("t");
       ColumnBuffer column = block.column("b", QwpType.BOOLEAN);
       for (int i = 0; i < 1_000_000; i++) {
@@ -96,7 +94,7 @@ class ServerLimitsTest {
         block.endRow();
       }
       sender.publish(block);
-      assertTrue(sender.drain(120_000));
+      assertTrue(sender.drain(30_000));
     }
     assertEquals(List.of(1, 999_999, 1), rows);
   }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Database;
@@ -21,7 +20,6 @@ import org.questdbsf.sender.Sender;
  * such a table and write more to it than the old one had. Only the table's identity then reveals
  * that the server discarded a frame.
  */
-@Timeout(600)
 class ServersTablesTest extends WithTestServer {
   private static final int OTHERS = 20;
 
@@ -76,8 +74,7 @@ class ServersTablesTest extends WithTestServer {
     server.awaitRows(table, OTHERS + 3);
     server.script().reset();
     sender.awaitAcked(sender.publishedFsn());
-    server.awaitRows(table, OTHERS + 4);
-    List<Object[]> rows = server.query("SELECT DISTINCT n FROM " + table + " ORDER BY n");
+    List<Object[]> rows = queryApplied("SELECT DISTINCT n FROM " + table + " ORDER BY n");
     List<Long> expected =
         LongStream.concat(LongStream.range(100, 104), LongStream.range(1000, 1000 + OTHERS))
             .boxed()

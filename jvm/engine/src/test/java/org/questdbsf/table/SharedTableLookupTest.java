@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.RawServer;
@@ -35,7 +34,6 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
 /** Tests the load that the table queries of a JVM's lanes put on a server. */
-@Timeout(300)
 class SharedTableLookupTest {
   private static final int LANES = 64;
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -4,25 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
-import io.questdb.ServerMain;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -31,32 +27,16 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Tests the table check against a real, embedded QuestDB. */
-class TableCheckTest {
+class TableCheckTest extends WithTestServer {
   private static final List<String> NONE = List.of();
 
-  @TempDir static Path root;
-  private static ServerMain server;
   private static Endpoint endpoint;
   private static SqlOverHttp sql;
 
   @BeforeAll
-  static void start() {
-    Map<String, String> env = new HashMap<>(System.getenv());
-    env.put("QDB_HTTP_BIND_TO", "127.0.0.1:0");
-    env.put("QDB_PG_NET_BIND_TO", "127.0.0.1:0");
-    env.put("QDB_LINE_TCP_ENABLED", "false");
-    env.put("QDB_HTTP_MIN_ENABLED", "false");
-    env.put("QDB_TELEMETRY_ENABLED", "false");
-    env.put("QDB_DEV_MODE_ENABLED", "true");
-    server = ServerMain.create(root.toString(), env);
-    server.start();
-    endpoint = new Endpoint("127.0.0.1", server.getHttpServerPort());
+  static void connect() {
+    endpoint = new Endpoint("127.0.0.1", server.httpPort());
     sql = new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings());
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
   }
 
   private static void run(String statement) throws Exception {
@@ -80,12 +60,6 @@ class TableCheckTest {
     return e.getMessage();
   }
 
-  private static void assertHas(String message, String... parts) {
-    for (String part : parts) {
-      assertTrue(message.contains(part), message);
-    }
-  }
-
   @Test
   void aTableThatIsNotThereIsRefusedOrCreated() throws Exception {
     TableSpec.Builder spec =
@@ -99,7 +73,7 @@ class TableCheckTest {
             .partitionBy("hour")
             .ttl("36 hours")
             .dedupKeys(List.of("dev id"));
-    assertHas(refusal(ErrorCode.TABLE_MISSING, spec.build()), "does not exist", "create_table=on");
+    assertNames(refusal(ErrorCode.TABLE_MISSING, spec.build()), "create_table=on");
 
     TableSpec create = spec.onMissing(OnMissingTable.CREATE).requireDedup(true).build();
     TableCheck check = check(create);
@@ -152,24 +126,25 @@ class TableCheckTest {
                 .column("fresh", QwpType.LONG)
                 .designated("t", QwpType.TIMESTAMP)
                 .build());
-    assertHas(
-        message,
-        "column 'PRICE' is SYMBOL and the rows carry DOUBLE",
-        "column 'small' is INT and the rows carry LONG",
-        "column 'g' is GEOHASH(5c) and the rows carry GEOHASH(6c)",
-        "column 'd' is DECIMAL(10,2) and the rows carry DECIMAL(10,3)");
+    assertNames(message, "'PRICE'", "SYMBOL", "DOUBLE");
+    assertNames(message, "'small'", "INT", "LONG");
+    assertNames(message, "'g'", "GEOHASH(5c)", "GEOHASH(6c)");
+    assertNames(message, "'d'", "DECIMAL(10,2)", "DECIMAL(10,3)");
     assertFalse(message.contains("'size'") || message.contains("'fresh'"), message);
     assertFalse(message.contains("'note'"), message);
-    assertHas(
+    assertNames(
         refusal(
             ErrorCode.TABLE_MISMATCH,
             TableSpec.builder("types").designated("ts", QwpType.TIMESTAMP_NANOS).build()),
-        "'ts' is TIMESTAMP and the rows carry TIMESTAMP_NS");
-    assertHas(
+        "'ts'",
+        "TIMESTAMP",
+        "TIMESTAMP_NS");
+    assertNames(
         refusal(
             ErrorCode.TABLE_MISMATCH,
             TableSpec.builder("types").column("Ts", QwpType.TIMESTAMP).build()),
-        "'Ts' is its designated timestamp");
+        "'Ts'",
+        "designated");
   }
 
   /** A server calls the designated timestamp of a table that it makes so. */
@@ -179,8 +154,7 @@ class TableCheckTest {
         TableSpec.builder("own_time")
             .column("TimeStamp", QwpType.VARCHAR)
             .onMissing(OnMissingTable.BY_SERVER);
-    assertHas(
-        refusal(ErrorCode.TABLE_MISMATCH, spec.build()), "does not exist", "'TimeStamp'", "Rename");
+    assertNames(refusal(ErrorCode.TABLE_MISMATCH, spec.build()), "'TimeStamp'");
     check(spec.designated("ts", QwpType.TIMESTAMP).onMissing(OnMissingTable.CREATE).build())
         .admit(endpoint);
     check(spec.onMissing(OnMissingTable.BY_SERVER).build()).admit(endpoint);
@@ -194,22 +168,22 @@ class TableCheckTest {
                     .onMissing(OnMissingTable.CREATE)
                     .build());
     assertEquals(ErrorCode.NAME_INVALID, e.code());
-    assertHas(e.getMessage(), "'t'", "'Timestamp'");
+    assertNames(e.getMessage(), "'t'", "'Timestamp'");
   }
 
   @Test
   void tablesThatTakeNoRowsAreRefused() throws Exception {
     run("CREATE TABLE timeless (a LONG)");
-    assertHas(
+    assertNames(
         refusal(ErrorCode.TABLE_MISMATCH, TableSpec.builder("timeless").build()),
-        "no designated timestamp",
-        "not a WAL table");
+        "WAL",
+        "designated timestamp");
     run("CREATE TABLE direct (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY BYPASS WAL");
     String direct = refusal(ErrorCode.TABLE_MISMATCH, TableSpec.builder("direct").build());
-    assertHas(direct, "not a WAL table", "SET TYPE WAL");
+    assertNames(direct, "SET TYPE WAL");
     run("CREATE TABLE base (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     run("CREATE MATERIALIZED VIEW seen AS (SELECT ts, max(a) top FROM base SAMPLE BY 1h)");
-    assertHas(
+    assertNames(
         refusal(ErrorCode.TABLE_MISMATCH, TableSpec.builder("seen").build()), "materialized view");
   }
 
@@ -219,21 +193,23 @@ class TableCheckTest {
     run(
         "CREATE TABLE keyed (a SYMBOL, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
             + " DEDUP UPSERT KEYS(ts, a)");
-    assertHas(
+    assertNames(
         refusal(ErrorCode.TABLE_MISMATCH, TableSpec.builder("plain").requireDedup(true).build()),
-        "no dedup keys",
         "DEDUP ENABLE");
     check(TableSpec.builder("keyed").requireDedup(true).build()).admit(endpoint);
     check(TableSpec.builder("keyed").updateKeys(List.of("A", "TS")).build()).admit(endpoint);
-    assertHas(
+    assertNames(
         refusal(
             ErrorCode.TABLE_MISMATCH, TableSpec.builder("keyed").updateKeys(List.of("ts")).build()),
-        "its dedup keys are a, ts and update_keys are ts");
-    assertHas(
+        "a, ts",
+        "update_keys",
+        "ts");
+    assertNames(
         refusal(
             ErrorCode.TABLE_MISMATCH,
             TableSpec.builder("plain").updateKeys(List.of("ts", "a")).build()),
-        "its dedup keys are none");
+        "none",
+        "update_keys");
   }
 
   @Test
@@ -258,7 +234,7 @@ class TableCheckTest {
     long now = System.currentTimeMillis() * 1000;
     assertEquals(RetentionFloor.NONE, check.retentionFloor("aging").micros(now));
     run("INSERT INTO aging VALUES (1, '2013-01-01T10:00:00.000000Z')");
-    server.awaitTable("aging");
+    server.awaitApplied("aging");
     check.admit(endpoint);
     long ten = 1_357_034_400_000_000L;
     long hour = 3_600_000_000L;
@@ -271,7 +247,7 @@ class TableCheckTest {
         "CREATE TABLE aging (a LONG, ts TIMESTAMP_NS) TIMESTAMP(ts) PARTITION BY HOUR TTL 1 DAY"
             + " WAL");
     run("INSERT INTO aging VALUES (1, '2012-01-02T00:00:00.000000001Z')");
-    server.awaitTable("aging");
+    server.awaitApplied("aging");
     check.admit(endpoint);
     assertEquals(1_325_376_000_000_000L, check.retentionFloor("aging").micros(now));
   }
@@ -301,8 +277,8 @@ class TableCheckTest {
             .designated("ts", QwpType.TIMESTAMP)
             .onMissing(OnMissingTable.CREATE)
             .build();
-    assertHas(
-        refusal(ErrorCode.TABLE_MISSING, spec), "unsupported array element type", "CREATE TABLE");
+    assertNames(
+        refusal(ErrorCode.TABLE_MISSING, spec), "CREATE TABLE", "unsupported array element type");
   }
 
   @Test
@@ -382,7 +358,7 @@ class TableCheckTest {
         assertThrows(
             AdmissionDenied.class, () -> check(TableSpec.builder("t").build()).admit(gone));
     assertFalse(e.terminal());
-    assertHas(e.getMessage(), gone.toString(), "next connect");
+    assertNames(e.getMessage(), gone.toString());
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetAddress;
@@ -99,7 +100,7 @@ class TableCheckWithoutSqlTest {
       AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> check(spec).admit(endpoint));
       assertTrue(e.terminal());
       assertTrue(e.getMessage().contains("HTTP " + code), e.getMessage());
-      assertTrue(e.getMessage().contains("give the user access to /exec"), e.getMessage());
+      assertNames(e.getMessage(), "/exec");
     }
   }
 

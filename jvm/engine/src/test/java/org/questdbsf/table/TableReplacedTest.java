@@ -13,7 +13,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,7 +34,6 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.testserver.CutRule;
 
 /** A table is dropped under a live connection. The server recreates it for the next frame. */
-@Timeout(300)
 class TableReplacedTest extends WithTestServer {
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -92,8 +90,7 @@ class TableReplacedTest extends WithTestServer {
   }
 
   private void assertRows(int from, int to) {
-    server.awaitRows(table, to - from);
-    List<Object[]> rows = server.query("SELECT n, count() FROM " + table + " ORDER BY n");
+    List<Object[]> rows = queryApplied("SELECT n, count() FROM " + table + " ORDER BY n");
     assertEquals(to - from, rows.size());
     rows.forEach(row -> assertEquals(1L, row[1], "row " + row[0]));
     assertEquals((long) from, rows.get(0)[0]);

@@ -2,14 +2,12 @@ package org.questdbsf.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.Senders;
@@ -22,7 +20,6 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** A table is suspended and resumed under a live connection. Acks continue throughout. */
-@Timeout(300)
 class TableSuspendedTest extends WithTestServer {
   private final List<String> told = new CopyOnWriteArrayList<>();
   private final SuspendedTables known = new SuspendedTables(told::add);
@@ -61,9 +58,7 @@ class TableSuspendedTest extends WithTestServer {
 
   /** When all is applied: rows that are being applied make the server forget it again. */
   private void suspend() throws Exception {
-    String waits =
-        "SELECT 1 FROM wal_tables() WHERE name='" + table + "' AND writerTxn<sequencerTxn";
-    assertTrueEventually(() -> server.query(waits).isEmpty(), "all is applied");
+    server.awaitApplied(table);
     server.sql("ALTER TABLE " + table + " SUSPEND WAL");
   }
 

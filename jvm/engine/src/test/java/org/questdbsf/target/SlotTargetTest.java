@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
@@ -61,7 +62,7 @@ class SlotTargetTest {
 
   @Test
   void whatIsWrittenIsReadBack() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int round = 0; round < 500; round++) {
       List<TableSpec> tables = new ArrayList<>();

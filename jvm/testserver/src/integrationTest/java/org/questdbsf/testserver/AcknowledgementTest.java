@@ -8,26 +8,12 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests a healthy server's message order, cumulative acks and commits. */
 @Timeout(300)
-class AcknowledgementTest {
-  private static TestServer server;
-
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
-
+class AcknowledgementTest extends WithSharedServer {
   private static RawClient.Frame readUntil(RawClient client, long sequence) throws IOException {
     RawClient.Frame frame = client.read();
     while (frame.status() == 0 && frame.sequence() < sequence) {
@@ -89,8 +75,6 @@ class AcknowledgementTest {
       RawClient.Frame pong = client.read();
       assertEquals(RawClient.PONG, pong.opcode());
       assertEquals(3, pong.payload().length);
-    } finally {
-      server.script().reset();
     }
   }
 
@@ -105,8 +89,6 @@ class AcknowledgementTest {
       assertEquals(RawClient.CLOSE, close.opcode());
       assertEquals(1000, close.closeCode());
       assertThrows(IOException.class, client::read);
-    } finally {
-      server.script().reset();
     }
   }
 
@@ -168,8 +150,6 @@ class AcknowledgementTest {
       server.awaitRows("own_number", 3);
       client.ping();
       assertEquals(Map.of("own_number", 2L), client.read().tables());
-    } finally {
-      server.script().reset();
     }
   }
 
@@ -208,7 +188,7 @@ class AcknowledgementTest {
       client.message(Messages.row("lost", 3));
       assertEquals(0, client.read().sequence());
     }
-    server.awaitRows("lost", 2);
+    server.awaitApplied("lost");
     assertEquals(2, server.query("SELECT v FROM lost").size());
   }
 
@@ -235,9 +215,23 @@ class AcknowledgementTest {
         readUntil(client, 1);
       }
     }
-    server.awaitRows("unkeyed", 30);
-    server.awaitRows("keyed", 10);
+    server.awaitApplied("unkeyed");
+    server.awaitApplied("keyed");
+    assertEquals(30L, server.query("SELECT count() FROM unkeyed").get(0)[0]);
     assertEquals(10L, server.query("SELECT count() FROM keyed").get(0)[0]);
     assertEquals(60, server.counters().rowsReceived() - before);
+  }
+
+  /** QuestDB keeps a writer of such a table open, and records each applied transaction in it. */
+  @Test
+  void commitsCreateNoTelemetryTable() throws IOException {
+    try (RawClient client = RawClient.open(server.port())) {
+      client.message(Messages.row("not_recorded", 1));
+      client.read();
+    }
+    server.awaitApplied("not_recorded");
+    List<String> files = List.of(server.root().resolve("db").toFile().list());
+    assertTrue(files.stream().anyMatch(name -> name.startsWith("not_recorded")), files::toString);
+    assertEquals(List.of(), files.stream().filter(name -> name.contains("telemetry")).toList());
   }
 }

@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,19 +20,7 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 
 /** Every wire type, including its nulls, is stored exactly in the matching QuestDB type. */
 @Timeout(300)
-class AllTypesTest {
-  private static TestServer server;
-
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
-
+class AllTypesTest extends WithSharedServer {
   /**
    * One type.
    *

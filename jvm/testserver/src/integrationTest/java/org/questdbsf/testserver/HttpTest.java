@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One port serves upgrades, control and proxied requests. Credentials and TLS apply to all. */
 @Timeout(300)
-class HttpTest {
+class HttpTest extends WithSharedServer {
   @TempDir Path temp;
 
   private static HttpResponse<String> get(HttpClient client, URI uri, String... headers)
@@ -50,50 +50,47 @@ class HttpTest {
 
   @Test
   void everythingElseIsTheRealServers() throws Exception {
-    try (TestServer server = TestServer.start()) {
-      String base = "http://127.0.0.1:" + server.port();
-      // One client: its connections are kept alive and see all kinds of requests in turn.
-      HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-      for (int round = 0; round < 3; round++) {
-        assertTrue(get(client, exec(base, "SELECT 1")).body().contains("\"dataset\":[[1]]"));
-        assertTrue(get(client, URI.create(base + "/index.html")).body().contains("<html"));
-        assertTrue(get(client, URI.create(base + "/qwp/counters")).body().contains("this_port"));
-        assertEquals(400, get(client, exec(base, "SELECT nonsense")).statusCode());
-        assertEquals(404, get(client, URI.create(base + "/qwp/other")).statusCode());
-      }
-      // Much more than one buffer, both ways.
-      String rows =
-          get(client, exec(base, "SELECT x, rnd_str(50,50,0) FROM long_sequence(50000)")).body();
-      assertTrue(rows.endsWith("\"count\":50000}"), "length " + rows.length());
-      StringBuilder ilp = new StringBuilder();
-      for (int i = 0; i < 50_000; i++) {
-        ilp.append("ilp,s=a v=").append(i).append("i ").append(i + 1).append('\n');
-      }
-      HttpRequest post =
-          HttpRequest.newBuilder(URI.create(base + "/write"))
-              .expectContinue(true)
-              .timeout(Duration.ofSeconds(20))
-              .POST(HttpRequest.BodyPublishers.ofString(ilp.toString()))
-              .build();
-      assertEquals(204, client.send(post, HttpResponse.BodyHandlers.ofString()).statusCode());
-      server.awaitRows("ilp", 50_000);
-
-      server.script().httpStatus(405);
-      assertEquals(405, get(client, exec(base, "SELECT 1")).statusCode());
-      assertEquals(200, get(client, URI.create(base + "/qwp/counters")).statusCode());
-      HttpRequest script =
-          HttpRequest.newBuilder(URI.create(base + "/qwp/script"))
-              .POST(HttpRequest.BodyPublishers.ofString("{\"reset\": true}"))
-              .build();
-      assertEquals(200, client.send(script, HttpResponse.BodyHandlers.ofString()).statusCode());
-      assertEquals(200, get(client, exec(base, "SELECT 1")).statusCode());
+    String base = "http://127.0.0.1:" + server.port();
+    // One client: its connections are kept alive and see all kinds of requests in turn.
+    HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    for (int round = 0; round < 3; round++) {
+      assertTrue(get(client, exec(base, "SELECT 1")).body().contains("\"dataset\":[[1]]"));
+      assertTrue(get(client, URI.create(base + "/index.html")).body().contains("<html"));
+      assertTrue(get(client, URI.create(base + "/qwp/counters")).body().contains("this_port"));
+      assertEquals(400, get(client, exec(base, "SELECT nonsense")).statusCode());
+      assertEquals(404, get(client, URI.create(base + "/qwp/other")).statusCode());
     }
+    // Much more than one buffer, both ways.
+    String rows =
+        get(client, exec(base, "SELECT x, rnd_str(50,50,0) FROM long_sequence(50000)")).body();
+    assertTrue(rows.endsWith("\"count\":50000}"), "length " + rows.length());
+    StringBuilder ilp = new StringBuilder();
+    for (int i = 0; i < 50_000; i++) {
+      ilp.append("ilp,s=a v=").append(i).append("i ").append(i + 1).append('\n');
+    }
+    HttpRequest post =
+        HttpRequest.newBuilder(URI.create(base + "/write"))
+            .expectContinue(true)
+            .timeout(Duration.ofSeconds(20))
+            .POST(HttpRequest.BodyPublishers.ofString(ilp.toString()))
+            .build();
+    assertEquals(204, client.send(post, HttpResponse.BodyHandlers.ofString()).statusCode());
+    server.awaitRows("ilp", 50_000);
+
+    server.script().httpStatus(405);
+    assertEquals(405, get(client, exec(base, "SELECT 1")).statusCode());
+    assertEquals(200, get(client, URI.create(base + "/qwp/counters")).statusCode());
+    HttpRequest script =
+        HttpRequest.newBuilder(URI.create(base + "/qwp/script"))
+            .POST(HttpRequest.BodyPublishers.ofString("{\"reset\": true}"))
+            .build();
+    assertEquals(200, client.send(script, HttpResponse.BodyHandlers.ofString()).statusCode());
+    assertEquals(200, get(client, exec(base, "SELECT 1")).statusCode());
   }
 
   @Test
   void requestsMayComeAllAtOnce() throws Exception {
-    try (TestServer server = TestServer.start();
-        Socket socket = new Socket()) {
+    try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress("127.0.0.1", server.port()));
       socket.setSoTimeout(20_000);
       OutputStream out = socket.getOutputStream();
@@ -116,28 +113,26 @@ class HttpTest {
 
   @Test
   void anUpgradeHasToBeOne() throws Exception {
-    try (TestServer server = TestServer.start()) {
-      try (RawClient client = RawClient.open(server.port(), "Origin: http://x")) {
-        assertEquals(400, client.status());
-      }
-      try (RawClient client = RawClient.open(server.port(), "Sec-WebSocket-Version: 12")) {
-        assertEquals(426, client.status());
-        assertEquals("13", client.header("Sec-WebSocket-Version"));
-      }
-      try (RawClient client =
-          RawClient.open(server.port(), "Sec-WebSocket-Key: !!!!!!!!!!!!!!!!!!!!!!!!")) {
-        assertEquals(400, client.status());
-      }
-      HttpClient client = HttpClient.newHttpClient();
-      URI plain = URI.create("http://127.0.0.1:" + server.port() + "/write/v4");
-      assertEquals(400, get(client, plain).statusCode());
-      HttpRequest post =
-          HttpRequest.newBuilder(plain).POST(HttpRequest.BodyPublishers.ofString("x")).build();
-      HttpResponse<String> refusal = client.send(post, HttpResponse.BodyHandlers.ofString());
-      assertEquals(405, refusal.statusCode());
-      assertEquals("Method POST not supported\n", refusal.body());
-      assertEquals(5, server.counters().upgradesRefused());
+    try (RawClient client = RawClient.open(server.port(), "Origin: http://x")) {
+      assertEquals(400, client.status());
     }
+    try (RawClient client = RawClient.open(server.port(), "Sec-WebSocket-Version: 12")) {
+      assertEquals(426, client.status());
+      assertEquals("13", client.header("Sec-WebSocket-Version"));
+    }
+    try (RawClient client =
+        RawClient.open(server.port(), "Sec-WebSocket-Key: !!!!!!!!!!!!!!!!!!!!!!!!")) {
+      assertEquals(400, client.status());
+    }
+    HttpClient client = HttpClient.newHttpClient();
+    URI plain = URI.create("http://127.0.0.1:" + server.port() + "/write/v4");
+    assertEquals(400, get(client, plain).statusCode());
+    HttpRequest post =
+        HttpRequest.newBuilder(plain).POST(HttpRequest.BodyPublishers.ofString("x")).build();
+    HttpResponse<String> refusal = client.send(post, HttpResponse.BodyHandlers.ofString());
+    assertEquals(405, refusal.statusCode());
+    assertEquals("Method POST not supported\n", refusal.body());
+    assertEquals(5, server.counters().upgradesRefused());
   }
 
   @Test

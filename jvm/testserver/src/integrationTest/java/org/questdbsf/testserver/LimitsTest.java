@@ -4,27 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.qwp.QwpType;
 
 /** Tests the limits on connections and uncommitted rows, as observed on the real server. */
 @Timeout(600)
-class LimitsTest {
-  private static TestServer server;
-
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
-
+class LimitsTest extends WithSharedServer {
   /** Rows of one BOOLEAN, at the server's time. */
   private static byte[] booleans(String table, int rows) {
     return new RawMessage()
@@ -118,8 +104,6 @@ class LimitsTest {
       assertEquals(Map.of("table_1", 2L), assertOk(2, client));
       client.message(Messages.row("table_3", 1));
       assertRefused(RefusedException.WRITE_ERROR, "too many distinct tables, limit: 2", client);
-    } finally {
-      server.script().reset();
     }
     try (RawClient client = RawClient.open(server.port())) {
       for (int table = 1; table <= 257; table++) {

@@ -9,8 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.qwp.QwpType;
@@ -19,23 +17,11 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 
 /**
- * Tests the status and text of refusals. {@code integration/conformance/test_matrix.py} covers each pair of
- * wire type and column type.
+ * Tests the status and text of refusals. {@code integration/conformance/test_matrix.py} covers each
+ * pair of wire type and column type.
  */
 @Timeout(300)
-class RefusalTest {
-  private static TestServer server;
-
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
-
+class RefusalTest extends WithSharedServer {
   private static RawClient.Frame send(byte[] message) throws IOException {
     try (RawClient client = RawClient.open(server.port())) {
       client.message(message);

@@ -7,8 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,19 +15,7 @@ import org.junit.jupiter.api.Timeout;
  * acknowledged rows in the same cases as the real server, on which all expectations were observed.
  */
 @Timeout(300)
-class TableChangesTest {
-  private static TestServer server;
-
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
-
+class TableChangesTest extends WithSharedServer {
   /** A connection that has written value 1 to the table, which is visible. */
   private static RawClient writerOf(String table) throws IOException {
     RawClient client = RawClient.open(server.port());

@@ -11,8 +11,6 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,20 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests valid and invalid WebSocket frames against the real server's observed responses. */
 @Timeout(300)
-class WebSocketTest {
+class WebSocketTest extends WithSharedServer {
   private static final String MASK = "00000000";
-
-  private static TestServer server;
-
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
 
   private static void assertEnd(RawClient client) {
     assertThrows(EOFException.class, client::read);
@@ -149,8 +135,6 @@ class WebSocketTest {
     server.script().idleTimeoutMillis(1500);
     try (RawClient idle = RawClient.open(server.port())) {
       assertEnd(idle);
-    } finally {
-      server.script().reset();
     }
   }
 }

@@ -23,6 +23,7 @@ final class QuestDb implements AutoCloseable {
           Map.entry("QDB_LINE_TCP_ENABLED", "false"),
           Map.entry("QDB_HTTP_MIN_ENABLED", "false"),
           Map.entry("QDB_TELEMETRY_ENABLED", "false"),
+          // Without this, QuestDB still creates sys.telemetry_wal and keeps its writer open.
           Map.entry("QDB_TELEMETRY_DISABLE_COMPLETELY", "true"),
           Map.entry("QDB_METRICS_ENABLED", "false"),
           // Allows ALTER TABLE .. SUSPEND WAL, which tests of suspended tables need.

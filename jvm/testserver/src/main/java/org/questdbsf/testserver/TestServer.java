@@ -3,6 +3,8 @@ package org.questdbsf.testserver;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.questdb.cairo.TableReader;
+import io.questdb.cairo.TableToken;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,6 +17,8 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -25,12 +29,21 @@ import java.util.stream.Stream;
  * All ports share one database. Thread-safe.
  */
 public final class TestServer implements AutoCloseable {
-  private static final long AWAIT_SECONDS = 60;
+  private static final long AWAIT_SECONDS = 30;
   private static final long POLL_MILLIS = 10;
   private static final int LOOPS = 2;
 
   /** A session that adds a column can block for QuestDB's spin lock timeout of 30 s. */
   private static final long SESSION_END_SECONDS = 90;
+
+  /** Starts the shared server on first use. */
+  private static final class Shared {
+    static final TestServer SERVER = start();
+
+    static {
+      Runtime.getRuntime().addShutdownHook(new Thread(SERVER::close));
+    }
+  }
 
   private final Path root;
   private final boolean temporary;
@@ -81,6 +94,14 @@ public final class TestServer implements AutoCloseable {
   /** Starts with {@link TestServerOptions#defaults()}. */
   public static TestServer start() {
     return start(TestServerOptions.defaults());
+  }
+
+  /**
+   * The one server of this JVM, with default options. It stops when the JVM exits; do not close it.
+   * Use table names that no other test has, and reset the script afterwards.
+   */
+  public static TestServer shared() {
+    return Shared.SERVER;
   }
 
   private void listen(TestServerOptions options, SslContext tls) {
@@ -188,24 +209,46 @@ public final class TestServer implements AutoCloseable {
   /**
    * Waits until at least {@code rows} rows of the table are visible to SQL.
    *
-   * @throws IllegalStateException after 60 s, with the last row count
+   * @throws IllegalStateException after 30 s, with the last row count
    */
   public void awaitRows(String table, long rows) {
+    await(
+        () -> count(table) >= rows,
+        () -> "table " + table + ": " + count(table) + " of " + rows + " rows");
+  }
+
+  /**
+   * Waits until every transaction that the table has committed so far is visible to SQL. After an
+   * acknowledgement and this wait, a count is exact and includes late duplicates.
+   *
+   * @throws IllegalStateException after 30 s, as for a table that is missing or suspended
+   */
+  public void awaitApplied(String table) {
+    await(() -> isApplied(table), () -> "table " + table + ": missing or not applied");
+  }
+
+  private boolean isApplied(String table) {
+    TableToken token = database.engine().getTableTokenIfExists(table);
+    if (token == null) {
+      return false;
+    }
+    long committed = database.engine().getTableSequencerAPI().lastTxn(token);
+    try (TableReader reader = database.engine().getReader(token)) {
+      return reader.getSeqTxn() >= committed;
+    }
+  }
+
+  private static void await(BooleanSupplier condition, Supplier<String> what) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(AWAIT_SECONDS);
-    while (true) {
-      long seen = count(table);
-      if (seen >= rows) {
-        return;
-      }
+    while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException(
-            "table " + table + ": " + seen + " of " + rows + " rows after " + AWAIT_SECONDS + " s");
+        throw new IllegalStateException(what.get() + " after " + AWAIT_SECONDS + " s");
       }
       try {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new IllegalStateException("interrupted while waiting for rows of " + table, e);
+        throw new IllegalStateException("interrupted while waiting for a table", e);
       }
     }
   }

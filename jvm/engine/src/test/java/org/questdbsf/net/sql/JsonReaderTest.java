@@ -13,6 +13,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 
 class JsonReaderTest {
@@ -96,7 +97,7 @@ class JsonReaderTest {
 
   @Test
   void readsBackWhatWasWrittenAndRefusesItsTruncations() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int i = 0; i < 300; i++) {
       Object value = Map.of("x", value(random, 4));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -198,7 +199,7 @@ class SqlOverHttpTest {
               peer.endedByFin();
             });
     assertEquals(0, failure.httpStatus());
-    assertTrue(failure.getMessage().contains("no response within 1000 ms"), failure.getMessage());
+    assertNames(failure.getMessage(), "1000 ms");
   }
 
   @Test

@@ -2,7 +2,7 @@ package org.questdbsf.net.sql;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -10,7 +10,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RawServer.Request;
 import org.questdbsf.fixture.RawServer.Script;
@@ -19,7 +18,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 
 /** Tests queries on a persistent connection. */
-@Timeout(300)
 class SqlSessionTest {
   private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
   private final AtomicInteger connections = new AtomicInteger();
@@ -116,7 +114,7 @@ class SqlSessionTest {
       SqlOverHttp.Session session = session(server.endpoint(), 300);
       assertEquals(1, ask(session));
       SqlFailure failure = assertThrows(SqlFailure.class, () -> ask(session));
-      assertTrue(failure.getMessage().contains("within 300 ms"), failure.getMessage());
+      assertNames(failure.getMessage(), "300 ms");
       assertEquals(1, connections.get());
     }
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RecordedEvents;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
@@ -75,7 +77,7 @@ class ConnectAttemptTest extends UpgradeFixture {
               () -> QwpConnection.open(e, settings(e, Credentials.NONE, 200, false), events));
       assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(190));
       assertEquals(Kind.TRANSPORT, failure.kind());
-      assertTrue(failure.getMessage().contains("no response within 200 ms"), failure.getMessage());
+      assertNames(failure.getMessage(), "200 ms");
       assertTrue(reset.await(10, TimeUnit.SECONDS), "the connection is reset");
     }
   }
@@ -156,7 +158,7 @@ class ConnectAttemptTest extends UpgradeFixture {
   /** Whatever an interrupt meets: either a connection and its end, or no event at all. */
   @Test
   void anInterruptMakesNoEventsWithoutAConnection() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     List<RecordedEvents> without = new ArrayList<>();
     int with = 0;

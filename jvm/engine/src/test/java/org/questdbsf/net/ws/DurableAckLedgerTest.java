@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 class DurableAckLedgerTest {
@@ -90,7 +91,7 @@ class DurableAckLedgerTest {
 
   @Test
   void agreesWithTheModel() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int run = 0; run < 500; run++) {
       DurableAckLedger l = new DurableAckLedger();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.RawServer;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 class ReplyDecoderTest {
@@ -88,7 +89,7 @@ class ReplyDecoderTest {
 
   @Test
   void neverFailsInAnyOtherWay() {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     byte[][] good = {
       HexFormat.of().parseHex(OK), HexFormat.of().parseHex(DURABLE), HexFormat.of().parseHex(NACK)

@@ -6,14 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RecordedEvents;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** Replies must match sent messages, and stay in the socket until the client consumes them. */
-@Timeout(300)
 class SentAndTakenTest {
   private final RecordedEvents events = new RecordedEvents();
 

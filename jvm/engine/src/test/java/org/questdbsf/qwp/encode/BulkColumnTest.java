@@ -16,13 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.qwp.QwpType;
 
 /** A bulk fill produces the same bytes as putting the values one by one. */
 class BulkColumnTest {
   private static final int ROUNDS = 60;
 
-  private final long seed = System.nanoTime();
+  private final long seed = Seeds.SEED;
   private final Random random = new Random(seed);
 
   /** Rows in foreign memory: some before those that count, and a bitmap over all of them. */

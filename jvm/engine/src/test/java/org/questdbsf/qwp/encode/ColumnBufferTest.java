@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.math.BigDecimal;
 import java.util.Arrays;
@@ -51,7 +52,7 @@ class ColumnBufferTest extends BlockFixture {
     assertEquals(List.of(false, true, false), cells(1));
     assertEquals("Price", decoded().columns().get(0).name());
     SfException e = refused(ErrorCode.TYPE_CONFLICT, () -> block.column("price", QwpType.DOUBLE));
-    assertTrue(e.getMessage().contains("'Price' (LONG) of table 't'"), e.getMessage());
+    assertNames(e.getMessage(), "'Price'", "LONG", "'t'");
     assertTrue(e.getMessage().contains("DOUBLE"), e.getMessage());
   }
 
@@ -153,7 +154,7 @@ class ColumnBufferTest extends BlockFixture {
     assertEquals(2, decoded().columns().size());
     assertEquals(5, decoded().columns().get(0).precision(), "of a batch without values");
     SfException e = refused(ErrorCode.VALUE_INVALID, () -> geohash.putGeohash(1, 6));
-    assertTrue(e.getMessage().contains("6 bits, but the column has 5"), e.getMessage());
+    assertNames(e.getMessage(), "6 bits", "5");
     geohash.putGeohash(1, 5);
   }
 

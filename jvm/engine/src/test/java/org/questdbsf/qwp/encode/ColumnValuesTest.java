@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -114,7 +115,7 @@ class ColumnValuesTest extends BlockFixture {
     refused(ErrorCode.VALUE_INVALID, () -> column.putLong(0));
     for (char half : new char[] {'\ud800', '\udbff', '\udc00', '\udfff'}) {
       SfException e = refused(ErrorCode.VALUE_INVALID, () -> column.putLong(half));
-      assertTrue(e.getMessage().contains("half of a surrogate pair"), e.getMessage());
+      assertNames(e.getMessage(), "surrogate");
     }
     row("c", QwpType.CHAR, c -> c.putLong('\ud7ff'));
     row("c", QwpType.CHAR, c -> c.putLong('\ue000'));
@@ -158,7 +159,7 @@ class ColumnValuesTest extends BlockFixture {
     assertEquals(List.of("1.50", "2.00", "1000.00", "-7.10", "0.50", "0.00"), cells(0));
     SfException e =
         refused(ErrorCode.VALUE_INVALID, () -> column.putDecimal(new BigDecimal("1.255")));
-    assertTrue(e.getMessage().contains("scale 3 would lose digits"), e.getMessage());
+    assertNames(e.getMessage(), "scale 3");
     refused(ErrorCode.VALUE_INVALID, () -> column.putDecimal(1255, 3));
     refused(ErrorCode.VALUE_INVALID, () -> column.putDecimal(new BigDecimal("1E-900000000")));
     refused(ErrorCode.VALUE_INVALID, () -> column.putDecimal(new BigDecimal("1E+900000000")));
@@ -208,7 +209,7 @@ class ColumnValuesTest extends BlockFixture {
     row("a", QwpType.DOUBLE_ARRAY, c -> c.putDoubleArray(new double[0], new int[] {0, 7}));
     SfException e =
         refused(ErrorCode.VALUE_INVALID, () -> column.putDoubleArray(two, new int[] {2}));
-    assertTrue(e.getMessage().contains("1 dimensions, but the column has 2"), e.getMessage());
+    assertNames(e.getMessage(), "1 dimension", "2");
     row("a", QwpType.DOUBLE_ARRAY, c -> c.putDoubleArray(two, new int[] {1, 2}));
     assertArrayEquals(new int[] {0, 7}, decoded().columns().get(0).getShape(0));
     assertArrayEquals(two, decoded().columns().get(0).getDoubleArray(1));
@@ -219,7 +220,7 @@ class ColumnValuesTest extends BlockFixture {
     ColumnBuffer column = block.column("v", QwpType.VARCHAR);
     for (String bad : List.of("a\ud800", "\ud800\ud800", "\udc00\ud800", "ab\udfff")) {
       SfException e = refused(ErrorCode.VALUE_INVALID, () -> column.putText(bad));
-      assertTrue(e.getMessage().contains("surrogate pair at character"), e.getMessage());
+      assertNames(e.getMessage(), "surrogate");
       refused(ErrorCode.VALUE_INVALID, () -> block.column("s", QwpType.SYMBOL).putText(bad));
     }
     for (String bad :

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
@@ -18,7 +17,6 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentFormat;
 
 /** Tests what each durability level forces to disk, and when. */
-@Timeout(300)
 class DurabilityTest {
   private static void append(Slot slot, int length) throws InterruptedException {
     slot.ring().append(new byte[length], 0, length, -1, () -> "");

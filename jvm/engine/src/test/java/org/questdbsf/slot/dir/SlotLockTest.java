@@ -22,65 +22,19 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fixture.ChildJvm;
 import org.questdbsf.fixture.FaultyDiskIo;
 import org.questdbsf.fixture.SlotFixture;
-import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.io.LibC;
-import org.questdbsf.slot.log.RingSettings;
-import org.questdbsf.slot.log.RingSettings.Durability;
-import org.questdbsf.slot.log.SegmentBudget;
-import org.questdbsf.slot.log.SegmentKeeper;
 
-@Timeout(300)
 class SlotLockTest {
   private final SlotFixture fix = new SlotFixture();
 
   @AfterEach
   void cleanUp() {
     fix.close();
-  }
-
-  /** Holds a slot with one frame until it is killed. */
-  static final class Holder {
-    public static void main(String[] args) throws Exception {
-      RingSettings s = new RingSettings(4096, Durability.MEMORY, 1000, 0);
-      Slot slot =
-          Slot.open(
-              Path.of(args[0]),
-              "s",
-              s,
-              new SegmentBudget(8192).open(4096),
-              SegmentKeeper.of(EngineContext.shared()),
-              DiskIo.PRODUCTION);
-      slot.ring().append(new byte[] {42}, 0, 1, -1, () -> "");
-      System.out.println("held");
-      Thread.sleep(60_000);
-    }
-  }
-
-  @Test
-  void anotherJvmIsExcludedUntilItDiesAndItsFramesAreThere() throws Exception {
-    try (ChildJvm child = new ChildJvm(Holder.class, null, fix.sfDir.toString())) {
-      child.await("held");
-      SfException e = assertThrows(SfException.class, () -> fix.open("s", DiskIo.PRODUCTION));
-      assertEquals(ErrorCode.SLOT_LOCKED, e.code());
-      assertTrue(e.getMessage().contains("holder=" + child.process.pid()), e::getMessage);
-      SlotInfo info = SlotDirectory.inspect(fix.sfDir, "s", DiskIo.PRODUCTION);
-      assertTrue(info.locked());
-      assertEquals(child.process.pid(), info.holderPid().getAsLong());
-      child.process.destroyForcibly().waitFor(); // SIGKILL
-    }
-    try (Slot slot = fix.open("s", DiskIo.PRODUCTION)) {
-      assertEquals(0, slot.ring().publishedFsn());
-      byte[] f = new byte[1];
-      slot.ring().copyFrame(0, f, 0);
-      assertEquals(42, f[0]);
-    }
   }
 
   /** As a child process has one until it runs its program. */

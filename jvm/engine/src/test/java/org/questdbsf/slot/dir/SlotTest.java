@@ -16,7 +16,6 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Frames;
@@ -25,7 +24,6 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentRing;
 
-@Timeout(300)
 class SlotTest {
   private final SlotFixture fix = new SlotFixture();
 

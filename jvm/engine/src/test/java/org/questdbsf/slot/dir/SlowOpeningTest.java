@@ -13,13 +13,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.fixture.StuckDisk;
 import org.questdbsf.slot.io.DiskIo;
 
 /** Tests slots that open slowly because they are large or the disk hangs. */
-@Timeout(300)
 class SlowOpeningTest {
   private static final int SLOW = 4;
 
@@ -84,7 +82,7 @@ class SlowOpeningTest {
     assertTrue(gaveUp.getCause() instanceof InterruptedException, gaveUp::toString);
     disk.letGo();
     while (isLocked("slow")) {
-      Thread.sleep(5); // ended by the time-out of the class
+      Thread.sleep(5); // ended by the time-out of the test
     }
     assertEquals(1, disk.calls());
     try (Slot next = fix.open("slow", DiskIo.PRODUCTION)) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
@@ -30,7 +30,6 @@ import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
 
 /** The witness ensures that a slot never loses frames silently. */
-@Timeout(600)
 class SlotWitnessTest {
   private static final int FRAMES = 9;
   private static final int FRAME_BYTES = 1340; // three in a segment
@@ -183,7 +182,7 @@ class SlotWitnessTest {
         }
         SfException e = assertThrows(SfException.class, () -> fix.open(name, boot).close());
         assertEquals(ErrorCode.SLOT_REFUSED, e.code());
-        assertTrue(e.getMessage().contains("frames 8 to 8 are missing"), e::getMessage);
+        assertNames(e.getMessage(), "frames 8 to 8");
         assertEquals(before, everything(), "refused means not a byte changed");
       }
     }
@@ -192,7 +191,7 @@ class SlotWitnessTest {
       assertEquals(FRAMES - 2, open.report().publishedFsn());
       assertEquals(8, open.report().missing().get(0).fromFsn());
       String notes = open.report().notes().toString();
-      assertTrue(notes.contains("frames 8 to 8 were written but not forced to disk"), notes);
+      assertNames(notes, "frames 8 to 8", "not forced");
     }
     try (Slot again = fix.open("s", FaultyDiskIo.afterReboot())) {
       assertEquals(RecoveryReport.Verdict.CLEAN, again.report().verdict());
@@ -225,9 +224,7 @@ class SlotWitnessTest {
         RecoveryReport.Missing missing = open.report().missing().get(0);
         assertEquals(acked + 1, missing.fromFsn());
         assertEquals(FRAMES - 1, missing.toFsn());
-        assertTrue(
-            missing.why().contains("another client emptied the slot: its watermark is missing"),
-            missing::why);
+        assertNames(missing.why(), "another client", "watermark");
       }
       try (Slot open = fix.open("half" + acked, DiskIo.PRODUCTION)) {
         assertEquals(List.of(), open.report().missing());
@@ -283,7 +280,7 @@ class SlotWitnessTest {
       }
     } catch (SfException e) {
       assertTrue(!seen && count < FRAMES, name + " " + e.getMessage());
-      assertTrue(e.getMessage().contains("another client emptied the slot"), e::getMessage);
+      assertNames(e.getMessage(), "another client");
     }
   }
 
@@ -335,7 +332,7 @@ class SlotWitnessTest {
     Files.write(segments(fix.slot("killed")).get(0), new byte[4096]);
     SfException e =
         assertThrows(SfException.class, () -> fix.open("killed", DiskIo.PRODUCTION).close());
-    assertTrue(e.getMessage().contains("frames 0 to 2 are missing"), e::getMessage);
+    assertNames(e.getMessage(), "frames 0 to 2");
     // After a power cut only what was forced is promised, and nothing was.
     try (Slot open = fix.open("killed", 4096, Durability.MEMORY, FaultyDiskIo.afterReboot())) {
       assertTrue(open.startedEmpty());

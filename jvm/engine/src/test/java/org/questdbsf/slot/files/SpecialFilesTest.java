@@ -11,7 +11,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
@@ -23,7 +22,6 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.SegmentFormat;
 
 /** Only this user's regular files are opened, and special files never cause a hang. */
-@Timeout(300)
 class SpecialFilesTest {
   private final SlotFixture fix = new SlotFixture();
   private final Path slot = fix.slot("s");

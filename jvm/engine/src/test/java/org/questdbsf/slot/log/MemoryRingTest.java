@@ -9,14 +9,12 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Frames;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.RingSettings.Durability;
 
-@Timeout(180)
 class MemoryRingTest {
   private static final int SEGMENT = 4096;
   private final SegmentKeeper keeper = new SegmentKeeper(EngineContext.shared());

@@ -11,22 +11,21 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.Frames;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.RingSettings.Durability;
 
 /** Compares random operations with a list model: append, read, ack, force, close, kill, reopen. */
-@Timeout(600)
 class RingModelTest {
   private static final int PLANS = 40;
   private static final int STEPS = 250;
 
   @Test
   void theRingDoesWhatAListDoes() throws Exception {
-    long first = new Random().nextLong();
+    long first = Seeds.SEED;
     for (long seed = first; seed < first + PLANS; seed++) {
       try (Plan plan = new Plan(seed)) {
         plan.run();

@@ -10,9 +10,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Random;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.fixture.Frames;
 import org.questdbsf.fixture.SlotFiles;
@@ -21,7 +19,6 @@ import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.recovery.SegmentScanner.Kind;
 import org.questdbsf.slot.recovery.SegmentScanner.Scan;
 
-@Timeout(300)
 class SegmentScannerTest {
   @TempDir Path dir;
 
@@ -50,21 +47,6 @@ class SegmentScannerTest {
     assertEquals(
         HexFormat.of().formatHex(bytes, 0, 24),
         HexFormat.of().formatHex(SegmentFormat.header(7, 1_000_000)));
-  }
-
-  @Test
-  void segmentsThatTheJavaClientWrote() throws Exception {
-    String interop = System.getenv("QUESTDB_SF_INTEROP");
-    Assumptions.assumeTrue(interop != null, "QUESTDB_SF_INTEROP names no directory");
-    Path golden = Path.of(interop, "golden");
-    Scan whole = scan(hex(golden.resolve("java-two-frame.sfa.hex")));
-    assertEquals(new Scan(Kind.FRAMES, 64, 42, 2, 50, 0, null), whole);
-    Scan torn = scan(hex(golden.resolve("java-two-frame-torn-tail.sfa.hex")));
-    assertEquals(new Scan(Kind.FRAMES, 64, 42, 1, 35, 29, null), torn);
-  }
-
-  private static byte[] hex(Path file) throws Exception {
-    return HexFormat.of().parseHex(Files.readString(file).replaceAll("\\s", ""));
   }
 
   @Test

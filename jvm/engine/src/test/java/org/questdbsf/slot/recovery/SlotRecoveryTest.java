@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
@@ -30,7 +29,6 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
 
-@Timeout(300)
 class SlotRecoveryTest {
   private static final int SIZE = 4096;
   private final SlotFixture fix = new SlotFixture();
@@ -322,7 +320,7 @@ class SlotRecoveryTest {
   void everyTruncationOfTheNewestSegmentGivesAPrefix() throws Exception {
     byte[] bytes = SlotFiles.segment(400, 3, frames(3, 7));
     for (int size = 0; size < bytes.length; size += 3) {
-      try (SlotFixture each = new SlotFixture()) {
+      try (SlotFixture each = SlotFixture.inMemory()) {
         SlotFiles.write(
             each.slot("s"), SegmentFormat.fileName(0), SlotFiles.segment(SIZE, 0, frames(0, 3)));
         SlotFiles.write(each.slot("s"), SegmentFormat.fileName(1), Arrays.copyOf(bytes, size));

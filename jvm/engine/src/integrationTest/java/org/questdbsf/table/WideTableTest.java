@@ -2,12 +2,14 @@ package org.questdbsf.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.Endpoint;
@@ -17,6 +19,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Tests tables with too many columns to list in one request. */
+@Timeout(300)
 class WideTableTest extends WithTestServer {
   private Endpoint endpoint;
   private SqlOverHttp sql;
@@ -54,13 +57,11 @@ class WideTableTest extends WithTestServer {
     assertTrue(wide.createDdl().length() < 12 * 1024, wide.createDdl().length() + " characters");
     check(wide).admit(endpoint);
     Map<String, String> types = new HashMap<>();
-    long end = System.nanoTime() + 60_000_000_000L;
-    while (types.size() < 502 && System.nanoTime() < end) {
-      SqlResult columns = sql.query(endpoint, "SELECT * FROM table_columns('wide')");
-      for (int i = 0; i < columns.rows().size(); i++) {
-        types.put((String) columns.value(i, "column"), (String) columns.value(i, "type"));
-      }
-      Thread.sleep(200);
+    String query = "SELECT * FROM table_columns('wide')";
+    assertTrueEventually(() -> server.query(query).size() >= 502, "the added columns");
+    SqlResult columns = sql.query(endpoint, query);
+    for (int i = 0; i < columns.rows().size(); i++) {
+      types.put((String) columns.value(i, "column"), (String) columns.value(i, "type"));
     }
     assertEquals(502, types.size());
     assertEquals("GEOHASH(7c)", types.get("spot with a name of its own 00499"));

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Timeout;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -54,7 +55,7 @@ class CutsTest {
 
   @Test
   void nothingIsLostOrOutOfOrder() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     Database database = new Database();
     Cutter cutter = new Cutter(database, seed);
     long n = 0;

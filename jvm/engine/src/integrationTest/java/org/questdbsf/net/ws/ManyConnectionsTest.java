@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.questdbsf.fixture.RawServer;
@@ -19,6 +20,7 @@ import org.questdbsf.net.TlsSettings;
 
 /** Five hundred connections, closed cleanly or not, leak no threads or descriptors. */
 @EnabledOnOs(OS.LINUX)
+@Timeout(300)
 class ManyConnectionsTest {
   private static final int WARM_UP = 40;
   private static final int CONNECTS = 500;

@@ -23,6 +23,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Database;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.fixture.Senders;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
@@ -41,7 +42,7 @@ import org.questdbsf.testserver.TestServerOptions;
  * Several threads open, use, interrupt and close senders while the server refuses frames, goes
  * silent, cuts connections and restarts. Once all senders are closed, no thread, ring, budget,
  * lock, descriptor or connection may remain. Use {@code -Dstop.stress.seconds} for a longer run and
- * {@code -Dstop.stress.seed} to repeat one.
+ * {@code -Dseed} to repeat one.
  */
 @Timeout(600)
 class StopStressTest {
@@ -51,7 +52,7 @@ class StopStressTest {
   private static final int LEAST = 40;
 
   private static final long SECONDS = Long.getLong("stop.stress.seconds", 5);
-  private static final long SEED = Long.getLong("stop.stress.seed", System.nanoTime());
+  private static final long SEED = Seeds.SEED;
 
   @TempDir Path dir;
   private final SegmentKeeper keeper = new SegmentKeeper(EngineContext.shared());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.FileInputStream;
 import java.net.InetAddress;
@@ -21,6 +22,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLServerSocket;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +40,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /** Tests TLS with certificates that keytool generates for each run. */
+@Timeout(300)
 class TlsTest {
   private static final String PASSWORD = "geheim";
 
@@ -269,7 +272,7 @@ class TlsTest {
               ConnectFailure.class,
               () -> QwpConnection.open(e, settings(e, TlsSettings.SYSTEM), events));
       String said = failure.getMessage();
-      assertTrue(said.contains("does not speak TLS at this port; use ws:: (tls=off)"), said);
+      assertNames(said, "ws::", "tls=off");
     }
   }
 
@@ -288,8 +291,7 @@ class TlsTest {
               List.of(e), true, TlsSettings.SYSTEM, Credentials.NONE, 5000, 300, false, "t/1");
       ConnectFailure failure =
           assertThrows(ConnectFailure.class, () -> QwpConnection.open(e, s, events));
-      assertTrue(
-          failure.getMessage().contains("no TLS handshake within 300 ms"), failure.getMessage());
+      assertNames(failure.getMessage(), "TLS", "300 ms");
     }
   }
 
