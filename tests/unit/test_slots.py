@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import io
 import json
 import os
+import pickle
 import random
+import re
 import struct
 import subprocess
 import sys
 import tempfile
+from itertools import pairwise
 from pathlib import Path
+from typing import Any
 
 import google_crc32c
 import pytest
 
 from questdb_sf import cli, doctor, slot_commands, slots
+from questdb_sf.errors import ErrorCode, SetupError
 from tests.harness.server import ServerProcess
-from tests.harness.slotfiles import FRAME_BYTES, make_slot, message
+from tests.harness.slotfiles import FRAME_BYTES, make_slot, message, segment
 
 NOBODY = 65534
 RECORDED = Path(__file__).parents[2] / "jvm/engine/src/test/resources/slots"
@@ -40,6 +46,38 @@ def run(*arguments: object) -> int:
     return cli.main([str(a) for a in arguments])
 
 
+def answer(capsys: pytest.CaptureFixture[str], *arguments: object) -> tuple[int, Any]:
+    """The exit status and the JSON of a command."""
+    capsys.readouterr()
+    return run(*arguments, "--json"), json.loads(capsys.readouterr().out)
+
+
+def numbers(text: object) -> list[int]:
+    """The numbers that a message names, such as the first and last FSN of a loss."""
+    return [int(n) for n in re.findall(r"(?<![\w.-])\d+(?![\w-])", str(text))]
+
+
+def findings(sf_dir: Path) -> list[doctor.Finding]:
+    """What the doctor says about the slot of `make_slot`."""
+    return [f for f in doctor.examine(sf_dir).findings if f.about == "app-0"]
+
+
+def assert_doctor_advises_repair(sf_dir: Path) -> None:
+    finding = findings(sf_dir)[-1]
+    assert (finding.level, "slots repair" in finding.todo) == (doctor.ACTION, True)
+
+
+def missing(slot: Path) -> list[tuple[int, int]]:
+    return [(m.from_fsn, m.to_fsn) for m in slots.inspect(slot).missing]
+
+
+def refused_for(slot: Path) -> list[int]:
+    """The first and last FSN that a refusal names."""
+    report = slots.inspect(slot)
+    assert report.verdict == slots.REFUSED
+    return numbers(report.reason)[:2]
+
+
 @pytest.mark.parametrize("recorded", sorted(RECORDED.glob("*.expect.json")), ids=lambda p: p.name)
 def test_recorded_slots_are_read_as_they_were_written(recorded: Path) -> None:
     expected = json.loads(recorded.read_text())
@@ -55,7 +93,8 @@ def test_recorded_slots_are_read_as_they_were_written(recorded: Path) -> None:
 def test_a_clean_slot_needs_no_repair(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3), (3, 2), acked=1)
     assert slots.inspect(slot).verdict == slots.CLEAN
-    assert slot_commands.repair(slot).given_up == []
+    plan = slot_commands.repair(slot)
+    assert (plan.given_up, plan.watermark) == ([], None)
     assert readable(slot) == [0, 1, 2, 3, 4]
 
 
@@ -66,11 +105,12 @@ def test_frames_behind_damage_are_readable_and_repair_keeps_those_before(tmp_pat
     damaged = (slot / f"sf-{1:016x}.sfa").read_bytes()
     report = slots.inspect(slot)
     assert report.verdict == slots.REFUSED
-    assert "FSN 4 is damaged" in str(report.reason)
+    assert numbers(report.reason)[:2] == [24 + FRAME_BYTES, 4], "offset and FSN"
     assert readable(slot) == [0, 1, 2, 3, 5, 6, 7, 8]
 
     plan = slot_commands.plan_repair(slot)
-    assert "2 readable frames with 2 rows" in plan.given_up[0]
+    assert (plan.cut, plan.aside) == ({f"sf-{1:016x}.sfa": 24 + FRAME_BYTES}, [f"sf-{2:016x}.sfa"])
+    assert numbers(plan.given_up[0])[-2:] == [2, 2], "readable frames and rows after the damage"
     assert (slot / f"sf-{1:016x}.sfa").read_bytes() == damaged, "planning changes nothing"
     assert slot_commands.repair(slot).kept_frames == 4
     assert readable(slot) == [0, 1, 2, 3]
@@ -101,8 +141,8 @@ def test_a_missing_segment_a_bad_header_and_frames_twice(tmp_path: Path) -> None
 
 def test_what_is_missing_before_the_first_segment_is_given_up_alone(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 2), (4, 2), acked=1)
-    assert "frames 2 to 3 are missing" in str(slots.inspect(slot).reason)
-    slot_commands.repair(slot)
+    assert refused_for(slot) == [2, 3]
+    assert slot_commands.repair(slot).watermark == slots.watermark(slot) == 3
     report = slots.inspect(slot)
     assert (report.verdict, report.acked_fsn, report.published_fsn) == (slots.CLEAN, 3, 5)
 
@@ -117,34 +157,78 @@ def test_damage_in_what_is_acknowledged_leaves_an_empty_slot(tmp_path: Path) -> 
     assert report.published_fsn == -1
 
 
+@pytest.mark.parametrize("hit", range(3))
 def test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost(
-    tmp_path: Path,
+    tmp_path: Path, hit: int
 ) -> None:
-    seed = random.randrange(1 << 32)
-    print(f"seed {seed}")
-    dice = random.Random(seed)
-    for n in range(150):
-        slot = make_slot(tmp_path / str(n), (0, 3), (3, 3), (6, 3))
-        hit = dice.randrange(3)
+    dice = random.Random(hit)
+    # One byte of each field: those of the header, then checksum, length and payload of each frame.
+    starts = [0, 4, 5, 6, 8, 16, *(24 + n * FRAME_BYTES + at for n in range(3) for at in (0, 4, 8))]
+    for field in pairwise([*starts, 24 + 3 * FRAME_BYTES]):
+        position = dice.randrange(*field)
+        slot = make_slot(tmp_path / str(position), (0, 3), (3, 3), (6, 3))
         file = slot / f"sf-{hit:016x}.sfa"
         data = bytearray(file.read_bytes())
-        position = dice.randrange(24 + 3 * FRAME_BYTES)
         data[position] ^= 1 << dice.randrange(8)
         file.write_bytes(data)
-        if slots.inspect(slot).verdict != slots.REFUSED:
-            continue
-        try:
+        frame = hit * 3 + (position - 24) // FRAME_BYTES
+        verdict = slots.inspect(slot).verdict
+        if 16 <= position < 24:  # the time of creation decides nothing
+            assert (verdict, readable(slot)) == (slots.CLEAN, [*range(9)]), position
+        elif position >= 24 and frame == 8:  # the same as a write that was cut off
+            assert (verdict, readable(slot)) == (slots.TORN, [*range(8)]), position
+        else:
+            assert verdict == slots.REFUSED, position
+            if data[4] > 1 or data[5]:  # a newer version, or its flags
+                with pytest.raises(slot_commands.NotRepairable):
+                    slot_commands.repair(slot)
+                continue
             slot_commands.repair(slot)
-        except slot_commands.NotRepairable as error:
-            assert "newer format" in str(error)
-            continue
-        kept = readable(slot)
-        assert kept == list(range(kept[0], kept[0] + len(kept))) if kept else True
-        if position >= 24:
-            assert kept == list(range(hit * 3 + (position - 24) // FRAME_BYTES)), position
-        elif position < 8:  # a changed base FSN can still be valid
-            assert kept == (list(range(hit * 3)) if hit else list(range(3, 9))), position
-        assert slots.inspect(slot).verdict != slots.REFUSED
+            assert slots.inspect(slot).verdict != slots.REFUSED, position
+            kept = readable(slot)
+            if position >= 24:
+                assert kept == [*range(frame)], position
+            elif 8 <= position < 16:  # a changed base FSN may put the segment anywhere
+                assert kept and kept == [*range(kept[0], kept[0] + len(kept))], position
+            else:
+                assert kept == ([*range(hit * 3)] if hit else [*range(3, 9)]), position
+
+
+def test_a_report_reads_the_frames_of_a_segment_on_first_use(tmp_path: Path) -> None:
+    slot = make_slot(tmp_path, (0, 2), (2, 2), (4, 2), (6, 2))
+    report = pickle.loads(pickle.dumps(slots.inspect(slot)))
+    kept, grown, replaced, gone = report.segments
+    expected = slots.scan(slot / kept.file).content
+    (slot / grown.file).write_bytes(segment(2, 3))
+    (slot / replaced.file).write_bytes(segment(9, 2))
+    (slot / gone.file).unlink()
+    assert len(report.to_json()["segments"]) == 4, "needs no frames"
+    assert kept.content == expected
+    assert [frame.payload for frame in grown.content] == [message(2), message(3)]
+    for changed in (replaced, gone):
+        with pytest.raises(slots.SlotUnreadable, match=changed.file):
+            len(changed.content)
+    (slot / kept.file).unlink()
+    assert kept.content == expected
+
+
+def test_drain_without_java_raises_an_error_of_both_families(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("JAVA_HOME", raising=False)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(slots.SlotUnreadable) as caught:
+        slot_commands.drain(make_slot(tmp_path, (0, 1)))
+    assert isinstance(caught.value, SetupError)
+    assert caught.value.code == ErrorCode.JAVA_MISSING
+
+
+def test_the_tools_for_slots_import_neither_spark_nor_a_jvm() -> None:
+    code = (
+        "import sys, questdb_sf.cli, questdb_sf.dead_letters, questdb_sf.doctor, questdb_sf.slot_commands\n"
+        "print({'jpype', 'py4j', 'pyspark', 'questdb_sf.spark', 'questdb_sf.sender'} & set(sys.modules))"
+    )
+    assert subprocess.check_output([sys.executable, "-c", code], text=True).strip() == "set()"
 
 
 def test_a_held_slot_is_not_changed(tmp_path: Path) -> None:
@@ -167,10 +251,10 @@ def test_a_directory_that_is_no_slot_is_not_called_clean(
     make_slot(tmp_path, (0, 3))
     (tmp_path / "empty").mkdir()
     for command in ("show", "dump"):
-        assert run("slots", command, tmp_path / "empty") == 2
-        assert "empty is not a slot: it has no lock or segment files\n" in capsys.readouterr().err
+        status, said = answer(capsys, "slots", command, tmp_path / "empty")
+        assert (status, said["error"]["code"]) == (2, "CANNOT_READ")
         assert run("slots", command, tmp_path) == 2
-        assert "it holds slots, such as app-0" in capsys.readouterr().err
+        assert "app-0" in capsys.readouterr().err
 
 
 def test_the_commands(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -226,10 +310,8 @@ def test_a_segment_that_is_gone_is_refused_and_repair_names_what_is_missing(
         file.unlink()
     else:
         file.write_bytes(file.read_bytes()[:24] if left == 24 else bytes(left))
-    report = slots.inspect(slot)
-    assert (report.verdict, "missing" in str(report.reason)) == (slots.REFUSED, True)
-    findings = {f.about: f.what for f in doctor.examine(tmp_path).findings}
-    assert "is refused" in findings["app-0"]
+    assert refused_for(slot) == [[2, 2], [2, 6], [6, 8]][victim], "the loss, or its neighbours"
+    assert_doctor_advises_repair(tmp_path)
     assert slot_commands.repair(slot).given_up
     assert readable(slot) == ([*range(3, 9)] if victim == 0 else [*range(victim * 3)])
     assert slots.inspect(slot).verdict == slots.CLEAN
@@ -239,7 +321,7 @@ def test_a_wrong_base_or_watermark_hides_no_frame(tmp_path: Path) -> None:
     risen = make_slot(tmp_path / "risen", (0, 3), acked=2, witness=(0, 0, 2, 2))
     assert slots.inspect(risen).acked_fsn == 0
     moved = make_slot(tmp_path / "moved", (8, 6), acked=11, witness=(11, 10, 15, 15))
-    assert "frames 14 to 15 are missing at the end" in str(slots.inspect(moved).reason)
+    assert refused_for(moved) == [14, 15]
     slot_commands.repair(moved)
     assert (
         slots.inspect(moved).acked_fsn == 7
@@ -260,12 +342,9 @@ def test_a_slot_that_another_client_emptied_is_not_refused(tmp_path: Path, acked
     (slot / ".ack-watermark").write_bytes(struct.pack("<4sIq", b"AKW1", 0, 8))
     assert (slots.inspect(slot).verdict, slots.inspect(slot).missing) == (slots.CLEAN, [])
     (slot / ".ack-watermark").unlink()
-    report = slots.inspect(slot)
-    assert [(m.from_fsn, m.to_fsn) for m in report.missing] == [(acked + 1, 8)]
-    (tmp_path / ".questdb-sf").touch()
-    told = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert "another client emptied the slot" in told[0]
-    assert told[-1] == "has no pending frames"
+    assert missing(slot) == [(acked + 1, 8)]
+    loss, state = findings(tmp_path)
+    assert (numbers(loss.what)[:2], state.level) == ([acked + 1, 8], doctor.OK)
 
 
 @pytest.mark.parametrize("watermark", [None, -1, 0, 3])
@@ -298,10 +377,9 @@ def test_a_stale_witness_hides_no_missing_front(
     slot = make_slot(tmp_path, (21, 3), acked=watermark, witness=witness)
     first = 0 if watermark is None else watermark + 1
     for _ in range(2):
-        assert f"frames {first} to 20 are missing" in str(slots.inspect(slot).reason)
+        assert refused_for(slot) == [first, 20]
         another_boot(slot)
-    findings = {f.about: f.what for f in doctor.examine(tmp_path).findings}
-    assert "is refused" in findings["app-0"]
+    assert_doctor_advises_repair(tmp_path)
     assert slot_commands.repair(slot).given_up
     assert (slots.inspect(slot).verdict, len(readable(slot))) == (slots.CLEAN, 3)
 
@@ -315,42 +393,36 @@ def test_a_front_that_only_the_witness_releases_is_named(
     report = slots.inspect(slot)
     assert (report.verdict, report.acked_fsn, report.published_fsn) == (slots.CLEAN, 5, 8)
     first = 0 if watermark is None else watermark + 1
-    assert [(m.from_fsn, m.to_fsn) for m in report.missing] == [(first, 5)]
-    told = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert told[0].startswith(f"frames {first} to 5 are assumed acknowledged, based on .witness")
+    assert missing(slot) == [(first, 5)]
+    assert numbers(findings(tmp_path)[0].what)[:2] == [first, 5]
 
 
 def test_a_watermark_that_a_power_cut_left_behind_softens_no_promise(tmp_path: Path) -> None:
     """Neither file is forced on write, so the newer witness may be the only one to survive."""
     forced = make_slot(tmp_path / "forced", (0, 3), acked=0, witness=(1, 0, 8, 8))
     another_boot(forced)
-    reason = str(slots.inspect(forced).reason)
-    assert "frames 3 to 8 are missing at the end" in reason
-    assert "forced to disk" in reason and "slots repair" in reason
+    assert refused_for(forced) == [3, 8]
     unforced = make_slot(tmp_path / "unforced", (0, 3), acked=0, witness=(1, 0, 8, 2))
     another_boot(unforced)
-    told = [str(m) for m in slots.inspect(unforced).missing]
-    assert told == ["frames 3 to 8 were written but not forced to disk, and are lost"]
+    assert (slots.inspect(unforced).verdict, missing(unforced)) == (slots.CLEAN, [(3, 8)])
     (forced / f"sf-{0:016x}.sfa").unlink()  # another client drains the slot
     (forced / ".ack-watermark").unlink()
-    assert "another client emptied the slot" in str(slots.inspect(forced).missing[0])
+    assert (slots.inspect(forced).verdict, missing(forced)) == (slots.CLEAN, [(2, 8)])
 
 
 def test_what_a_torn_end_lacks_is_damage_unless_the_host_went_down(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3), acked=-1, witness=(-1, 0, 2, 0))
     damage(slot, 0, 2)
-    report = slots.inspect(slot)
-    assert report.verdict == slots.REFUSED
-    assert "frames 2 to 2 are missing at the end" in str(report.reason)
+    assert refused_for(slot) == [2, 2]
     another_boot(slot)
     report = slots.inspect(slot)
     assert (report.verdict, report.published_fsn) == (slots.TORN, 1)
-    told = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert told[0] == "frames 2 to 2 were written but not forced to disk, and are lost"
+    assert missing(slot) == [(2, 2)]
+    assert numbers(findings(tmp_path)[0].what) == [2, 2]
     damage(slot, 0, 0)
     file = slot / f"sf-{0:016x}.sfa"
     file.write_bytes(file.read_bytes()[: 24 + FRAME_BYTES].ljust(4096, b"\0"))
-    assert "says they were forced to disk" in str(slots.inspect(slot).reason)
+    assert refused_for(slot)[0] == 0
 
 
 def another_boot(slot: Path) -> None:
@@ -364,15 +436,14 @@ def test_a_damaged_first_frame_is_not_an_empty_slot(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3), (3, 3))
     damage(slot, 0, 0)
     assert slots.inspect(slot).verdict == slots.REFUSED
-    assert "is refused" in {f.about: f.what for f in doctor.examine(tmp_path).findings}["app-0"]
+    assert_doctor_advises_repair(tmp_path)
     slot_commands.repair(slot)
     assert readable(slot) == []
 
 
 def test_the_front_may_lack_only_in_slots_of_others_and_doctor_says_so(tmp_path: Path) -> None:
     make_slot(tmp_path, (4, 2))
-    found = [f.what for f in doctor.examine(tmp_path).findings if f.about == "app-0"]
-    assert "frames 0 to 3 are assumed acknowledged" in found[0]
+    assert numbers(findings(tmp_path)[0].what)[:2] == [0, 3]
     (tmp_path / "app-0/.target").write_text("format=1\n")
     assert slots.inspect(tmp_path / "app-0").verdict == slots.REFUSED
 
@@ -391,7 +462,7 @@ def test_what_is_no_file_is_named_and_hides_nothing(
     assert run("slots", "list", tmp_path) == 2
     assert run("slots", "repair", "--yes", odd) == 2
     assert run("doctor", tmp_path) == 1
-    assert "not a regular file" in capsys.readouterr().out
+    assert name in capsys.readouterr().out
 
 
 def test_a_directory_that_may_not_be_read_hides_no_slot() -> None:
@@ -408,13 +479,13 @@ def test_a_directory_that_may_not_be_read_hides_no_slot() -> None:
             os.seteuid(NOBODY)
         try:
             verdicts = {r.slot: r.verdict for r in slots.list_slots(place)}
-            findings = {f.about: f for f in doctor.examine(place).findings}
+            found = {f.about: f for f in doctor.examine(place).findings}
         finally:
             if root:
                 os.seteuid(0)
             closed.chmod(0o700)
     assert verdicts == {"app-0": slots.CLEAN, "backup": slots.UNREADABLE}
-    assert "Permission denied" in findings["backup"].what
+    assert os.strerror(errno.EACCES) in found["backup"].what
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file to another user")
@@ -427,8 +498,8 @@ def test_a_file_of_another_user_is_not_opened(tmp_path: Path, name: str) -> None
     os.chown(slot / name, NOBODY, -1)
     report = slots.inspect(slot)
     assert report.verdict == slots.UNREADABLE
-    assert f"{name} belongs to user id {NOBODY}" in str(report.reason)
-    with pytest.raises(OSError, match="belongs to user id"):
+    assert name in str(report.reason) and NOBODY in numbers(report.reason)
+    with pytest.raises(OSError, match=str(NOBODY)):
         slot_commands.repair(slot)
 
 
@@ -440,7 +511,7 @@ def test_root_reads_another_users_slot_and_changes_nothing(tmp_path: Path) -> No
     before = sorted(tmp_path.rglob("*"))
     assert doctor.examine(tmp_path).unacked_frames == 2
     for change in (slot_commands.repair, slot_commands.quarantine, slot_commands.clear_failed):
-        with pytest.raises(OSError, match="run this command as that user"):
+        with pytest.raises(OSError, match=str(NOBODY)):
             change(slot)
     assert sorted(tmp_path.rglob("*")) == before
 
@@ -452,10 +523,12 @@ def test_a_wrong_directory_or_an_unreadable_slot_is_no_all_clear(
     for wrong in (tmp_path, slot):
         for command in (["doctor"], ["slots", "list"]):
             run(*command, wrong)
-            assert f"did you mean {slot.parent}?" in "".join(capsys.readouterr())
+            assert f"{slot.parent}?" in "".join(capsys.readouterr())
     os.mkfifo(slot / f"sf-{9:016x}.sfa")
     assert run("doctor", slot.parent) == 1
-    assert "not counting 1 unreadable" in capsys.readouterr().out
+    assert numbers(capsys.readouterr().out.splitlines()[0])[-3:] == [1, 0, 1], (
+        "slots, frames, unreadable"
+    )
 
 
 @pytest.mark.parametrize("quarantined", [False, True])
@@ -463,17 +536,16 @@ def test_a_refused_slot_is_not_called_empty(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], quarantined: bool
 ) -> None:
     slot = make_slot(tmp_path, (0, 3), (3, 2))
-    with (slot / f"sf-{0:016x}.sfa").open("r+b") as segment:
-        segment.write(b"junk")
+    with (slot / f"sf-{0:016x}.sfa").open("r+b") as file:
+        file.write(b"junk")
     if quarantined:
         slot.rename(f"{slot}.unreplayable-0")
     run("slots", "list", tmp_path)
     assert capsys.readouterr().out.splitlines()[-1].split()[2:4] == [slots.REFUSED, "?"]
-    run("doctor", tmp_path)
-    expected = (
-        "its frames will not be sent" if quarantined else "not counting 1 unreadable or refused"
-    )
-    assert expected in capsys.readouterr().out
+    _, said = answer(capsys, "doctor", tmp_path)
+    assert said["unreadable_slots"] == 1
+    (finding,) = [f for f in said["findings"] if f["about"].startswith("app-0")]
+    assert finding["level"] == (doctor.WARNING if quarantined else doctor.ACTION)
 
 
 def test_doctor_survives_a_damaged_outage_note(
@@ -484,13 +556,13 @@ def test_doctor_survives_a_damaged_outage_note(
     with (slot / ".lock").open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         assert run("doctor", tmp_path) == 1
-    assert "server qdb:9000, since ?" in capsys.readouterr().out
+    assert "qdb:9000" in capsys.readouterr().out
 
 
 def test_a_hole_of_terabytes_is_not_read(tmp_path: Path) -> None:
     slot = make_slot(tmp_path, (0, 3))
     os.truncate(slot / f"sf-{0:016x}.sfa", 4 << 40)
-    assert "too large for a segment" in str(slots.inspect(slot).reason)
+    assert refused_for(slot)[0] == 4 << 40
 
 
 def test_slots_that_this_version_does_not_send_are_not_called_sound(
@@ -505,13 +577,13 @@ def test_slots_that_this_version_does_not_send_are_not_called_sound(
     end = 24 + 3 * FRAME_BYTES
     data[end : end + FRAME_BYTES] = struct.pack("<I", google_crc32c.value(covered)) + covered
     file.write_bytes(data)
-    assert "needs symbols" in str(slots.inspect(slot).newer)
-    assert run("slots", "verify", tmp_path) == 1
-    assert "newer: app-0: frame 3 needs symbols" in capsys.readouterr().out
-    assert cli.main(["slots", "repair", str(slot)]) == 0
-    assert "nothing to repair: it has a newer format (frame 3" in capsys.readouterr().out
-    finding = next(f for f in doctor.examine(tmp_path).findings if f.about == "app-0")
-    assert "the program that wrote it" in finding.todo
+    newer = str(slots.inspect(slot).newer)
+    assert numbers(newer) == [3]
+    for command, status in (("verify", tmp_path), 1), (("repair", slot), 0):
+        assert run("slots", *command) == status
+        assert newer in capsys.readouterr().out
+    (finding,) = findings(tmp_path)
+    assert finding.level == doctor.ACTION
     assert "slots drain" not in finding.todo
 
 
@@ -537,42 +609,41 @@ def test_doctor_says_when_a_directory_is_no_sf_dir(
     tmp_path.chmod(0o777)
     (tmp_path / "something").mkdir()
     assert run("doctor", tmp_path) == 2
-    assert "is not an sf_dir" in capsys.readouterr().err
+    assert ".questdb-sf" in capsys.readouterr().err
     make_slot(tmp_path, (0, 3))
     (tmp_path / ".questdb-sf").unlink()
     assert run("doctor", tmp_path) == 2
-    assert "app-0 is another program's slot" in capsys.readouterr().err
+    assert "app-0" in capsys.readouterr().err
     (tmp_path / ".questdb-sf").touch()
     run("doctor", tmp_path)
     assert f"chmod o= {tmp_path}" in capsys.readouterr().out
 
 
 def test_drain_sends_a_repaired_slot_and_refuses_it_before(
-    tmp_path: Path, server: ServerProcess
+    tmp_path: Path,
+    server: ServerProcess,
+    capfd: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     slot = make_slot(tmp_path, (0, 3))
     damage(slot, 0, 1)
+    connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
+    monkeypatch.setenv(slot_commands.CONNECT_STRING_VARIABLE, connect_string)
 
     def drain(*more: str) -> tuple[int, dict]:
-        done = subprocess.run(
-            [sys.executable, "-m", "questdb_sf.cli", "slots", "drain", "--json", str(slot), *more],
-            env={**os.environ, "QDB_CLIENT_CONF": f"ws::addr={server.addr};sf_min_free_bytes=0;"},
-            capture_output=True,
-            text=True,
-            timeout=120,
-            check=False,
-        )
-        (report,) = done.stdout.splitlines()
-        assert done.stderr.count("not drained: ") == (done.returncode != 0), "told once"
-        return done.returncode, json.loads(report)
+        status = run("slots", "drain", slot, *more)
+        out, err = capfd.readouterr()
+        answer = json.loads(out)
+        assert answer["error"] is None or err.count(answer["error"]) == 1, "told once"
+        return status, answer
 
-    status, answer = drain()
+    status, answer = drain("--json")
     assert (status, answer["code"]) == (1, "SLOT_REFUSED")  # no .target
-    status, answer = drain("--any-target")
+    status, answer = drain("--json", "--any-target")
     assert (status, answer["code"]) == (1, "SLOT_REFUSED")
     assert "slots repair" in answer["error"]
     slot_commands.repair(slot)
-    status, answer = drain("--any-target")
+    status, answer = drain("--any-target")  # a pipe gets the report without --json
     assert (status, answer["drained"]) == (0, True)
-    server.await_count("t", 1)
+    server.assert_rows("t", "n", [[0]])
     assert not list(slot.glob("*.sfa"))

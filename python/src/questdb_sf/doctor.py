@@ -68,7 +68,7 @@ class Diagnosis:
     free_bytes: int
     slots: int
     unacked_frames: int
-    unreadable_slots: int
+    unreadable_slots: int = 0
     findings: list[Finding] = field(default_factory=list)
 
     @property

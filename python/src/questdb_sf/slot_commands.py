@@ -20,10 +20,13 @@ from typing import TextIO
 
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
+from questdb_sf.errors import ErrorCode, SetupError
 from questdb_sf.slots import _judge, _side_files
 from questdb_sf.slots._segments import in_order
 from questdb_sf.slots._side_files import Witness
 
+CONNECT_STRING_VARIABLE = commands.CONNECT_STRING_VARIABLE
+"""The environment variable from which :func:`drain` takes its server."""
 FAILED = ".failed"
 _LOCK_DIR = ".slot-locks"
 
@@ -36,6 +39,10 @@ class NotRepairable(RuntimeError):
     """Giving up frames cannot repair this slot."""
 
 
+class _JavaMissing(SetupError, slots.SlotUnreadable):
+    """Callers of :func:`drain` catch it as either class."""
+
+
 @dataclass
 class RepairPlan:
     """The changes that a repair makes.
@@ -46,6 +53,7 @@ class RepairPlan:
     :param marks: the new watermark and witness, if any
     :param kept_frames: number of frames kept
     :param given_up: a description of each loss; empty if there is nothing to repair
+    :param watermark: the FSN in the new watermark, if any
     """
 
     slot: str
@@ -54,6 +62,7 @@ class RepairPlan:
     marks: Witness | None = None
     kept_frames: int = 0
     given_up: list[str] = field(default_factory=list)
+    watermark: int | None = None
 
 
 @contextmanager
@@ -196,6 +205,7 @@ class _Planner:
         self._result.kept_frames = sum(s.frames for s in kept)
         if kept and self._result.given_up:
             self._result.marks = self._marks(kept)
+            self._result.watermark = self._result.marks.acked
         return self._result
 
     def _live(self) -> list[slots.Segment]:
@@ -339,7 +349,12 @@ def drain(
     :param any_target: send even if the slot's ``.target`` does not name this server
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
-    status, _ = commands.drain(Path(slot), connect_string, any_target)
+    try:
+        status, _ = commands.drain(Path(slot), connect_string, any_target)
+    except SetupError as error:
+        if error.code != ErrorCode.JAVA_MISSING:
+            raise
+        raise _JavaMissing(error.code, error.message) from None
     return status
 
 

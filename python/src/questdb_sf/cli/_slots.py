@@ -139,7 +139,7 @@ def extract(options: argparse.Namespace) -> int:
 def drain(options: argparse.Namespace) -> int:
     # Progress, and why it ended, went to standard error.
     status, report = commands.drain(Path(options.slot), options.connect_string, options.any_target)
-    if options.json:
+    if options.json or not sys.stdout.isatty():
         print(json.dumps(report))
     return status
 

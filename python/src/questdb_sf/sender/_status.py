@@ -63,36 +63,36 @@ class Counters:
     :param oldest_unacked_millis: age of the oldest unacknowledged frame
     """
 
-    rows_written: int
-    bytes_written: int
-    frames_written: int
-    frames_sent: int
-    frames_acked: int
-    frames_replayed: int
-    acks_rejected: int
+    rows_written: int = 0
+    bytes_written: int = 0
+    frames_written: int = 0
+    frames_sent: int = 0
+    frames_acked: int = 0
+    frames_replayed: int = 0
+    acks_rejected: int = 0
     """Acknowledgements that did not account for their rows; the frames were sent again."""
-    frames_dropped: int
-    frames_missing: int
+    frames_dropped: int = 0
+    frames_missing: int = 0
     """Frames missing from the slot when it was opened; they may not have been delivered."""
-    rows_dropped: int
-    reconnect_attempts: int
-    reconnects_succeeded: int
-    server_errors: int
-    error_notifications_dropped: int
-    error_notifications_delivered: int
-    ack_latency_p50_millis: int
-    ack_latency_p99_millis: int
-    ack_latency_max_millis: int
-    backpressure_stalls: int
+    rows_dropped: int = 0
+    reconnect_attempts: int = 0
+    reconnects_succeeded: int = 0
+    server_errors: int = 0
+    error_notifications_dropped: int = 0
+    error_notifications_delivered: int = 0
+    ack_latency_p50_millis: int = 0
+    ack_latency_p99_millis: int = 0
+    ack_latency_max_millis: int = 0
+    backpressure_stalls: int = 0
     """How often a call had to wait for room."""
-    bytes_used: int
+    bytes_used: int = 0
     """Bytes of the store in use."""
-    oldest_unacked_millis: int
-    published_fsn: int
+    oldest_unacked_millis: int = 0
+    published_fsn: int = -1
     """Number of the newest frame, −1 when there is none."""
-    acked_fsn: int
+    acked_fsn: int = -1
     """The highest number acknowledged, −1 when there is none."""
-    handler_failures: int
+    handler_failures: int = 0
     """How often the error handler raised an exception."""
 
     @property

@@ -11,7 +11,8 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -114,7 +115,7 @@ class SlotReport:
 
     def to_json(self) -> dict[str, Any]:
         """The form that ``questdb-sf slots show --json`` prints."""
-        body = asdict(self)
+        body = asdict(replace(self, segments=[]))
         body["segments"] = [
             {k: getattr(s, k) for k in ("file", "base_fsn", "frames", "valid_end", "torn_bytes")}
             for s in self.segments
@@ -208,7 +209,10 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
             if segment.unreadable:
                 raise SlotUnreadable(f"{directory / name} {segment.fault}")
             _collect_symbols(segment, symbols)
-            segment.content.clear()  # or the frames of all segments would be in memory
+            # Otherwise the frames of all segments would be in memory.
+            last = segment.content[-1].crc32c if segment.content else None
+            file = (directory / name).absolute()
+            segment._defer_content(partial(_content, file, segment.base_fsn, segment.frames, last))
             segments.append(segment)
     newer_layout = MANIFEST in names or any(s.flagged for s in segments)
     if newer_layout:
@@ -238,6 +242,18 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
         newer=_newer(names, segments, found.acked),
         missing=found.missing,
     )
+
+
+def _content(file: Path, base_fsn: int, count: int, last_crc: int | None) -> list[Frame]:
+    """The frames that an inspection counted in a segment. A sender may have appended others since."""
+    if not count:
+        return []
+    found = scan(file).content[:count]
+    if not found or (found[-1].fsn, found[-1].crc32c) != (base_fsn + count - 1, last_crc):
+        raise SlotUnreadable(
+            f"{file} was deleted or changed after inspect(); inspect the slot again"
+        )
+    return found
 
 
 def clues(directory: Path, names: list[str]) -> _judge.Clues:

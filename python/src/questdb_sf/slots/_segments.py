@@ -10,10 +10,10 @@ Layout of a segment file, little-endian::
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import google_crc32c
 
@@ -62,7 +62,8 @@ class Segment:
     :param hole: describes a damaged frame that a valid one follows, or None
     :param newer: whether the only fault is that a newer program wrote the file
     :param unreadable: whether reading the file failed
-    :param content: the frames before ``valid_end``
+    :param content: the frames before ``valid_end``. In a :class:`SlotReport` they are read on first use, which raises
+        :class:`SlotUnreadable` if the file no longer has them
     :param behind: readable frames after the damage
     :param leaning: FSN of the last frame that needs symbols from other frames, or -1
     """
@@ -85,6 +86,19 @@ class Segment:
     def last_fsn(self) -> int:
         """FSN of the last frame; base - 1 if there is none."""
         return self.base_fsn + self.frames - 1
+
+    def _defer_content(self, read: Callable[[], list[Frame]]) -> None:
+        """Frees the frames. The next use of ``content`` calls ``read``."""
+        del self.content
+        self._read_content = read
+
+    if not TYPE_CHECKING:  # a type checker would accept every name
+
+        def __getattr__(self, name):
+            if name != "content":
+                raise AttributeError(f"'Segment' object has no attribute {name!r}")
+            self.content = self._read_content()
+            return self.content
 
 
 def in_order(segments: Iterable[Segment]) -> list[Segment]:

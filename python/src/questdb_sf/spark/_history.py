@@ -36,13 +36,18 @@ class History:
     """A recording started by :func:`history`. It ends with :meth:`remove`, its ``with`` block, or its session.
 
     :param spark: the session
-    :param query: the query to record, or ``None`` for all
+    :param query: the query to record, or ``None`` for all. A number here is taken for ``batches``
     :param batches: how many of the latest batches to keep
     """
 
-    def __init__(self, spark: SparkSession, query: StreamingQuery | None, batches: int) -> None:
+    def __init__(
+        self, spark: SparkSession, query: StreamingQuery | int | None = None, batches: int = 10_000
+    ) -> None:
         from pyspark.sql.streaming import StreamingQueryListener
 
+        if isinstance(query, int):
+            batches = query
+            query = None
         self._lock = threading.RLock()
         self._rows: deque[dict[str, Any]] = deque(maxlen=batches)
         self._query_id = None if query is None else str(query.id)
@@ -206,7 +211,12 @@ def rates(run: list[dict[str, Any]]) -> list[float]:
     ]
 
 
-def history(of: SparkSession | StreamingQuery, *, batches: int = 10_000) -> History:
+def history(
+    of: SparkSession | StreamingQuery | None = None,
+    *,
+    batches: int = 10_000,
+    spark: SparkSession | None = None,
+) -> History:
     """Starts recording the sink's micro-batches and batch writes.
 
     Through Spark Connect only micro-batches are recorded, not batch writes or writes in ``foreachBatch``.
@@ -214,13 +224,16 @@ def history(of: SparkSession | StreamingQuery, *, batches: int = 10_000) -> Hist
     :param of: a session, or one query. A query's history starts with the micro-batches that Spark still has, usually
         100.
     :param batches: how many of the latest batches to keep
+    :param spark: the session, in place of ``of``
     :raises ~questdb_sf.errors.UseError: if the session is stopped, or a query is given and no session is active
     """
+    if (of is None) == (spark is None):
+        raise TypeError("history() takes one session or query: pass either of or spark")
     if not hasattr(of, "recentProgress"):
-        spark: Any = of
-        if not is_connect(spark):
-            context_of(spark, "history")
-        return History(spark, None, batches)
+        session: Any = spark if of is None else of
+        if not is_connect(session):
+            context_of(session, "history")
+        return History(session, None, batches)
     from pyspark.sql import SparkSession
 
     active = SparkSession.getActiveSession()
