@@ -217,6 +217,13 @@ def _add_dlq(dlq: _Topics) -> None:
         "questdb-sf dlq replay /data/dead-letters --to localhost:9000",
     )
     replay.add_argument("--to", metavar="SERVER", required=True, help=_SERVER[1])
+    replay.add_argument("--table", metavar="NAME", help="the table of rows whose line names none")
+    for option in ("timestamp", "table_column"):
+        replay.add_argument(
+            "--" + option.replace("_", "-"),
+            metavar="COLUMN",
+            help=f"the write's option {option}, for lines that do not record it",
+        )
 
 
 def _topic(topics: _Topics, name: str, summary: str) -> _Topics:

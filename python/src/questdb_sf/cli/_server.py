@@ -13,6 +13,7 @@ from questdb_sf._engine import commands
 from questdb_sf._text.output import print_findings, print_table
 from questdb_sf.errors import ConfigError, ErrorCode
 
+_NO_TABLE = "(no table named)"
 _SETTINGS = "settings"
 """The ``about`` value of the engine's findings on invalid options."""
 
@@ -84,7 +85,7 @@ def list_letters(options: argparse.Namespace) -> int:
                     letter.file.name,
                     letter.kind,
                     letter.rows,
-                    ", ".join(letter.tables),
+                    ", ".join(letter.tables) or _NO_TABLE,
                     f"{letter.at:%Y-%m-%d %H:%M:%S}",
                     letter.reason.splitlines()[0] if letter.reason else "",
                 )
@@ -101,7 +102,8 @@ def show_letters(options: argparse.Namespace) -> int:
             if options.json:
                 print(json.dumps({"file": str(letter.file), **line}))
                 continue
-            place = f"{line.get('table')}.{line['column']}" if line.get("column") else line["table"]
+            table = line["table"] or _NO_TABLE
+            place = f"{table}.{line['column']}" if line.get("column") else table
             where = f" row {line['row_number']}" if "row_number" in line else ""
             print(f"{letter.file.name}{where}: {place}: {line['reason']}")
             print("    " + ", ".join(f"{name}={value}" for name, value in line["row"].items()))
@@ -110,7 +112,13 @@ def show_letters(options: argparse.Namespace) -> int:
 
 def replay_letters(options: argparse.Namespace) -> int:
     """Returns 0 if all dead letters were sent, else 1."""
-    outcomes = dead_letters.replay(options.directory, options.to)
+    outcomes = dead_letters.replay(
+        options.directory,
+        options.to,
+        table=options.table,
+        timestamp=options.timestamp,
+        table_column=options.table_column,
+    )
     if options.json:
         print(json.dumps([asdict(one) for one in outcomes]))
     else:

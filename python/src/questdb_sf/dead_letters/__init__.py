@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import struct
 import tempfile
 from collections.abc import Iterator
@@ -33,6 +34,19 @@ REPLAYED: Final = ".replayed"
 _REJECTED = ".rejected"
 _NO_ANSWER = "no answer from the server"
 _NO_TABLE = "table {} does not exist; create it"
+_NAMES_NO_TABLE = "the line names no table; name it with --table NAME"
+_NAME_THE_COLUMN = (
+    ". If it is the designated timestamp or names the table, "
+    "say so with --timestamp COLUMN or --table-column COLUMN"
+)
+_LACKS_SYMBOLS = (
+    "the frame relies on symbols from earlier frames, which it does not contain; `questdb-sf dlq show` prints its "
+    "rows, with ids for those symbols: write them again from their source"
+)
+_REASON = re.compile(
+    r"(?P<code>[A-Z_]+): (?P<reason>(?:table '(?P<table>[^']+)'(?:, column '(?P<column>[^']+)')?)?.*)",
+    re.DOTALL,
+)
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 
 
@@ -42,7 +56,7 @@ class DeadLetter:
 
     :param file: its path
     :param rows: number of rows in it
-    :param tables: the tables they were meant for
+    :param tables: the tables they were meant for, as far as they name any
     :param at: when the file was last modified
     """
 
@@ -100,8 +114,8 @@ def _letter(file: Path) -> DeadLetter:
         rows = sum(table.rows for table in tables)
         return DeadLetter(file, FRAME, rows, names, _refusal_text(file), at)
     lines = list(_lines(file))
-    names = sorted({str(line.get("table")) for line in lines})
-    reason = f"{lines[0].get('code')}: {lines[0].get('reason')}" if lines else ""
+    names = sorted({line["table"] for line in lines if line["table"]})
+    reason = ": ".join(filter(None, (lines[0].get("code"), lines[0].get("reason"))))
     return DeadLetter(file, ROWS, len(lines), names, reason, at)
 
 
@@ -131,13 +145,19 @@ def _lines(file: Path, number_type: type = float) -> Iterator[dict[str, Any]]:
                 ErrorCode.MESSAGE_MALFORMED,
                 f"{file}, line {number} is not a valid dead letter: {error!r}",
             ) from error
-        yield line
+        yield line if "table" in line else _completed(line)
+
+
+def _completed(line: dict[str, Any]) -> dict[str, Any]:
+    """Adds the keys that lines of the first 0.1.0 lack. Their reason begins with code, table and column."""
+    found = _REASON.fullmatch(str(line.get("reason")))
+    return line | (found.groupdict() if found else {"table": None})
 
 
 def show(letter: DeadLetter) -> Iterator[dict[str, Any]]:
     """Yields one dict per row, with ``table``, ``reason`` and ``row``. Times are ISO text.
 
-    Rows that could not be encoded have further keys.
+    Rows that could not be encoded have further keys; their ``table`` is None if the line names none.
 
     :param letter: a result of :func:`find`
     :raises ~questdb_sf.errors.DataError: if the file is not a valid dead letter
@@ -150,13 +170,23 @@ def show(letter: DeadLetter) -> Iterator[dict[str, Any]]:
             yield {"table": table["table"], "reason": letter.reason, "row": row}
 
 
-def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
+def replay(
+    directory: str | os.PathLike[str],
+    server: str,
+    *,
+    table: str | None = None,
+    timestamp: str | None = None,
+    table_column: str | None = None,
+) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
     If this process is killed midway, the next replay repeats the rows whose file was not yet renamed.
 
     :param directory: as for :func:`find`, with the same errors
     :param server: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``
+    :param table: the table of rows whose line names none
+    :param timestamp: the write's option ``timestamp``, for lines that do not record it
+    :param table_column: the write's option ``table_column``, likewise
     :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
@@ -164,54 +194,68 @@ def replay(directory: str | os.PathLike[str], server: str) -> list[Replay]:
     if not letters:
         return []
     target = commands.connect_string(server)
-    tables = sorted({table for letter in letters for table in letter.tables if table != "None"})
-    report = commands.check(target, *tables)
+    tables = {name for letter in letters for name in letter.tables} | ({table} if table else set())
+    report = commands.check(target, *sorted(tables))
     for finding in report["findings"]:
         if finding["level"] == "error" and not finding["about"].startswith("table "):
             raise DeliveryError(
                 ErrorCode.CONNECT_FAILED,
                 f"{finding['what']} ({finding['about']}); nothing was sent",
             )
-    found = {name.lower(): table for name, table in report["tables"].items()}
+    found = {name.lower(): described for name, described in report["tables"].items()}
+    defaults = {"table": table, "timestamp": timestamp, "table_column": table_column}
     with commands.Sql(target) as sql:
-        outcomes = [_replay_rows(one.file, found, sql) for one in letters if one.kind == ROWS]
+        outcomes = [
+            _replay_rows(one.file, defaults, found, sql) for one in letters if one.kind == ROWS
+        ]
     ready = []
     for letter in (one for one in letters if one.kind == FRAME):
         if missing := [name for name in letter.tables if name.lower() not in found]:
             outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
+        elif _decoded(letter.file).delta_start:
+            # The engine would refuse the whole temporary slot for it.
+            outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
         else:
             ready.append(letter)
     return outcomes + (_replay_frames(ready, target) if ready else [])
 
 
-def _replay_rows(file: Path, tables: dict[str, Any], sql: commands.Sql) -> Replay:
+def _replay_rows(
+    file: Path, defaults: dict[str, str | None], tables: dict[str, Any], sql: commands.Sql
+) -> Replay:
     outcome = Replay(str(file))
     unsent = []
     outage = ""
     texts = file.read_text("utf-8").rstrip("\n").split("\n")
     for text, line in zip(texts, _lines(file, _insert.Number), strict=True):
-        why = outage or _send(line, tables, sql)
+        why = outage or _send(line, defaults, tables, sql)
         if why is None:
             outcome.sent += 1
             continue
         if why.startswith(_NO_ANSWER):
             outage = why
         unsent.append(text + "\n")
-        outcome.left.append(
-            f"row {line.get('row_number')} of partition {line.get('partition')}: {why}"
-        )
+        partition = f" of partition {line['partition']}" if "partition" in line else ""
+        outcome.left.append(f"row {line.get('row_number')}{partition}: {why}")
     if outcome.sent:
         _mark_replayed(file, "".join(unsent))
     return outcome
 
 
-def _send(line: dict[str, Any], tables: dict[str, Any], sql: commands.Sql) -> str | None:
+def _send(
+    line: dict[str, Any], defaults: dict[str, str | None], tables: dict[str, Any], sql: commands.Sql
+) -> str | None:
     """Sends one row; returns why it was not sent."""
-    table = tables.get(str(line.get("table")).lower())
+    name = line["table"] or defaults["table"]
+    if not name:
+        return _NAMES_NO_TABLE
+    table = tables.get(str(name).lower())
     if table is None:
-        return _NO_TABLE.format(line.get("table"))
+        return _NO_TABLE.format(name)
     try:
-        statement = _insert.statement(line, table)
+        statement = _insert.statement(defaults | line, table)
+    except _insert.UnknownColumnError as error:
+        return str(error) + ("" if "timestamp" in line else _NAME_THE_COLUMN)
     except _insert.NotWritableError as error:
         return str(error)
     answer = sql.run(statement)

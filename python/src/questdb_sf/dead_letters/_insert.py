@@ -23,6 +23,10 @@ class NotWritableError(ValueError):
     """A value that no statement carries unchanged; the text says which, why, and what to do."""
 
 
+class UnknownColumnError(NotWritableError):
+    """The row has a column that the table lacks."""
+
+
 def statement(line: dict[str, Any], table: dict[str, Any]) -> str:
     """The statement for one line of a file of rows.
 
@@ -36,7 +40,7 @@ def statement(line: dict[str, Any], table: dict[str, Any]) -> str:
         wanted = table["designated"] if column == line.get("timestamp") else column
         name, kind = types.get(wanted.lower(), (wanted, None))
         if kind is None:
-            raise NotWritableError(f"column {wanted} is not in the table; add it")
+            raise UnknownColumnError(f"column {wanted} is not in the table; add it")
         names.append(_identifier(name))
         values.append(_literal(value, kind.upper(), name))
     return f"INSERT INTO {_identifier(table['name'])} ({', '.join(names)}) VALUES ({', '.join(values)})"
