@@ -16,7 +16,7 @@ from tests.unit.test_spark_api import WRONG
 
 
 @pytest.mark.parametrize("options", WRONG, ids=lambda o: json.dumps(o)[:60])
-def test_python_refuses_in_the_words_of_the_jvm(spark: Any, options: dict[str, str]) -> None:
+def test_python_refuses_with_the_code_of_the_jvm(spark: Any, options: dict[str, str]) -> None:
     with pytest.raises(QuestDBSfError) as here:
         SinkOptions.of(options)
     frame = spark.range(1).selectExpr("timestamp_seconds(id) AS ts")
@@ -24,4 +24,4 @@ def test_python_refuses_in_the_words_of_the_jvm(spark: Any, options: dict[str, s
         frame.write.format("questdb-sf").options(**options).mode("append").save()
     found = failure(there.value)
     assert found is not None, there.value
-    assert (found.code, found.message) == (here.value.code, here.value.message)
+    assert found.code == here.value.code

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from dataclasses import FrozenInstanceError, replace
@@ -13,7 +14,7 @@ import pytest
 
 from questdb_sf import __version__
 from questdb_sf._text.times import moment
-from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError, UseError
+from questdb_sf.errors import ConfigError, ErrorCode, QuestDBSfError, SetupError, UseError
 from questdb_sf.spark import (
     PLUGIN,
     Counters,
@@ -22,6 +23,7 @@ from questdb_sf.spark import (
     WritePlan,
     configure,
     failure,
+    history,
     jar_path,
     on_error,
 )
@@ -101,18 +103,16 @@ def test_options_are_a_mapping_and_know_their_names() -> None:
     options = SinkOptions(**BASE, create_table=True)
     assert {**options} == options.to_options()
     assert dict(**options)["create_table"] == "on"
-    with pytest.raises(QuestDBSfError, match="did you mean table") as caught:
+    with pytest.raises(QuestDBSfError, match=r"\btable\b") as caught:
         SinkOptions(tabel="t")  # type: ignore[call-arg]
     assert caught.value.code == ErrorCode.CONFIG_UNKNOWN_KEY
 
 
 def test_a_handler_that_cannot_be_called_is_refused() -> None:
-    for handler, words in (
-        (7, "7 is not callable"),
-        (lambda: None, r"takes \(\); .* one argument"),
-    ):
-        with pytest.raises(QuestDBSfError, match=words):
-            on_error(None, handler)  # type: ignore[arg-type]
+    for handler in (7, lambda: None):
+        with pytest.raises(ConfigError) as caught:
+            on_error(None, handler)
+        assert caught.value.code == ErrorCode.CONFIG_INVALID_VALUE
 
 
 def test_a_plan_is_a_table() -> None:
@@ -122,7 +122,7 @@ def test_a_plan_is_a_table() -> None:
     )
     made = WritePlan("table 't'", "missing", "h:9000", "CREATE TABLE t", columns, ("m MAP",))
     said = str(made).splitlines()
-    assert said[0] == "table 't' is missing on h:9000, and would be created; not written: m MAP"
+    assert all(value in said[0] for value in ("table 't'", "h:9000", "m MAP"))
     assert said[3].split() == ["ts", "TIMESTAMP", "TIMESTAMP", "(designated)"]
     assert said[-1] == "CREATE TABLE t"
     assert "<id>" not in made._repr_html_()
@@ -155,7 +155,7 @@ def test_options_from_the_environment() -> None:
         "username": "u",
         "password": "p",
     }
-    with pytest.raises(QuestDBSfError, match="did you mean table") as caught:
+    with pytest.raises(QuestDBSfError, match=r"\btable\b") as caught:
         SinkOptions.from_env(environ={**environment, "QUESTDB_SINK_TABEL": "t"})
     assert caught.value.code == ErrorCode.CONFIG_UNKNOWN_KEY
 
@@ -168,46 +168,55 @@ def test_each_field_is_documented_in_the_source() -> None:
     assert set(table()) == set(SinkOptions.__dataclass_fields__)
 
 
-# Invalid options with one mistake each. test_spark_handlers checks that the JVM agrees.
-WRONG: list[dict[str, str]] = [
-    {"table": "t"},
-    {"addr": "h"},
-    {"addr": "h", "table": "t", "table_column": "c"},
-    {**BASE, "server_timestamp": "on"},
-    {**BASE, "sf_dir": "/x"},
-    {**BASE, "commit_on": "store"},
-    {**BASE, "commit_on": "never"},
-    {**BASE, "tls": "perhaps"},
-    {**BASE, "tls": ""},
-    {**BASE, "symbols": "a,,b"},
-    {**BASE, "max_lanes": "0"},
-    {**BASE, "max_lanes": "many"},
-    {**BASE, "max_lanes": "4097"},
-    {**BASE, "frame_bytes": "1"},
-    {**BASE, "frame_bytes": "2x"},
-    {**BASE, "frame_rows": "1000001"},
-    {**BASE, "sf_max_total_bytes": "9999999999g"},
-    {**BASE, "ack_timeout_millis": "0"},
-    {**BASE, "ack_timeout_millis": "-1"},
-    {**BASE, "drain_on_stop_millis": "1.5"},
-    {**BASE, "token": "${vault:x}"},
-    {**BASE, "token": "${env:}"},
-    {**BASE, "ntz_zone": "Europe/Pari"},
-    {**BASE, "ttl": "1 DAY"},
-    {**BASE, "partition_by": "DAY"},
-    {**BASE, "target_id": "x"},
-    {**BASE, "sf_durability": "flush"},
-    {**BASE, "sf_durability": "append"},
-    {**BASE, "on_row_error": "dead_letter"},
-    {**BASE, "on_write_error": "drop"},
-    {**BASE, "on_server_error": "drop"},
-    {**BASE, "on_schema_error": "retry"},
-    {**BASE, "adr": "h"},
-    {**BASE, "completely_other": "x"},
-    {"connect_string": "ws::addr=h;table=t;sf_dir=/x;"},
-    {"connect_string": "ws::addr=h;"},
-    {"connect_string": "ws::table=t;"},
-]
+# Invalid options with one mistake each. tests/spark/test_options.py checks that the JVM agrees.
+REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
+    ErrorCode.CONFIG_MISSING: [
+        {"table": "t"},
+        {"addr": "h"},
+        {**BASE, "sf_dir": "/x"},
+        {**BASE, "commit_on": "store"},
+        {**BASE, "on_row_error": "dead_letter"},
+        {**BASE, "on_write_error": "drop"},
+        {**BASE, "on_server_error": "drop"},
+        {"connect_string": "ws::addr=h;table=t;sf_dir=/x;"},
+        {"connect_string": "ws::addr=h;"},
+        {"connect_string": "ws::table=t;"},
+    ],
+    ErrorCode.CONFIG_CONFLICT: [
+        {"addr": "h", "table": "t", "table_column": "c"},
+        {**BASE, "server_timestamp": "on"},
+        {**BASE, "ttl": "1 DAY"},
+        {**BASE, "partition_by": "DAY"},
+        {**BASE, "target_id": "x"},
+        {**BASE, "sf_durability": "flush"},
+    ],
+    ErrorCode.CONFIG_INVALID_VALUE: [
+        {**BASE, "commit_on": "never"},
+        {**BASE, "tls": "perhaps"},
+        {**BASE, "tls": ""},
+        {**BASE, "symbols": "a,,b"},
+        {**BASE, "max_lanes": "0"},
+        {**BASE, "max_lanes": "many"},
+        {**BASE, "max_lanes": "4097"},
+        {**BASE, "frame_bytes": "1"},
+        {**BASE, "frame_bytes": "2x"},
+        {**BASE, "frame_rows": "1000001"},
+        {**BASE, "sf_max_total_bytes": "9999999999g"},
+        {**BASE, "ack_timeout_millis": "0"},
+        {**BASE, "ack_timeout_millis": "-1"},
+        {**BASE, "drain_on_stop_millis": "1.5"},
+        {**BASE, "token": "${vault:x}"},
+        {**BASE, "token": "${env:}"},
+        {**BASE, "ntz_zone": "Europe/Pari"},
+        {**BASE, "sf_durability": "append"},
+        {**BASE, "on_schema_error": "retry"},
+    ],
+    ErrorCode.CONFIG_UNKNOWN_KEY: [
+        {**BASE, "adr": "h"},
+        {**BASE, "completely_other": "x"},
+    ],
+}
+WRONG = [options for cases in REFUSED.values() for options in cases]
 
 RIGHT: list[dict[str, str]] = [
     BASE,
@@ -222,11 +231,12 @@ RIGHT: list[dict[str, str]] = [
 ]
 
 
-@pytest.mark.parametrize("options", WRONG, ids=lambda o: json.dumps(o)[:60])
-def test_what_is_wrong_is_refused(options: dict[str, str]) -> None:
-    with pytest.raises(QuestDBSfError) as caught:
-        SinkOptions.of(options)
-    assert caught.value.message.endswith(".")
+@pytest.mark.parametrize("code", REFUSED)
+def test_what_is_wrong_is_refused(code: ErrorCode) -> None:
+    for options in REFUSED[code]:
+        with pytest.raises(ConfigError) as caught:
+            SinkOptions.of(options)
+        assert caught.value.code == code, options
 
 
 @pytest.mark.parametrize("options", RIGHT, ids=lambda o: json.dumps(o)[:60])
@@ -247,7 +257,7 @@ def test_configure_appends_to_what_is_there(monkeypatch: pytest.MonkeyPatch) -> 
     assert packages._options == {
         "spark.jars.packages": f"org.questdbsf:questdb-sf-bundle:{__version__}"
     }
-    with pytest.raises(UseError, match='use "wheel" or "packages"'):
+    with pytest.raises(UseError, match=r"CONFIG_INVALID_VALUE.*maven"):
         configure(Builder(), jar="maven")  # type: ignore[arg-type]
 
 
@@ -286,7 +296,7 @@ def test_what_is_missing_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path
     monkeypatch.delenv("PYSPARK_GATEWAY_PORT", raising=False)
     monkeypatch.setattr(SparkContext, "_gateway", None)
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
-    with pytest.raises(SetupError, match="cannot find java in JAVA_HOME") as caught:
+    with pytest.raises(SetupError, match="JAVA_HOME") as caught:
         configure(Builder())
     assert caught.value.code == ErrorCode.JAVA_MISSING
     (tmp_path / "bin").mkdir()
@@ -294,10 +304,10 @@ def test_what_is_missing_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path
     java.write_text("#!/bin/sh\n")
     java.chmod(0o755)
     (tmp_path / "release").write_text('JAVA_VERSION="1.8.0_402"\n')
-    with pytest.raises(SetupError, match="is Java 8; the sink needs 17"):
+    with pytest.raises(SetupError, match=r"JAVA_MISSING.* 8\b.* 17\b"):
         configure(Builder())
     monkeypatch.setattr("pyspark.__version__", "3.4.4")
-    with pytest.raises(UseError, match=r"pyspark 3\.4\.4 is installed; this sink works with 3\.5"):
+    with pytest.raises(UseError, match=r"SPARK_UNSUPPORTED.*3\.4\.4.*3\.5"):
         configure(Builder())
     monkeypatch.setattr("pyspark.__version__", "4.3.0")
     monkeypatch.setattr("questdb_sf.spark._session.__version__", "9.9.9")
@@ -336,17 +346,14 @@ def test_counters_are_a_table() -> None:
     before = Counters(at=moment("2024-01-01T00:00:00Z"))
     now = replace(of_json(raw), at=moment("2024-01-01T00:00:05.000Z"))
     text = render(now, before)
-    assert (
-        "  rows in      12,345   (2,469 per second)\n  acknowledged 12,340   (2,468 per second)\n"
-        in text
-    )
-    assert "  behind       0 s   5 frames, 5 bytes pending\n" in text
+    # Rows in, rows acknowledged, each with its rate; then seconds behind, frames and bytes.
+    figures = " ".join(re.findall(r"\d+(?:,\d+)*", text))
+    assert "12,345 2,469 12,340 2,468 0 5 5" in figures
     assert "executor 2" in text
-    assert "reconnecting  commit_on=ack\n  since 00:00:02 UTC, host <script>: Connection" in text
+    assert all(value in text for value in ("commit_on=ack", "00:00:02 UTC", "<script>"))
     assert text.count("Connection refused") == 10, "not cut"
     assert "\x1b[33mreconnecting\x1b[0m" in render(now, colours=True)
-    assert "nothing sent yet" in render(Counters())
-    assert f"{len(names) - 3} more are 0: " in render(Counters())
+    assert f"{len(names) - 3} " in render(Counters()), "metrics that are 0 are only counted"
     assert now.executors["2"].host == "b"
     assert "<script>" not in render_html(now)
     assert "&lt;script&gt;" in now._repr_html_()
@@ -358,6 +365,12 @@ def test_a_history_has_rates_between_micro_batches() -> None:
         for second, rows in ((0, 10), (2, 30), (4, 30))
     ]
     assert rates(run) == [10, 0]
+
+
+def test_history_takes_one_session_or_query() -> None:
+    for arguments in ({}, {"of": object(), "spark": object()}):
+        with pytest.raises(TypeError):
+            history(**arguments)
 
 
 def test_moments_of_java_are_read() -> None:

@@ -1,7 +1,8 @@
-"""The sink's options, typed and checked before Spark sees them, with the JVM's messages."""
+"""The sink's options, typed and checked before Spark sees them, from the JVM's table of options."""
 
 from __future__ import annotations
 
+import difflib
 import json
 import os
 import re
@@ -16,16 +17,25 @@ from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.spark._fields import OptionFields
 
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown", "server")
-_ACK = (
-    "a task commits when the server has acknowledged all its rows; until then they are buffered in memory, and "
-    "recovery relies on Spark's checkpoint"
-)
-_STORE = "a task commits when its rows are in the local slot, and recovery relies on that slot"
+# The JVM judges combinations. These few are refused here too, because programs catch them when they create options,
+# often before any JVM runs. Add no others.
+_REQUIRED = (("addr",), ("table", "table_column"))
+_EXCLUSIVE = (("table", "table_column"), ("timestamp", "server_timestamp=on"))
+_NEEDS = {
+    "sf_dir": "commit_on",
+    "commit_on=store": "sf_dir",
+    "on_row_error=dead_letter": "dead_letter_dir",
+    **{f"on_{category}_error=drop": "dead_letter_dir" for category in _CATEGORIES},
+}
+_SCOPES = {
+    "STORE": ("commit_on=store",),
+    "SF_DIR": ("sf_dir",),
+    "CREATE_TABLE": ("create_table=on", "on_missing_table=create"),
+}
 _REFERENCES = ("${env:", "${file:")
 _INTEGER = re.compile(r"[+-]?[0-9]+\Z")
 _SIZE = re.compile(r"([+-]?[0-9]+)([kmgt])b?\Z", re.IGNORECASE)
 _OFFSET = re.compile(r"(?:Z|(?:UTC|GMT|UT)?[+-](?:\d|\d\d(?::?\d\d){0,2})|UTC|GMT|UT)\Z")
-_MAX_LONG = 2**63 - 1
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
@@ -38,8 +48,8 @@ class SinkOptions(OptionFields):
         stream.writeStream.format("questdb-sf").options(**options)
 
     Numbers, switches and lists may also be given as text, as Spark takes them. An invalid option raises
-    :class:`~questdb_sf.errors.ConfigError` with the JVM's code and message. Anything that needs a server or a
-    query (a schema that does not fit, a mode) is checked when the query starts. Equal and hashable by value;
+    :class:`~questdb_sf.errors.ConfigError` with the JVM's code; so do options that lack another or exclude each
+    other. The JVM checks the rest when the query starts. Equal and hashable by value;
     ``dataclasses.replace`` makes variants. Its ``repr`` shows no secret; references such as ``${env:NAME}`` are shown,
     and are resolved by the driver at the start, and by executors at each connect.
     """
@@ -142,7 +152,7 @@ def _by_alias() -> dict[str, dict[str, Any]]:
 
 
 def _typed(option: dict[str, Any], value: Any) -> Any:
-    """Converts a value to the option's type, or raises the JVM's error."""
+    """Converts a value to the option's type, or raises an error with the JVM's code."""
     kind, name = option["kind"], option["key"]
     text = _text(value)
     if text == "":
@@ -175,21 +185,11 @@ def _typed(option: dict[str, Any], value: Any) -> Any:
 
 def _number(option: dict[str, Any], text: str) -> int:
     size = _SIZE.match(text) if option["kind"] == "SIZE" else None
+    number = int(text) if _INTEGER.match(text) else None
     if size:
         number = int(size[1]) << 10 * ("kmgt".index(size[2].lower()) + 1)
-        valid = 0 <= number <= _MAX_LONG
-    else:
-        valid = bool(_INTEGER.match(text)) and -_MAX_LONG - 1 <= int(text) <= _MAX_LONG
-        number = int(text) if valid else 0
-    if not valid:
-        expected = {
-            "INT": "a whole number",
-            "MILLIS": "a whole number of milliseconds",
-            "SIZE": "bytes or a whole number with k, m, g or t (1024-based), for example 64m",
-        }[option["kind"]]
-        raise _invalid(option["key"], text, f"is not valid; use {expected}")
-    if not option["min"] <= number <= option["max"]:
-        raise _invalid(option["key"], text, f"is out of range; use {option['takes']}")
+    if number is None or not option["min"] <= number <= option["max"]:
+        raise _invalid(option["key"], text, f"is not valid; use {option['takes']}")
     return number
 
 
@@ -227,60 +227,24 @@ def _connect_string_options(text: str | None) -> dict[str, str]:
 
 
 def _check_combinations(given: dict[str, str]) -> None:
-    """Checks the rules that involve several options, in the JVM's order."""
     if given.get("connect_string", "").startswith(_REFERENCES):
         return  # only the JVM resolves the reference
-    if "addr" not in given:
-        raise _missing("addr is not set; set it to the server, for example addr=host:9000.")
-    _check_table(given)
-    _check_slots(given)
-    _check_dead_letters(given)
+    words = {name: "on" if text.lower() == "true" else text.lower() for name, text in given.items()}
+    is_set = {*given, *(f"{name}={word}" for name, word in words.items())}
+    for choices in _REQUIRED:
+        if is_set.isdisjoint(choices):
+            raise _missing(f"{' or '.join(choices)} must be set. {table()[choices[0]]['doc']}")
+    for pair in _EXCLUSIVE:
+        if is_set.issuperset(pair):
+            raise _conflict(f"{' and '.join(pair)} are both set; keep one.")
+    for setting, needed in _NEEDS.items():
+        if setting in is_set and needed not in is_set:
+            raise _missing(f"{setting} needs {needed}. {table()[needed]['doc']}")
     _check_zone(given.get("ntz_zone", "UTC"))
-    _check_scope(given)
-
-
-def _check_scope(given: dict[str, str]) -> None:
-    problems = {}
-    if (commit_on := given.get("commit_on", "ack")) != "store":
-        problems["STORE"] = f"with commit_on={commit_on}; remove it or set commit_on=store"
-    if "sf_dir" not in given:
-        problems["SF_DIR"] = "without sf_dir; remove it"
-    if not _on(given, "create_table") and given.get("on_missing_table") != "create":
-        problems["CREATE_TABLE"] = "without create_table=on; remove it"
-    for name, option in table().items():
-        if name in given and option["where"] in problems:
-            raise _conflict(f"{name} has no effect {problems[option['where']]}.")
-
-
-def _check_table(given: dict[str, str]) -> None:
-    if "table" not in given and "table_column" not in given:
-        raise _missing("table is not set; set either table or table_column.")
-    if "table" in given and "table_column" in given:
-        raise _conflict("table and table_column are both set; keep one.")
-    if "timestamp" in given and _on(given, "server_timestamp"):
-        raise _conflict("timestamp and server_timestamp=on are both set; keep one.")
-
-
-def _check_slots(given: dict[str, str]) -> None:
-    if "sf_dir" in given and "commit_on" not in given:
-        raise _missing(
-            f"sf_dir is set without commit_on; choose a mode. commit_on=ack: {_ACK} (sf_dir is then used only to "
-            f"drain the slots of earlier runs). commit_on=store: {_STORE}."
-        )
-    if "sf_dir" not in given and given.get("commit_on") == "store":
-        raise _missing(
-            "commit_on=store needs sf_dir, a directory on a local disk that outlives the executor."
-        )
-
-
-def _check_dead_letters(given: dict[str, str]) -> None:
-    if "dead_letter_dir" in given:
-        return
-    if given.get("on_row_error") == "dead_letter":
-        raise _missing("on_row_error=dead_letter needs dead_letter_dir.")
-    for policy in (f"on_{category}_error" for category in _CATEGORIES):
-        if given.get(policy) == "drop":
-            raise _missing(f"{policy}=drop needs dead_letter_dir, where dropped frames are saved.")
+    for name in given:
+        scope = _SCOPES.get(table()[name]["where"])
+        if scope and is_set.isdisjoint(scope):
+            raise _conflict(f"{name} has no effect without {' or '.join(scope)}; remove it.")
 
 
 def _check_zone(zone: str) -> None:
@@ -290,10 +254,6 @@ def _check_zone(zone: str) -> None:
         raise _invalid(
             "ntz_zone", zone, "is not a time zone; use a name such as Europe/Paris or UTC"
         )
-
-
-def _on(given: dict[str, str], name: str) -> bool:
-    return given.get(name, "off").lower() in ("on", "true")
 
 
 def _invalid(name: str, text: str, what: str) -> ConfigError:
@@ -311,27 +271,6 @@ def _conflict(message: str) -> ConfigError:
 
 def unknown(name: str) -> ConfigError:
     """The error for an option that does not exist, with the nearest name."""
-    near = _nearest(name, _by_alias())
-    advice = f"; did you mean {near}" if near else "; see the Options page of the documentation"
-    return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' is not a known key{advice}.")
-
-
-def _nearest(typed: str, names: Iterable[str]) -> str | None:
-    """The nearest name, if it differs in at most a third of its letters."""
-    distance, name = min((_distance(typed, name), name) for name in names)
-    return name if distance <= max(2, len(typed) // 3) else None
-
-
-def _distance(a: str, b: str) -> int:
-    """Insertions, deletions, replacements and swaps of neighbours that turn one into the other."""
-    rows = [list(range(len(b) + 1))]
-    for i in range(1, len(a) + 1):
-        row = [i]
-        for j in range(1, len(b) + 1):
-            same = a[i - 1] == b[j - 1]
-            least = min(rows[i - 1][j] + 1, row[j - 1] + 1, rows[i - 1][j - 1] + (not same))
-            if i > 1 and j > 1 and a[i - 1] == b[j - 2] and a[i - 2] == b[j - 1]:
-                least = min(least, rows[i - 2][j - 2] + 1)
-            row.append(least)
-        rows.append(row)
-    return rows[-1][-1]
+    near = difflib.get_close_matches(name, _by_alias(), 1, 0.7)
+    advice = f"did you mean {near[0]}?" if near else "see the Options page of the documentation."
+    return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' is not a known key; {advice}")
