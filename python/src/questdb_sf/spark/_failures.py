@@ -12,7 +12,8 @@ _SQLSTATE = re.compile(r" SQLSTATE: \w{5}$")
 """The suffix that Spark 4 appends to a failed query's message."""
 _SAVE_MODE = re.compile(r'(?i)\bquestdb(?:-sf)?"? cannot be written \D*?(ErrorIfExists|Ignore)')
 """Spark refuses these modes itself, and recommends overwrite as if it were harmless."""
-_PACKAGE = "org.questdbsf."
+_THROWN = re.compile(r"\borg\.questdbsf\.[\w.$]+: " + _CODE.pattern)
+"""An exception of the sink in a Java stack trace. A code alone may be anybody's text."""
 _TRACEBACK = "Traceback (most recent call last)"
 """Marks an error in a user's function, which is shown in full."""
 _PATCHED = "_questdb_sf_sentences"
@@ -29,9 +30,14 @@ def failure(query_or_error: Any) -> QuestDBSfError | None:
     return None if error is None else _parse(str(error))
 
 
-def _parse(text: str) -> QuestDBSfError | None:
-    found = _CODE.search(text)
+def _parse(text: str, pattern: re.Pattern[str] = _CODE) -> QuestDBSfError | None:
+    found = pattern.search(text)
     return error_of(found[1], _SQLSTATE.sub("", found[2])) if found else None
+
+
+def _private(error: Any, name: str) -> Any:
+    """An attribute of pyspark's exceptions, or None. Spark 4 put an underscore before the names of 3.5."""
+    return getattr(error, f"_{name}", None) or getattr(error, name, None)
 
 
 def _save_mode_refusal(mode: str) -> str:
@@ -46,8 +52,8 @@ def shorten_errors() -> None:
     """Makes pyspark show a sink error from a task, or one that ended a query, as one sentence.
 
     Driver errors are already short. For a task's error pyspark would add the stack traces of executor and driver,
-    and for a failed query its plan. ``spark.sql.pyspark.jvmStacktrace.enabled`` restores both. Other errors are
-    unchanged.
+    and for a failed query its plan. ``spark.sql.pyspark.jvmStacktrace.enabled`` restores both. The change
+    applies to the whole process, so every other error must pass through it untouched.
     """
     from py4j.java_gateway import is_instance_of
     from pyspark import SparkContext
@@ -59,12 +65,15 @@ def shorten_errors() -> None:
     convert, original_str = captured.convert_exception, captured.StreamingQueryException.__str__
 
     def convert_exception(error: Any) -> Any:
-        if is_instance_of(SparkContext._gateway, error, "org.apache.spark.SparkException"):
-            text = str(error.getMessage())
-            found = _parse(text) if _PACKAGE in text and _TRACEBACK not in text else None
-            if found is not None:
-                return captured.SparkRuntimeException(desc=str(found), stackTrace=_trace(error))
-        if mode := _SAVE_MODE.search(str(error.getMessage()).partition("\n")[0]):
+        def is_a(name: str) -> bool:
+            return bool(is_instance_of(SparkContext._gateway, error, f"org.apache.spark.{name}"))
+
+        text = str(error.getMessage())
+        found = None if _TRACEBACK in text else _parse(text, _THROWN)
+        if found is not None and is_a("SparkException"):
+            return captured.SparkRuntimeException(desc=str(found), stackTrace=_trace(error))
+        mode = _SAVE_MODE.search(text.partition("\n")[0])
+        if mode and is_a("sql.AnalysisException"):
             refusal = _save_mode_refusal(mode[1].lower())
             return captured.AnalysisException(desc=refusal, stackTrace=_trace(error))
         return convert(error)
@@ -73,10 +82,12 @@ def shorten_errors() -> None:
         return str(SparkContext._jvm.org.apache.spark.util.Utils.exceptionString(error))
 
     def sentence(self: Any) -> str:
-        text = original_str(self)
-        wants_trace = "JVM stacktrace:" in text
-        found = None if wants_trace or _TRACEBACK in text else _parse(text)
-        return text if found is None else str(found)
+        text: str = original_str(self)
+        if "JVM stacktrace:" in text or _TRACEBACK in text:
+            return text
+        # query.exception() has the stack trace in its cause only.
+        thrown = _THROWN.search(_private(_private(self, "cause"), "stackTrace") or "")
+        return str(_parse(text) or text) if thrown else text
 
     captured.convert_exception = convert_exception
     captured.StreamingQueryException.__str__ = sentence
