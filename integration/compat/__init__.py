@@ -1,0 +1,1 @@
+"""Programs that were written against a release, run against today's product."""

@@ -1,0 +1,64 @@
+"""The dead letters of each release are replayed."""
+
+import json
+
+import pytest
+
+from questdb_sf import cli, dead_letters
+from tests.compat import writer
+from tests.compat.releases import RELEASES, copy_of
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_dead_letters_are_replayed(server, tmp_path, release):
+    directory = copy_of(release, "dead-letters", tmp_path)
+    types = "id LONG, sym SYMBOL, text VARCHAR, eighth DOUBLE"
+    for name, more in (("rows", ", flag INT"), ("frames", "")):
+        server.sql(
+            f"CREATE TABLE {name}_{release} ({types}{more}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
+        )
+    outcomes = dead_letters.replay(directory, f"ws::addr={server.addr};sf_min_free_bytes=0;")
+    rows = [[*writer.row(n), None] for n in (1, 3, 5)]
+    server.assert_rows(f"rows_{release}", f"{writer.VALUES}, flag", rows)
+    # 82070a7 left out the symbols that its connection had sent before. Such a frame stays, and holds up no other.
+    whole = release != "82070a7"
+    sent = [*range(5), *(range(10, 15) if whole else ())]
+    server.assert_rows(f"frames_{release}", writer.VALUES, map(writer.row, sent))
+    left = [one.file for one in outcomes if one.left]
+    assert [str(one.file) for one in dead_letters.find(directory)] == left
+    assert len(left) == (0 if whole else 1)
+
+
+def test_the_operator_names_what_a_line_lacks(server, table, tmp_path, capsys):
+    """Lines of 82070a7 do not record the options of their write, and some name no table."""
+    other = f"{table}_other"
+    for name in (table, other):
+        server.sql(f"CREATE TABLE {name} (n LONG, at TIMESTAMP) TIMESTAMP(at) PARTITION BY DAY WAL")
+    reasons = ("LIMIT_EXCEEDED: too much", f"VALUE_INVALID: table '{other}', column 'n': no")
+    lines = [
+        {
+            "reason": reason,
+            "row_number": n,
+            "row": {"n": n, "to": "x", "time": "2024-01-01T00:00:00Z"},
+        }
+        for n, reason in enumerate(reasons, 1)
+    ]
+    (tmp_path / "rows-1.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
+
+    def dlq(command, *more):
+        return cli.main(["dlq", command, str(tmp_path), *more]), capsys.readouterr().out
+
+    assert json.loads(dlq("list", "--json")[1])[0]["tables"] == [other]
+    status, shown = dlq("show")
+    assert (status, "n=1" in shown, "None" in shown) == (0, True, False)
+
+    status, said = dlq("replay", "--json", "--to", server.addr)
+    (outcome,) = json.loads(said)
+    assert (status, outcome["sent"]) == (1, 0)
+    assert "--table " in outcome["left"][0]
+    assert "--timestamp " in outcome["left"][1] and "--table-column " in outcome["left"][1]
+
+    named = ("--table", table, "--timestamp", "time", "--table-column", "to")
+    assert dlq("replay", "--to", server.addr, *named)[0] == 0
+    server.assert_rows(table, "n, at", [[1, "2024-01-01T00:00:00.000000Z"]])
+    server.assert_rows(other, "n", [[2]])

@@ -1,0 +1,66 @@
+"""Python and shell programs that ran with a release give the same results today."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.compat import writer
+from tests.compat.releases import RELEASES, copy_of
+from tests.harness.waiting import PATIENCE_SECONDS
+
+PROGRAMS = Path(__file__).parent / "programs"
+PYTHON_RESULTS = {
+    "82070a7": {
+        "variable": "QDB_CLIENT_CONF",
+        "refused": "CONFIG_MISSING",
+        "history": [[0, 3]],
+        "rows_written": 3,
+        "drained": True,
+        "frames": [0],
+        "watermark": None,
+    },
+    "fb678d5": {
+        "plan": {"n": "LONG", "ts": "TIMESTAMP"},
+        "refused": "CONFIG_UNKNOWN_KEY",
+        "rows_dropped": 1,
+        "letters": [["VALUE_INVALID", 3]],
+        "drained": True,
+        "acks_rejected": 0,
+    },
+}
+SHELL_RESULTS = {
+    "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
+    "fb678d5": ["questdb-sf", "{}", "true", "0", "13", "status 1", "status 2", '"USAGE"'],
+}
+
+
+def output(command, directory):
+    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+    environment = {**os.environ, "PATH": path, "SPARK_LOCAL_IP": "127.0.0.1"}
+    return subprocess.check_output(
+        command, cwd=directory, env=environment, text=True, timeout=PATIENCE_SECONDS
+    ).splitlines()
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_python(server, table, tmp_path, release):
+    program = PROGRAMS / release / "program.py"
+    lines = output([sys.executable, program, server.addr, table, tmp_path], tmp_path)
+    assert json.loads(lines[-1]) == PYTHON_RESULTS[release]
+    server.assert_rows(table, "n, ts::LONG", [[n, n * 1_000_000] for n in range(4)])
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_shell(server, tmp_path, release):
+    sf_dir = copy_of(release, "store", tmp_path) / "sf"
+    letters = copy_of(release, "dead-letters", tmp_path)
+    program = PROGRAMS / release / "program.sh"
+    assert (
+        output(["bash", program, server.addr, sf_dir, letters], tmp_path) == SHELL_RESULTS[release]
+    )
+    rows = map(writer.row, range(2 * writer.BATCH_ROWS))
+    server.assert_rows(f"store_{release}", writer.VALUES, rows)

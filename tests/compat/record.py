@@ -1,0 +1,56 @@
+"""Records a release: ``python -m tests.compat.record NAME [CHECKOUT]``. The checkout must be built.
+
+Writes ``baselines/NAME``, what the release offers, and ``data/NAME``, what it leaves on disk. Never overwrites either:
+a record that could be made again would follow the code that it is meant to hold back.
+"""
+
+import argparse
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from tests.compat import offers, python_api, releases, writer
+from tests.harness.server import REPOSITORY
+from tests.harness.testserver import TestServer
+
+
+def main(arguments=None):
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("name", help="letters, digits and _, for example 0_2_0")
+    parser.add_argument("checkout", nargs="?", type=Path, default=REPOSITORY)
+    options = parser.parse_args(arguments)
+    if not re.fullmatch(r"\w+", options.name):
+        parser.error("the name becomes part of table names; use letters, digits and _")
+    baseline, data = releases.BASELINES / options.name, releases.DATA / options.name
+    if baseline.exists() or data.exists():
+        print(f"{options.name} is recorded already; a record is never replaced", file=sys.stderr)
+        return 1
+    with tempfile.TemporaryDirectory() as scratch:
+        work = Path(scratch)
+        _record(options.name, options.checkout.resolve(), work)
+        shutil.copytree(work / "baseline", baseline)
+        shutil.copytree(
+            work / "data", data, ignore=shutil.ignore_patterns("*.crc", "*.pid", ".outage")
+        )
+    return 0
+
+
+def _record(name, checkout, work):
+    python = [checkout / ".venv/bin/python", "-B"]
+    (work / "baseline").mkdir()
+    (work / "baseline/python.txt").write_text(python_api.stub(checkout), "utf-8")
+    with TestServer(work / "server") as server, (work / "baseline/offers.txt").open("w") as out:
+        offers.create_table(server, "recorded")
+        command = [*python, "-m", offers.__name__, checkout, server.addr, "recorded"]
+        subprocess.run(command, cwd=REPOSITORY, stdout=out, check=True)
+        command = [*python, writer.__file__, server.addr, name, work / "data"]
+        subprocess.run(command, cwd=work, check=True)
+    for target in work.glob("data/**/.target"):
+        target.write_text(re.sub(r"(?m)^written_on=.*", "written_on=host", target.read_text()))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

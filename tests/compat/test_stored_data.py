@@ -1,0 +1,74 @@
+"""Slots, dead letters and checkpoints that a release wrote are drained, read and resumed, row by row.
+
+integration/compat replays the dead letters, which takes several JVMs.
+"""
+
+import json
+from ipaddress import IPv4Address
+from uuid import UUID
+
+import pytest
+
+from questdb_sf import cli, dead_letters, slot_commands, slots
+from tests.compat import writer
+from tests.compat.releases import DATA, RELEASES, copy_of
+
+
+def sender_row(x):
+    """Row x of 400 that a plain Sender wrote in frames of 20. It was killed when 140 were acknowledged."""
+    return [
+        x,
+        None if x % 11 == 0 else f"s{x % 37}é",
+        f"d{x // 7}",
+        None if x % 13 == 0 else x / 8,
+        x % 2 == 0,
+        None if x % 17 == 0 else f"text '{x}' 日本\n",
+        str(UUID(int=x + 1)),
+        str(IPv4Address(x + 1)),
+        f"{x // 100}.{x % 100:02}",
+        writer.START * 1000 + x,
+        [x, 0.5],
+        writer.START + x,
+    ]
+
+
+@pytest.mark.parametrize("release", sorted(slot.parent.name for slot in DATA.glob("*/slot")))
+def test_the_slot_of_a_sender_is_drained(server, tmp_path, release):
+    slot = copy_of(release, "slot", tmp_path)
+    report = slots.inspect(slot)
+    assert (report.verdict, report.waiting) == (slots.CLEAN, 13)
+    connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
+    assert slot_commands.drain(slot, connect_string, any_target=True) == 0
+    columns = "x, sym, dev, d, b, v, u, ip, dec::STRING, t2::LONG, arr, timestamp::LONG"
+    server.assert_rows(f"golden_{release}", columns, map(sender_row, range(140, 400)))
+
+
+@pytest.mark.parametrize("commit_on", ["ack", "store"])
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_stream_resumes_from_its_checkpoint(spark, server, tmp_path, release, commit_on):
+    """Two batches were committed. With ack they went to the old server; with store they wait in the slot."""
+    directory = copy_of(release, commit_on, tmp_path)
+    writer.run_one_batch(spark, server.addr, release, commit_on, directory)
+    first = 0 if commit_on == "store" else 2 * writer.BATCH_ROWS
+    rows = map(writer.row, range(first, 3 * writer.BATCH_ROWS))
+    server.assert_rows(f"{commit_on}_{release}", writer.VALUES, rows)
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_dead_letters_are_listed_and_shown(capsys, release):
+    directory = DATA / release / "dead-letters"
+    letters = dead_letters.find(directory)
+    assert sorted((one.kind, one.rows, one.tables) for one in letters) == [
+        ("frame", 5, [f"frames_{release}"]),
+        ("frame", 5, [f"frames_{release}"]),
+        ("rows", 3, [f"rows_{release}"]),
+    ]
+    assert cli.main(["dlq", "list", str(directory)]) == 0
+    assert cli.main(["dlq", "show", str(directory)]) == 0
+    assert f"rows_{release}.flag" in capsys.readouterr().out
+    assert cli.main(["dlq", "show", "--json", str(directory)]) == 0
+    lines = [json.loads(line) for line in capsys.readouterr().out.splitlines()]
+    diverted = [(one["code"], one["column"], one["row"]["id"]) for one in lines if "code" in one]
+    assert diverted == [("VALUE_INVALID", "flag", n) for n in (1, 3, 5)]
+    refused = sorted(one["row"]["id"] for one in lines if "code" not in one)
+    assert refused == [*range(5), *range(10, 15)]
