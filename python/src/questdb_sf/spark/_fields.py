@@ -70,28 +70,28 @@ class OptionFields:
     """
 
     nulls_boolean: Literal["error", "zero"] | None = None
-    """How to handle nulls, which BOOLEAN cannot store. error: reject the row. zero: write false.
+    """How to handle nulls, which BOOLEAN cannot store. error: refuse the row. zero: write false.
     Default: error.
     """
 
     nulls_byte: Literal["error", "zero"] | None = None
-    """How to handle nulls, which BYTE cannot store. error: reject the row. zero: write 0.
+    """How to handle nulls, which BYTE cannot store. error: refuse the row. zero: write 0.
     Default: error.
     """
 
     nulls_short: Literal["error", "zero"] | None = None
-    """How to handle nulls, which SHORT cannot store. error: reject the row. zero: write 0.
+    """How to handle nulls, which SHORT cannot store. error: refuse the row. zero: write 0.
     Default: error.
     """
 
     nulls_char: Literal["error", "zero"] | None = None
-    """How to handle nulls, which CHAR cannot store. error: reject the row. zero: write 0.
+    """How to handle nulls, which CHAR cannot store. error: refuse the row. zero: write 0.
     Default: error.
     """
 
     sentinel_values: Literal["error", "null"] | None = None
     """How to handle values that QuestDB reads as null: the minimum Int and Long, infinities, the
-    address 0.0.0.0 and the CHAR U+0000. error: reject the row. null: write null. Default: error.
+    address 0.0.0.0 and the CHAR U+0000. error: refuse the row. null: write null. Default: error.
     """
 
     unsupported: Literal["error", "skip", "json"] | None = None
@@ -101,8 +101,8 @@ class OptionFields:
     """
 
     ntz_zone: str | None = None
-    """Time zone of TimestampNTZ values. A time in a daylight saving gap is rejected. An
-    ambiguous time resolves to the earlier instant. Default: UTC.
+    """Time zone of TimestampNTZ values. A time in a daylight saving gap is refused. An ambiguous
+    time resolves to the earlier instant. Default: UTC.
     """
 
     decimals_double: str | Sequence[str] | None = None
@@ -224,42 +224,42 @@ class OptionFields:
     """
 
     on_schema_error: Literal["halt", "drop"] | None = None
-    """What to do when the server rejects a frame whose rows do not fit the table. halt: fail the
+    """What to do when the server refuses a frame whose rows do not fit the table. halt: fail the
     query with the server's message. drop: write the frame to dead_letter_dir and continue.
     Default: halt.
     """
 
     on_parse_error: Literal["halt", "drop"] | None = None
-    """What to do when the server rejects a frame that it cannot parse. halt: fail the query with
+    """What to do when the server refuses a frame that it cannot parse. halt: fail the query with
     the server's message. drop: write the frame to dead_letter_dir and continue. Default: halt.
     """
 
     on_security_error: Literal["halt", "drop"] | None = None
-    """What to do when the server rejects a frame because the user lacks permission. halt: fail
+    """What to do when the server refuses a frame because the user lacks permission. halt: fail
     the query with the server's message. drop: write the frame to dead_letter_dir and continue.
     Default: halt.
     """
 
     on_write_error: Literal["retry", "halt", "drop"] | None = None
-    """What to do when the server rejects a frame because the write to the table failed. retry:
+    """What to do when the server refuses a frame because the write to the table failed. retry:
     resend it with backoff while it may succeed. halt: fail the query with the server's message.
     drop: write the frame to dead_letter_dir and continue. Default: retry.
     """
 
     on_internal_error: Literal["retry", "halt", "drop"] | None = None
-    """What to do when the server rejects a frame because of an internal error. retry: resend it
+    """What to do when the server refuses a frame because of an internal error. retry: resend it
     with backoff while it may succeed. halt: fail the query with the server's message. drop:
     write the frame to dead_letter_dir and continue. Default: retry.
     """
 
     on_unknown_error: Literal["retry", "halt", "drop"] | None = None
-    """What to do when the server rejects a frame with an unrecognized status. retry: resend it
+    """What to do when the server refuses a frame with an unrecognized status. retry: resend it
     with backoff while it may succeed. halt: fail the query with the server's message. drop:
     write the frame to dead_letter_dir and continue. Default: retry.
     """
 
     on_server_error: Literal["halt", "drop", "retry"] | None = None
-    """Policy for every rejection category whose own option is not set."""
+    """Policy for every category of refusal whose own option is not set."""
 
     on_row_error: Literal["fail", "dead_letter"] | None = None
     """What to do when a row has a value that its column cannot store. fail: fail the task.
@@ -310,7 +310,7 @@ class OptionFields:
     """Maximum delay after all servers fail. Default: 5000."""
 
     reconnect_max_duration_millis: int | None = None
-    """How long to retry during an outage or a transient rejection before failing. 0 means no
+    """How long to retry during an outage or a transient refusal before failing. 0 means no
     limit. Default: 0 for streams, 300000 for batch writes.
     """
 

@@ -1,13 +1,15 @@
 package org.questdbsf.spark;
 
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.runtime.LogContext;
-import org.questdbsf.spark.driver.BatchRun;
-import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.driver.BatchJob;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.WriteRun;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,27 +17,27 @@ import org.slf4j.LoggerFactory;
 final class SfBatchWrite implements BatchWrite {
   private static final Logger LOG = LoggerFactory.getLogger(SfBatchWrite.class);
 
-  private final SfTable table;
-  private final LaneSettings settings;
+  private final SparkContext context;
+  private final QueryRegistry registry;
+  private final WriteRun run;
   private final StructType schema;
-  private final boolean overwrite;
-  private BatchRun run;
+  private BatchJob job;
 
-  SfBatchWrite(SfTable table, LaneSettings settings, StructType schema, boolean overwrite) {
-    this.table = table;
-    this.settings = settings;
+  SfBatchWrite(SparkContext context, QueryRegistry registry, WriteRun run, StructType schema) {
+    this.context = context;
+    this.registry = registry;
+    this.run = run;
     this.schema = schema;
-    this.overwrite = overwrite;
   }
 
   /** Called once, after the jobs that the rows depend on and before the first task. */
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
-    run = table.beginBatch(settings);
-    if (overwrite) {
-      run.truncate(settings);
+    job = BatchJob.begin(context, registry, run);
+    if (run.settings().emptied()) {
+      job.truncate();
     }
-    return new SfWriterFactory(settings, schema);
+    return new SfWriterFactory(run.settings(), schema);
   }
 
   /**
@@ -49,7 +51,7 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public void commit(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
-      run.committed(SfCommitMessage.reports(messages));
+      job.committed(SfCommitMessage.reports(messages));
     }
   }
 
@@ -57,18 +59,18 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
-      run.aborted(SfCommitMessage.reports(messages));
+      job.aborted(SfCommitMessage.reports(messages));
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
       LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }
   }
 
   private LogContext logContext() {
-    return LogContext.ofQuery(settings.queryId(), settings.plan().table());
+    return LogContext.ofQuery(run.queryId(), run.settings().plan().table());
   }
 
   @Override
   public String toString() {
-    return "SfBatchWrite[" + table + "]";
+    return "SfBatchWrite[" + run + "]";
   }
 }

@@ -3,7 +3,6 @@ package org.questdbsf.spark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -13,13 +12,13 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.TaskCompletionListener;
 import org.questdbsf.error.SfException;
-import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.lane.Lane;
-import org.questdbsf.spark.lane.LanePool;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
+import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.lane.TaskMetrics;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
@@ -41,18 +40,23 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final LaneSettings settings;
   private final TaskRef task;
   private final TaskContext context;
-  private final LanePool pool;
-  private final TaskMetrics metrics;
+  private final Clock clock;
+  private final TaskLanes lanes;
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private TaskRows rows;
-  private LaneLease lease;
   private long bytesBefore;
   private long seen;
   private long written;
   private long rowsInParts;
 
-  SfDataWriter(LaneSettings settings, StructType schema, int partition, long taskId, long epoch) {
+  SfDataWriter(
+      LanePools pools,
+      LaneSettings settings,
+      StructType schema,
+      int partition,
+      long taskId,
+      long epoch) {
     this.settings = settings;
     this.task = new TaskRef(settings.queryId(), epoch, partition);
     this.context = TaskContext.get();
@@ -61,17 +65,21 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         && context.getLocalProperty(BATCH_ID) == null) {
       throw SparkRules.continuous();
     }
-    this.pool = LanePools.of(settings);
-    this.metrics = new TaskMetrics(pool);
+    this.clock = pools.clock();
+    this.lanes = new TaskLanes(pools, settings);
     this.deadLetters = deadLetters(schema, taskId);
+    if (context != null) { // Spark calls this however the task ends
+      TaskCompletionListener release = ended -> lanes.release(false);
+      context.addTaskCompletionListener(release);
+    }
   }
 
   private RowDeadLetters deadLetters(StructType schema, long taskId) {
     if (!settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")) {
       return null;
     }
-    String attempt = taskId + "-" + Long.toHexString(EngineContext.shared().clock().epochMillis());
-    return new RowDeadLetters(settings.options(), task, attempt, schema);
+    String attempt = taskId + "-" + Long.toHexString(clock.epochMillis());
+    return new RowDeadLetters(settings.options(), task, attempt, schema, clock);
   }
 
   @Override
@@ -80,7 +88,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     boolean appended = false;
     try {
       if (rows == null) {
-        borrow();
+        rows = new TaskRows(settings, lanes.borrow(), task, clock);
       }
       rows.append(row, seen);
       appended = true;
@@ -102,54 +110,23 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
-  private void borrow() throws InterruptedException {
-    LanePools.Loan loan = LanePools.borrow(settings);
-    lease = new LaneLease(loan, settings.options().commitOn().onDisk(), new AtomicBoolean());
-    if (context != null) {
-      context.addTaskCompletionListener(lease);
-    }
-    rows = new TaskRows(settings, loan.lane(), task);
-  }
-
   /** Commits and returns a lane that has too many symbols. The next row borrows another. */
   private void changeLane() throws InterruptedException {
     commitRows();
     bytesBefore += rows.bytes();
-    lease.release(true);
+    lanes.release(true);
     rows = null;
   }
 
   private void commitRows() throws InterruptedException {
     rows.commit();
-    pool.telemetry().waited(rows.ackWaitNanos());
+    lanes.waited(rows.ackWaitNanos());
     if (rows.lastFsn() >= 0) {
       Lane lane = rows.lane();
       parts.add(
           new TaskReport.Part(
               lane.slot(), lane.incarnation(), rows.lastFsn(), written - rowsInParts));
       rowsInParts = written;
-    }
-  }
-
-  /** Returns a lane exactly once. Registered with Spark, so it runs however the task ends. */
-  private record LaneLease(LanePools.Loan loan, boolean onDisk, AtomicBoolean done)
-      implements TaskCompletionListener {
-
-    @Override
-    public void onTaskCompletion(TaskContext context) {
-      release(false);
-    }
-
-    void release(boolean committed) {
-      if (!done.compareAndSet(false, true)) {
-        return;
-      }
-      if (committed || onDisk) {
-        loan.lane().clearBlocks();
-        loan.pool().giveBack(loan.lane());
-      } else {
-        loan.pool().discard(loan.lane());
-      }
     }
   }
 
@@ -162,7 +139,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   }
 
   private SfException withRowNumber(SfException e) {
-    pool.reportError(SfErrorEvent.of(e, task, settings.plan().table(), seen));
+    lanes.reportError(SfErrorEvent.of(e, task, settings.plan().table(), seen));
     String batch = task.batch() == SfWriterFactory.NO_EPOCH ? "" : ", batch " + task.batch() + ",";
     String row = "row %s of partition %s%s".formatted(seen, task.partition(), batch);
     return new SfException(e.code(), row + " cannot be written: " + e.detail(), e);
@@ -192,7 +169,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       }
       if (deadLetters != null) {
         deadLetters.commit(); // last, because a retry of a failed task writes all rows again
-        deadLetters.event().ifPresent(pool.telemetry()::enqueue);
+        deadLetters.event().ifPresent(lanes::enqueue);
       }
     } catch (InterruptedException e) {
       throw SinkException.interrupted(e, "the task was interrupted while waiting");
@@ -200,12 +177,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       throw withContext(e);
     }
     updateSparkMetrics();
-    var output = new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped());
-    pool.telemetry().committed(output);
-    TaskReport report = pool.report(output);
-    if (lease != null) {
-      lease.release(true);
-    }
+    TaskReport report = lanes.report(output());
+    lanes.release(true);
     return new SfCommitMessage(report);
   }
 
@@ -222,14 +195,15 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     return bytesBefore + (rows == null ? 0 : rows.bytes());
   }
 
-  private long dropped() {
-    return deadLetters == null ? 0 : deadLetters.rows();
+  private TaskReport.Output output() {
+    long dropped = deadLetters == null ? 0 : deadLetters.rows();
+    return new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped);
   }
 
   /** Never throws, so the cause of the abort is not hidden. */
   @Override
   public void abort() {
-    quietly(metrics::abort);
+    quietly(lanes::abortMetrics);
     if (deadLetters != null) {
       quietly(deadLetters::abort);
     }
@@ -246,15 +220,13 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   @Override
   public void close() {
-    if (lease != null) {
-      lease.release(false);
-    }
+    lanes.release(false);
   }
 
   /** Called by Spark before the first row, every 100 rows, and after the last; and by commit. */
   @Override
   public CustomTaskMetric[] currentMetricsValues() {
-    return metrics.values(written, bytes(), dropped());
+    return lanes.metrics(output());
   }
 
   @Override

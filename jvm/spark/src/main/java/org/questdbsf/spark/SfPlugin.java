@@ -14,9 +14,9 @@ import org.apache.spark.api.plugin.SparkPlugin;
 import org.questdbsf.Stable;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.lane.LanePools;
-import org.questdbsf.spark.lane.TelemetryPublisher;
+import org.questdbsf.spark.lane.Reporter;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.TelemetryMessage;
+import org.questdbsf.spark.report.TaskReport;
 
 /**
  * Optional, {@code spark.plugins=org.questdbsf.spark.SfPlugin}. Executors report errors to the
@@ -57,15 +57,15 @@ public final class SfPlugin implements SparkPlugin {
   private static final class Driver implements DriverPlugin {
     @Override
     public Map<String, String> init(SparkContext context, PluginContext plugin) {
-      register(plugin.metricRegistry(), QueryRegistry::value);
+      register(plugin.metricRegistry(), QueryRegistry.shared()::value);
       return Map.of();
     }
 
     /** Messages are one-way, so there is no reply. */
     @Override
     public Object receive(Object message) {
-      if (message instanceof TelemetryMessage telemetry) {
-        QueryRegistry.receive(telemetry);
+      if (message instanceof TaskReport report) {
+        QueryRegistry.shared().receive(report);
       }
       return null;
     }
@@ -74,16 +74,17 @@ public final class SfPlugin implements SparkPlugin {
   private static final class Executor implements ExecutorPlugin {
     @Override
     public void init(PluginContext plugin, Map<String, String> extra) {
-      TelemetryPublisher.connect(plugin);
-      // In local mode these would take the driver's names and hide undelivered_rows.
+      // In local mode the lanes call the driver directly, and their metrics would take its names.
       if (!"driver".equals(plugin.executorID())) {
-        register(plugin.metricRegistry(), LanePools::value);
+        Reporter reporter = LanePools.shared().reporter();
+        reporter.connect(plugin::send);
+        register(plugin.metricRegistry(), reporter::value);
       }
     }
 
     @Override
     public void shutdown() {
-      TelemetryPublisher.disconnect();
+      LanePools.shared().reporter().disconnect();
     }
   }
 }

@@ -5,18 +5,17 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.driver.WriteRun;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
-record SfStreamingWrite(SfTable table, LaneSettings settings, StructType schema)
-    implements StreamingWrite {
+record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWrite {
   private static final Logger LOG = LoggerFactory.getLogger(SfStreamingWrite.class);
 
   @Override
   public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {
-    return new SfWriterFactory(settings, schema);
+    return new SfWriterFactory(run.settings(), schema);
   }
 
   /**
@@ -29,7 +28,7 @@ record SfStreamingWrite(SfTable table, LaneSettings settings, StructType schema)
 
   @Override
   public void commit(long epochId, WriterCommitMessage[] messages) {
-    table.ledger().commit(SfCommitMessage.reports(messages));
+    run.ledger().commit(SfCommitMessage.reports(messages));
   }
 
   /** Never throws. Committed rows stay, and are written again when the query restarts. */
@@ -44,11 +43,11 @@ record SfStreamingWrite(SfTable table, LaneSettings settings, StructType schema)
         "Batch {} to {} was aborted. Rows of its finished tasks stay, and a restart sends them"
             + " again.",
         epochId,
-        settings.options().target());
+        run.options().target());
   }
 
   @Override
   public String toString() {
-    return "SfStreamingWrite[" + table + "]";
+    return "SfStreamingWrite[" + run + "]";
   }
 }

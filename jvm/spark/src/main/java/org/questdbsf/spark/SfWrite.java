@@ -1,13 +1,22 @@
 package org.questdbsf.spark;
 
+import java.io.UncheckedIOException;
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfCustomMetrics;
 
@@ -16,6 +25,7 @@ final class SfWrite implements Write {
   private final SfTable table;
   private final LogicalWriteInfo info;
   private final boolean overwrite;
+  private final QueryRegistry registry = QueryRegistry.shared();
   private SfBatchWrite batch;
 
   SfWrite(SfTable table, LogicalWriteInfo info, boolean overwrite) {
@@ -32,30 +42,61 @@ final class SfWrite implements Write {
   @Override
   public BatchWrite toBatch() {
     if (batch == null) {
-      LaneSettings settings = SinkException.raised(this::startBatch);
-      batch = new SfBatchWrite(table, settings, info.schema(), overwrite);
+      WriteRun run = SinkException.raised(this::startBatch);
+      batch = new SfBatchWrite(table.session().sparkContext(), registry, run, info.schema());
     }
     return batch;
   }
 
   @Override
   public StreamingWrite toStreaming() {
-    LaneSettings settings = SinkException.raisedInQuery(this::startStream);
-    return new SfStreamingWrite(table, settings, info.schema());
+    return new SfStreamingWrite(SinkException.raisedInQuery(this::stream), info.schema());
   }
 
-  private LaneSettings startBatch() {
+  private WriteRun startBatch() {
     if (overwrite) {
       OptionRules.checkOverwrite(table.options());
     }
-    return table.start(info, false, overwrite);
+    StartCheck check = new StartCheck(table.options(), info.schema(), false, info.queryId());
+    WriteRun run = start(check, null);
+    check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
+    return run;
   }
 
-  private LaneSettings startStream() {
+  /** Returns the run of this micro-batch. The first micro-batch begins it. */
+  private WriteRun stream() {
     if (overwrite) {
       throw SparkRules.complete(table.options());
     }
-    return table.start(info, true, false);
+    StreamingQuery query = table.session().streams().get(info.queryId());
+    var stream = new WriteRun.Stream(table, query == null ? null : query.runId());
+    return registry.find(info.queryId(), stream).orElseGet(() -> startStream(stream));
+  }
+
+  private WriteRun startStream(WriteRun.Stream stream) {
+    StartCheck check = new StartCheck(table.options(), info.schema(), true, info.queryId());
+    WriteRun run = start(check, stream);
+    registry.begin(run);
+    check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
+    registry.listenForEnd(table.session(), run);
+    return run;
+  }
+
+  private WriteRun start(StartCheck check, WriteRun.Stream stream) {
+    SparkContext context = table.session().sparkContext();
+    LanePools pools = LanePools.shared(); // they stay empty unless tasks run in this JVM
+    String name = table.options().text(SfOption.TABLE).orElse(null);
+    try (var scope = LogContext.ofQuery(info.queryId(), name).open()) {
+      LaneSettings checked = check.run(registry.nextRunNumber());
+      if (context.isLocal()) {
+        pools.prepareDisk(table.options());
+        pools.reporter().connect(registry::receive);
+      }
+      registry.listenForRemovedExecutors(context);
+      return registry.newRun(overwrite ? checked.forEmptied() : checked, stream, pools::report);
+    } catch (InterruptedException e) {
+      throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
+    }
   }
 
   @Override

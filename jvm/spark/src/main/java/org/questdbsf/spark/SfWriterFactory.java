@@ -11,6 +11,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /** Creates each task's writer. Serialized to the executors. */
@@ -30,12 +31,12 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId) {
-    return new SfDataWriter(settings, schema, partitionId, taskId, NO_EPOCH);
+    return new SfDataWriter(LanePools.shared(), settings, schema, partitionId, taskId, NO_EPOCH);
   }
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
-    return new SfDataWriter(settings, schema, partitionId, taskId, epochId);
+    return new SfDataWriter(LanePools.shared(), settings, schema, partitionId, taskId, epochId);
   }
 
   /** Writes the version first, because another version might fail on the rest or misread it. */

@@ -1,11 +1,12 @@
 package org.questdbsf.spark;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.report.JsonObject;
+import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfMetric;
 
 /**
@@ -27,18 +28,18 @@ final class PythonTables {
     List<String> options = new ArrayList<>();
     for (SfOption option : SfOption.values()) {
       ValueType type = option.type();
-      JsonObject words = new JsonObject();
+      ObjectNode words = Json.object();
       type.accepted().forEach(word -> words.put(word, (String) type.parse(option.key(), word)));
       List<String> aliases =
           option.connectKey().map(key -> key.aliases()).orElse(List.of()).stream().toList();
       options.add(
-          new JsonObject()
+          Json.object()
               .put("key", option.key())
               .put("aliases", String.join(",", aliases))
               .put("kind", type.kind().name())
               .put("min", type.min())
               .put("max", type.max())
-              .put("words", words)
+              .<ObjectNode>set("words", words)
               .put("takes", type.describe())
               .put("default", option.defaultValue())
               .put("where", option.where().name())
@@ -48,7 +49,7 @@ final class PythonTables {
     List<String> metrics = new ArrayList<>();
     for (SfMetric metric : SfMetric.values()) {
       metrics.add(
-          new JsonObject()
+          Json.object()
               .put("key", metric.key())
               .put("unit", metric.unit())
               .put("kind", metric.kind().name())

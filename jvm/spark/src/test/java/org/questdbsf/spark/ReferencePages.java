@@ -43,7 +43,7 @@ public final class ReferencePages {
     GROUPS.put(SfOption.TABLE, "What is written");
     GROUPS.put(SfOption.CREATE_TABLE, "Tables");
     GROUPS.put(SfOption.COMMIT_ON, "Delivery");
-    GROUPS.put(SfOption.ON_SCHEMA_ERROR, "Rejections");
+    GROUPS.put(SfOption.ON_SCHEMA_ERROR, "Refusals");
     GROUPS.put(SfOption.INITIAL_CONNECT, "Connection");
     ERROR_GROUPS.put(ErrorCode.CONFIG_UNKNOWN_KEY, "Settings");
     ERROR_GROUPS.put(ErrorCode.NAME_INVALID, "Rows");

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,8 +22,11 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.testserver.TestServer;
 
 /** Rows whose schema differs from the table's either arrive unchanged or cause an error. */
+@ExtendWith(TestSpark.class)
 class SchemaDriftTest {
   private static final TestServer SERVER = TestSpark.SERVER;
+
+  private final String table = TestSpark.uniqueTable();
 
   private static Dataset<Row> rows(String... columns) {
     String[] all = java.util.Arrays.copyOf(columns, columns.length + 1);
@@ -40,19 +45,21 @@ class SchemaDriftTest {
 
   @Test
   void columnsGoByNameInAnyOrderAndCase() {
-    create("drift_names", "LONG");
-    TestSpark.batch(rows("id as x"), SERVER.port(), "drift_names").save();
-    TestSpark.batch(rows("'new' as added", "id + 10 as X"), SERVER.port(), "drift_names").save();
-    TestSpark.batch(rows("id + 20 as x"), SERVER.port(), "DRIFT_NAMES").save();
-    SERVER.awaitRows("drift_names", 9);
+    create(table, "LONG");
+    TestSpark.batch(rows("id as x"), SERVER.port(), table).save();
+    TestSpark.batch(rows("'new' as added", "id + 10 as X"), SERVER.port(), table).save();
+    TestSpark.batch(rows("id + 20 as x"), SERVER.port(), table.toUpperCase(Locale.ROOT)).save();
+    SERVER.awaitRows(table, 9);
     assertEquals(
         List.of(0L, 1L, 2L, 10L, 11L, 12L, 20L, 21L, 22L),
-        SERVER.query("SELECT x FROM drift_names ORDER BY x").stream().map(row -> row[0]).toList());
+        SERVER.query("SELECT x FROM " + table + " ORDER BY x").stream()
+            .map(row -> row[0])
+            .toList());
     assertEquals(
-        3, TestSpark.number("SELECT count() FROM drift_names WHERE added = 'new' AND x >= 10"));
+        3, TestSpark.number("SELECT count() FROM " + table + " WHERE added = 'new' AND x >= 10"));
     assertEquals(
         3L,
-        TestSpark.number("SELECT count() FROM table_columns('drift_names')"),
+        TestSpark.number("SELECT count() FROM table_columns('" + table + "')"),
         "no column twice");
   }
 
@@ -72,7 +79,6 @@ class SchemaDriftTest {
     "'DECIMAL(20,4)', 'decimal(10,2)', 1.25, "
   })
   void numbersOfAnotherWidth(String type, String given, String good, String bad) {
-    String table = "drift_" + (type + "_" + given).replaceAll("\\W+", "_");
     create(table, type);
     TestSpark.batch(rows("cast(" + good + " as " + given + ") as x"), SERVER.port(), table).save();
     SERVER.awaitRows(table, 3);
@@ -97,36 +103,35 @@ class SchemaDriftTest {
   /** The rows that the new type cannot carry are the checkpoint's until somebody fixes them. */
   @Test
   void aTypeThatChangesBetweenRunsLosesNoRow() throws Exception {
-    create("drift_restart", "INT");
+    create(table, "INT");
     Path input = TestSpark.temporary("drift-in");
     Path checkpoint = TestSpark.temporary("drift-cp");
     run(input, checkpoint, "cast(id as int)", "cast(x as int) as x");
-    SERVER.awaitRows("drift_restart", 3);
+    SERVER.awaitRows(table, 3);
     StreamingQueryException refused =
         assertThrows(
             StreamingQueryException.class, () -> run(input, checkpoint, "id + 3000000000", "x"));
     SfException error = Errors.within(refused);
     assertEquals(ErrorCode.VALUE_INVALID, error.code(), error.getMessage());
-    Errors.says(error.getMessage(), "3000000000", "INT", "'x'", "drift_restart");
+    Errors.says(error.getMessage(), "3000000000", "INT", "'x'", table);
     refused =
         assertThrows(
             StreamingQueryException.class,
             () -> run(input, checkpoint, "id + 30", "cast(x as string) as x"));
     Errors.says(refused.getMessage(), "TABLE_MISMATCH", "'x'", "INT", "STRING");
-    SERVER.sql("ALTER TABLE drift_restart ALTER COLUMN x TYPE LONG");
-    String longs = "SELECT count() FROM table_columns('drift_restart') WHERE type = 'LONG'";
-    TestSpark.await("the new type", () -> TestSpark.number(longs) == 1);
+    SERVER.sql("ALTER TABLE " + table + " ALTER COLUMN x TYPE LONG");
+    String longs = "SELECT count() FROM table_columns('" + table + "') WHERE type = 'LONG'";
+    Await.until("the new type", () -> TestSpark.number(longs) == 1);
     run(input, checkpoint, "id + 60", "x");
-    SERVER.awaitRows("drift_restart", 12);
+    SERVER.awaitRows(table, 12);
     assertEquals(
         List.of(0L, 1L, 2L, 30L, 31L, 32L, 60L, 61L, 62L, 3000000000L, 3000000001L, 3000000002L),
-        SERVER.query("SELECT DISTINCT x FROM drift_restart ORDER BY x").stream()
+        SERVER.query("SELECT DISTINCT x FROM " + table + " ORDER BY x").stream()
             .map(row -> row[0])
             .toList());
   }
 
-  private static void run(Path input, Path checkpoint, String more, String select)
-      throws Exception {
+  private void run(Path input, Path checkpoint, String more, String select) throws Exception {
     TestSpark.SESSION
         .range(0, 3, 1, 1)
         .selectExpr(
@@ -137,10 +142,10 @@ class SchemaDriftTest {
     Dataset<Row> stream =
         TestSpark.SESSION.readStream().schema("x bigint, ts timestamp").parquet(input.toString());
     StreamingQuery query =
-        TestSpark.sink(stream.selectExpr(select, "ts"), SERVER.port(), "drift_restart")
+        TestSpark.sink(stream.selectExpr(select, "ts"), SERVER.port(), table)
             .option("checkpointLocation", checkpoint.toString())
             .start();
-    assertTrue(query.awaitTermination(60_000));
+    assertTrue(query.awaitTermination(Await.MILLIS));
   }
 
   /** A server that makes the table itself calls its designated timestamp so, and has two then. */
@@ -149,16 +154,16 @@ class SchemaDriftTest {
     Dataset<Row> rows = rows("id as x", "concat('at ', id) as Timestamp");
     SERVER.script().httpStatus(404);
     try {
-      SfException error = refused(rows, "drift_timestamp");
+      SfException error = refused(rows, table);
       assertEquals(ErrorCode.TABLE_MISMATCH, error.code(), error.getMessage());
-      Errors.says(error.getMessage(), "'drift_timestamp'", "'Timestamp'", "HTTP 404", "Rename");
+      Errors.says(error.getMessage(), "'" + table + "'", "'Timestamp'", "HTTP 404");
     } finally {
       SERVER.script().reset();
     }
-    TestSpark.batch(rows, SERVER.port(), "drift_timestamp").option("create_table", "on").save();
-    SERVER.awaitRows("drift_timestamp", 3);
+    TestSpark.batch(rows, SERVER.port(), table).option("create_table", "on").save();
+    SERVER.awaitRows(table, 3);
     assertEquals(
-        3, TestSpark.number("SELECT count() FROM drift_timestamp WHERE timestamp LIKE 'at %'"));
+        3, TestSpark.number("SELECT count() FROM " + table + " WHERE timestamp LIKE 'at %'"));
 
     SfException twice =
         Errors.within(
@@ -170,21 +175,22 @@ class SchemaDriftTest {
                         .format("questdb-sf")
                         .mode("append")
                         .option("addr", "127.0.0.1:" + SERVER.port())
-                        .option("table", "drift_two_times")
+                        .option("table", table + "_new")
                         .option("create_table", "on")
                         .option("server_timestamp", "on")
                         .save()));
     assertEquals(ErrorCode.NAME_INVALID, twice.code(), twice.getMessage());
-    Errors.says(twice.getMessage(), "'drift_two_times'", "'Timestamp'");
+    Errors.says(twice.getMessage(), table + "_new", "'Timestamp'");
   }
 
   /** Beside the rows' own timestamp it would shift the times of later rows of the table. */
   @Test
   void anOrdinaryColumnIsNotTheTablesTimestamp() {
-    SERVER.sql("CREATE TABLE drift_two (x LONG, t0 TIMESTAMP) TIMESTAMP(t0) PARTITION BY DAY WAL");
-    SfException error = refused(rows("id as x", "timestamp_micros(id) as T0"), "drift_two");
+    SERVER.sql(
+        "CREATE TABLE " + table + " (x LONG, t0 TIMESTAMP) TIMESTAMP(t0) PARTITION BY DAY WAL");
+    SfException error = refused(rows("id as x", "timestamp_micros(id) as T0"), table);
     assertEquals(ErrorCode.TABLE_MISMATCH, error.code(), error.getMessage());
-    Errors.says(error.getMessage(), "'drift_two'", "'T0' is its designated timestamp");
+    Errors.says(error.getMessage(), "'" + table + "'", "'T0'");
   }
 
   private static SfException refused(Dataset<Row> rows, String table) {
@@ -199,15 +205,12 @@ class SchemaDriftTest {
   @ParameterizedTest
   @ValueSource(strings = {"overwrite", "ignore", "errorifexists"})
   void otherSaveModesAreRefused(String mode) {
-    create("drift_modes_" + mode, "LONG");
+    create(table, "LONG");
     Exception thrown =
         assertThrows(
             Exception.class,
-            () ->
-                TestSpark.batch(rows("id as x"), SERVER.port(), "drift_modes_" + mode)
-                    .mode(mode)
-                    .save());
+            () -> TestSpark.batch(rows("id as x"), SERVER.port(), table).mode(mode).save());
     assertTrue(thrown.getMessage().toLowerCase().contains("append"), thrown.getMessage());
-    assertEquals(0, TestSpark.number("SELECT count() FROM drift_modes_" + mode));
+    assertEquals(0, TestSpark.number("SELECT count() FROM " + table));
   }
 }

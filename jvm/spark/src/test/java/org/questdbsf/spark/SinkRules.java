@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +21,8 @@ import java.util.stream.Collectors;
 import org.questdbsf.fixture.RuntimeRules;
 
 /**
- * The sink's room rules. Each method checks one rule and throws {@link AssertionError} on a
- * violation. {@link RoomsTest} describes them.
+ * The sink's package rules. Each method checks one rule and throws {@link AssertionError} on a
+ * violation. {@link PackagesTest} describes them.
  */
 final class SinkRules {
   private static final String RUNTIME = "org.questdbsf.runtime";
@@ -29,45 +31,65 @@ final class SinkRules {
   private final String parent;
   private final JavaClasses classes;
   private final int mostClasses;
-  private final Map<String, Set<String>> mayKnow = new LinkedHashMap<>();
+  private final Map<String, Set<String>> mayUse = new LinkedHashMap<>();
 
   /**
-   * @param top package of the rooms
-   * @param rooms a line for each, from the lowest to the highest: its name, and the rooms it knows
-   * @param mostClasses of a room
+   * @param top the top package
+   * @param packages a line for each, from the lowest to the highest: its name, and the packages it
+   *     uses
+   * @param mostClasses of a package
    */
-  SinkRules(String top, String rooms, int mostClasses, JavaClasses classes) {
+  SinkRules(String top, String packages, int mostClasses, JavaClasses classes) {
     this.top = top;
     this.parent = top.substring(0, top.lastIndexOf('.'));
     this.classes = classes;
     this.mostClasses = mostClasses;
-    rooms
+    packages
         .lines()
         .map(line -> List.of(line.trim().split("\\s+")))
         .forEach(
             words -> {
               Set<String> known = Set.copyOf(words.subList(1, words.size()));
-              assertTrue(mayKnow.keySet().containsAll(known), words + ": only rooms below");
-              mayKnow.put(words.get(0), known);
+              assertTrue(mayUse.keySet().containsAll(known), words + ": only packages below");
+              mayUse.put(words.get(0), known);
             });
   }
 
-  void roomsKnowWhatTheListSays() {
-    Map<String, Set<String>> knows = new TreeMap<>();
+  void dependenciesMatchTheList() {
+    Map<String, Set<String>> uses = new TreeMap<>();
     for (JavaClass c : classes) {
-      Set<String> others = knows.computeIfAbsent(room(c), name -> new TreeSet<>());
+      Set<String> others = uses.computeIfAbsent(packageOf(c), name -> new TreeSet<>());
       c.getDirectDependenciesFromSelf().stream()
           .map(dependency -> dependency.getTargetClass())
           .filter(target -> target.getPackageName().startsWith(top))
-          .map(this::room)
-          .filter(other -> !other.equals(room(c)))
+          .map(this::packageOf)
+          .filter(other -> !other.equals(packageOf(c)))
           .forEach(others::add);
     }
-    assertEquals(text(mayKnow), text(knows));
+    assertEquals(text(mayUse), text(uses));
   }
 
   void noCycles() {
     slices().matching(parent + ".(**)").should().beFreeOfCycles().check(classes);
+  }
+
+  void noCyclesAmongLaneClasses() {
+    slices().assignedFrom(new LaneClasses()).should().beFreeOfCycles().check(classes);
+  }
+
+  /** One slice for each top-level class of {@code lane}, with its nested classes. */
+  private final class LaneClasses implements SliceAssignment {
+    @Override
+    public SliceIdentifier getIdentifierOf(JavaClass c) {
+      return c.getPackageName().equals(top + ".lane")
+          ? SliceIdentifier.of(c.getName().replaceFirst("\\$.*", ""))
+          : SliceIdentifier.ignore();
+    }
+
+    @Override
+    public String getDescription() {
+      return "the classes of lane";
+    }
   }
 
   void onlySparksInterfacesAtTheTop() {
@@ -89,7 +111,7 @@ final class SinkRules {
     return JavaClass.Predicates.resideInAPackage("org.apache.spark..");
   }
 
-  void optionsKnowNoSpark() {
+  void optionsDoNotUseSpark() {
     noClasses()
         .that()
         .resideInAPackage(top + ".options")
@@ -116,24 +138,24 @@ final class SinkRules {
     RuntimeRules.constants(RUNTIME).check(classes);
   }
 
-  void roomsAreSmall() {
+  void packagesAreSmall() {
     Map<String, Long> sizes =
         classes.stream()
             .filter(JavaClass::isTopLevelClass)
             .filter(c -> !c.getSimpleName().equals("package-info"))
-            .collect(Collectors.groupingBy(this::room, TreeMap::new, Collectors.counting()));
-    assertEquals(mayKnow.keySet(), sizes.keySet());
-    sizes.forEach((room, n) -> assertTrue(n <= mostClasses, () -> room + " has " + n));
+            .collect(Collectors.groupingBy(this::packageOf, TreeMap::new, Collectors.counting()));
+    assertEquals(mayUse.keySet(), sizes.keySet());
+    sizes.forEach((name, n) -> assertTrue(n <= mostClasses, () -> name + " has " + n));
   }
 
-  private String room(JavaClass c) {
+  private String packageOf(JavaClass c) {
     return c.getPackageName().equals(top) ? "top" : c.getPackageName().substring(top.length() + 1);
   }
 
-  private static String text(Map<String, Set<String>> rooms) {
-    return new TreeMap<>(rooms)
+  private static String text(Map<String, Set<String>> packages) {
+    return new TreeMap<>(packages)
         .entrySet().stream()
-            .map(room -> room.getKey() + ": " + String.join(" ", new TreeSet<>(room.getValue())))
+            .map(entry -> entry.getKey() + ": " + String.join(" ", new TreeSet<>(entry.getValue())))
             .collect(Collectors.joining("\n"));
   }
 }

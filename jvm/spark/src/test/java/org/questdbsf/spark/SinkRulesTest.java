@@ -13,31 +13,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.questdbsf.fixture.RuleMethods;
 
-/** Each of the sink's room rules detects its violations in {@code plantedsink}. */
+/** Each of the sink's package rules detects its violations in {@code plantedsink}. */
 class SinkRulesTest {
   private static final String TOP = "org.questdbsf.plantedsink";
 
-  private static final String ROOMS =
+  private static final String PACKAGES =
       """
       options
       driver    options
+      lane
       top       options
       """;
 
   private static final SinkRules RULES =
-      new SinkRules(TOP, ROOMS, 1, new ClassFileImporter().importPackages(TOP));
+      new SinkRules(TOP, PACKAGES, 1, new ClassFileImporter().importPackages(TOP));
 
   /** What a rule names, by the rule. */
   private static final Map<String, String> NAMED =
       Map.of(
-          "roomsKnowWhatTheListSays", "options: driver",
+          "dependenciesMatchTheList", "options: driver",
           "noCycles", "Slice plantedsink.driver",
+          "noCyclesAmongLaneClasses", "plantedsink.lane.Pool$Listener",
           "onlySparksInterfacesAtTheTop", "plantedsink.Plain",
-          "optionsKnowNoSpark", "options.UsesSpark.schema",
+          "optionsDoNotUseSpark", "options.UsesSpark.schema",
           "onlyLanesHoldSenders", "driver.HoldsSender.sender",
           "clock", "driver.AsksTheSystem.millis()",
           "constants", "driver.HoldsSender.MAP",
-          "roomsAreSmall", "driver has 2");
+          "packagesAreSmall", "driver has 2");
 
   @Test
   void eachRuleHasAPlantedViolation() {
@@ -51,8 +53,8 @@ class SinkRulesTest {
   }
 
   private static void check(Map.Entry<String, Runnable> rule) {
-    String told = assertThrows(AssertionError.class, rule.getValue()::run).getMessage();
+    String message = assertThrows(AssertionError.class, rule.getValue()::run).getMessage();
     String name = NAMED.get(rule.getKey());
-    assertTrue(told.contains(name), name + " in " + told);
+    assertTrue(message.contains(name), name + " in " + message);
   }
 }

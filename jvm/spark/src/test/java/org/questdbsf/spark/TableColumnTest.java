@@ -8,10 +8,14 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests how a task buffers rows for many tables. */
+@ExtendWith(TestSpark.class)
 class TableColumnTest {
   private static final int TABLES = 40;
+
+  private final String table = TestSpark.uniqueTable();
 
   /**
    * Two rows a table, of 0.4 MB each: no block fills a frame, and all of them together are 32 MB.
@@ -24,7 +28,7 @@ class TableColumnTest {
             .selectExpr(
                 "id",
                 "ts",
-                "concat('large_', id % " + TABLES + ") target",
+                "concat('" + table + "', id % " + TABLES + ") target",
                 "repeat('x', 400000) big");
     StreamingQuery query =
         rows.writeStream()
@@ -36,7 +40,7 @@ class TableColumnTest {
             .trigger(Trigger.AvailableNow())
             .option("create_table", true)
             .start();
-    assertTrue(query.awaitTermination(120_000));
+    assertTrue(query.awaitTermination(Await.MILLIS));
     var metrics = query.lastProgress().sink().metrics();
     assertEquals(Integer.toString(2 * TABLES), metrics.get("rows_written"));
     assertTrue(Integer.parseInt(metrics.get("frames_written")) > TABLES, metrics::toString);

@@ -4,25 +4,27 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.sql.DataFrameWriter;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.DataStreamWriter;
+import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.Trigger;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.testserver.TestServer;
 import org.questdbsf.testserver.TestServerOptions;
 
-/** The session and server that a JVM's tests share: two task slots, three attempts per task. */
-public final class TestSpark {
-  /**
-   * Far above what anything here takes, also beside pytest on two cores: only what hangs gets
-   * there.
-   */
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+/**
+ * The session and server that a JVM's tests share: two task slots, three attempts per task. As an
+ * extension, it removes what a test leaves: queries, lanes and the server's scripts.
+ */
+public final class TestSpark implements AfterEachCallback {
+  private static final AtomicInteger TABLES = new AtomicInteger();
 
   public static final SparkSession SESSION =
       SparkSession.builder()
@@ -50,7 +52,20 @@ public final class TestSpark {
     Runtime.getRuntime().addShutdownHook(new Thread(SERVER::close));
   }
 
-  private TestSpark() {}
+  @Override
+  public void afterEach(ExtensionContext test) throws TimeoutException {
+    for (StreamingQuery query : SESSION.streams().active()) {
+      query.stop();
+    }
+    LanePools.shared().closeLanes();
+    SERVER.script(0).reset();
+    SERVER.script(1).reset();
+  }
+
+  /** A table name that no other test has. */
+  public static String uniqueTable() {
+    return "table_" + TABLES.incrementAndGet() + "_t";
+  }
 
   /** A fresh directory. */
   static Path temporary(String name) {
@@ -113,22 +128,8 @@ public final class TestSpark {
 
   /** Waits until all ids below {@code count} are in the table. */
   static void awaitIds(String table, long count) throws InterruptedException {
-    await("all ids in " + table, () -> number("select count_distinct(id) from " + table) == count);
-  }
-
-  public static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    await(() -> what, condition);
-  }
-
-  public static void await(Supplier<String> what, BooleanSupplier condition)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("not within " + PATIENCE + ": " + what.get());
-      }
-      Thread.sleep(20);
-    }
+    Await.until(
+        "all ids in " + table, () -> number("select count_distinct(id) from " + table) == count);
   }
 
   /** Creates a table for {@link #rows}; the TTL may be empty. */

@@ -9,9 +9,11 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.MetricSum;
+import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.spark.report.TaskReport.LaneReport;
 
 /**
  * The driver's view of the pending data in a set of lanes: the executors' gauges, and the committed
@@ -26,8 +28,8 @@ final class Backlog {
   /** Rows of one task, in frames up to this FSN. */
   private record Committed(long fsn, long rows) {}
 
-  /** An executor's gauges by ordinal of {@link SfMetric}, and when they arrived. */
-  private record Gauges(long[] values, long sequence, long atNanos) {}
+  /** An executor's gauges, the number of their snapshot, and when they arrived. */
+  private record Gauges(MetricValues values, long number, long atNanos) {}
 
   /** How long a report of suspended tables stays valid. */
   private static final long SUSPENDED_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -52,12 +54,12 @@ final class Backlog {
     this.clock = clock;
   }
 
-  /** Stores a report's gauges, unless a newer report has overtaken it. */
-  synchronized void setGauges(TaskReport report) {
-    Gauges last = gauges.get(report.executor());
-    if (last == null || report.sequence() >= last.sequence()) {
-      gauges.put(
-          report.executor(), new Gauges(report.gauges(), report.sequence(), clock.nanoTime()));
+  /** Stores a snapshot's gauges, unless a newer one has overtaken it. */
+  synchronized void setGauges(Snapshot snapshot) {
+    Gauges last = gauges.get(snapshot.executor());
+    if (last == null || snapshot.number() >= last.number()) {
+      Gauges now = new Gauges(snapshot.metrics(), snapshot.number(), clock.nanoTime());
+      gauges.put(snapshot.executor(), now);
     }
   }
 
@@ -83,23 +85,23 @@ final class Backlog {
     boolean expired =
         metric == SfMetric.SUSPENDED_TABLES
             && clock.nanoTime() - last.atNanos() > SUSPENDED_TTL_NANOS;
-    return expired ? 0 : last.values()[metric.ordinal()];
+    return expired ? 0 : last.values().get(metric);
   }
 
   /** Adds the rows that a report commits, and removes those that it shows as delivered. */
   synchronized void trackRows(TaskReport report, boolean onDisk) {
-    String host = report.executor().host();
+    String host = report.snapshot().executor().host();
     if (onDisk) {
       report.output().parts().forEach(part -> addCommitted(host, part));
     }
-    for (LaneReport lane : report.lanes()) {
+    for (LaneReport lane : report.snapshot().lanes()) {
       LaneKey key = new LaneKey(host, lane.slot(), lane.incarnation());
       if (onDisk) {
         acked.merge(key, lane.ackedFsn(), Math::max);
       }
       acknowledged(key, lane.ackedFsn());
     }
-    for (LaneReport slot : report.adopted()) {
+    for (LaneReport slot : report.snapshot().adopted()) {
       waiting
           .keySet()
           .removeIf(

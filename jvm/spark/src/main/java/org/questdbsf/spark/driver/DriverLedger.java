@@ -1,46 +1,65 @@
 package org.questdbsf.spark.driver;
 
-import java.util.Arrays;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.report.ExecutorId;
-import org.questdbsf.spark.report.JsonObject;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.Json;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The driver's view of one query run, built from task reports: counters, health, and the {@link
- * Backlog} of its lanes. Thread-safe.
+ * The driver's view of one query run, from the newest snapshot of each executor and the output of
+ * committed tasks: counters, health, and the {@link Backlog} of its lanes. Thread-safe.
  */
 public final class DriverLedger {
   private static final Logger LOG = LoggerFactory.getLogger(DriverLedger.class);
 
+  /** Identifies a series of snapshots. */
+  private record SeriesKey(ExecutorId executor, long series) {}
+
+  /** The newest counters of a series, of which {@code before} belong to an earlier run. */
+  private record Series(MetricValues before, MetricValues newest, long number) {}
+
   /** The last known state of one executor. */
   private final class ExecutorState {
-    final long[] counters = new long[SfMetric.values().length];
-    String health = healthAtStart;
-    long newestSequence;
-    String newestHealth; // may be an "ok" that is not believed yet
+    final MetricValues output = new MetricValues();
+    final Map<SeriesKey, Series> series = new HashMap<>();
+    Health health = healthAtStart;
+    long newestNumber;
+    Health newestHealth; // may be an "ok" that is not believed yet
+
+    long counter(SfMetric metric) {
+      return output.get(metric)
+          + series.values().stream()
+              .mapToLong(one -> one.newest().get(metric) - one.before().get(metric))
+              .sum();
+    }
   }
 
-  private static final String OK = "ok";
-
-  private final boolean onDisk;
+  private final RunId run;
+  private final CommitOn commitOn;
   private final Clock clock;
+  private final HandlerList handlers;
   private final Map<ExecutorId, ExecutorState> executors =
       new TreeMap<>(Comparator.comparing(ExecutorId::host).thenComparing(ExecutorId::id));
 
@@ -50,33 +69,23 @@ public final class DriverLedger {
   private final LongAdder notificationsDelivered = new LongAdder();
   private final LongAdder notificationsDropped = new LongAdder();
 
+  /** What the previous run of this stream had counted. */
+  private final Map<SeriesKey, MetricValues> countedEarlier = new HashMap<>();
+
   private Backlog backlog;
-  private String queryId;
-  private String healthAtStart = OK;
+  private Health healthAtStart = Health.OK;
 
-  public DriverLedger(boolean onDisk) {
-    this(onDisk, DriverJvm.ENGINE.clock());
-  }
-
-  /**
-   * Creates an empty ledger.
-   *
-   * @param clock timestamps events and expires reports
-   */
-  public DriverLedger(boolean onDisk, Clock clock) {
-    this.backlog = new Backlog(clock);
-    this.onDisk = onDisk;
+  DriverLedger(RunId run, CommitOn commitOn, Clock clock, HandlerList handlers) {
+    this.run = run;
+    this.commitOn = commitOn;
     this.clock = clock;
-  }
-
-  /** Sets the query id. Call it before the first commit. */
-  public synchronized void setQueryId(String query) {
-    this.queryId = query;
+    this.handlers = handlers;
+    this.backlog = new Backlog(clock);
   }
 
   /** Records that no server was reached at the start. Applies until executors report. */
   public synchronized void unreachableAtStart(String cause) {
-    healthAtStart = "reconnecting since " + clock.now() + ": " + cause;
+    healthAtStart = new Health(SenderState.Kind.RECONNECTING, clock.now(), cause, null, 0);
     emitHealth(null, null, healthAtStart);
   }
 
@@ -87,64 +96,90 @@ public final class DriverLedger {
 
   /** Merges a report from a task or an executor. */
   public synchronized void merge(TaskReport report) {
-    ExecutorId executor = report.executor();
+    Snapshot snapshot = report.snapshot();
+    ExecutorId executor = snapshot.executor();
     ExecutorState state = executors.computeIfAbsent(executor, key -> new ExecutorState());
-    Arrays.setAll(state.counters, i -> state.counters[i] + report.counted()[i]);
-    report.output().addTo(state.counters);
+    report.output().addTo(state.output);
+    keepNewestCounters(state, snapshot);
     if (!removedExecutors.contains(executor.id())) {
-      backlog.setGauges(report);
-      if (report.sequence() >= state.newestSequence) {
-        state.newestSequence = report.sequence();
-        state.newestHealth = report.health();
+      backlog.setGauges(snapshot);
+      if (snapshot.number() >= state.newestNumber) {
+        state.newestNumber = snapshot.number();
+        state.newestHealth = snapshot.health();
       }
-      if (!isUntried(state, state.newestHealth)) {
+      if (!isUntried(state)) {
         changeHealth(executor, state, state.newestHealth);
       }
     }
-    backlog.trackRows(report, onDisk);
+    backlog.trackRows(report, commitOn.onDisk());
     report.events().forEach(this::emit);
   }
 
-  /** Whether to ignore an "ok" from an executor that has not sent a frame yet. */
-  private boolean isUntried(ExecutorState state, String health) {
-    return health.equals(OK)
-        && state.health.equals(healthAtStart)
-        && state.counters[SfMetric.FRAMES_SENT.ordinal()] == 0;
+  /**
+   * After a stream's restart, an executor continues the previous run's series until it gets a task
+   * of this run. Only what that series gains from now on counts here.
+   */
+  private void keepNewestCounters(ExecutorState state, Snapshot snapshot) {
+    SeriesKey key = new SeriesKey(snapshot.executor(), snapshot.series());
+    MetricValues now = snapshot.metrics();
+    Series known = state.series.get(key);
+    if (known == null) {
+      MetricValues before =
+          snapshot.run().equals(run) ? new MetricValues() : countedEarlier.getOrDefault(key, now);
+      state.series.put(key, new Series(before, now, snapshot.number()));
+    } else if (snapshot.number() > known.number()) {
+      state.series.put(key, new Series(known.before(), now, snapshot.number()));
+    }
   }
 
-  private void changeHealth(ExecutorId executor, ExecutorState state, String health) {
-    boolean changed = !health.split(" ", 2)[0].equals(state.health.split(" ", 2)[0]);
+  /** Whether to ignore an "ok" from an executor that has not sent a frame yet. */
+  private boolean isUntried(ExecutorState state) {
+    return state.newestHealth.isOk()
+        && state.health.equals(healthAtStart)
+        && state.counter(SfMetric.FRAMES_SENT) == 0;
+  }
+
+  private void changeHealth(ExecutorId executor, ExecutorState state, Health health) {
+    boolean changed = health.kind() != state.health.kind();
     state.health = health;
     if (changed) {
-      logHealth(executor, health);
+      logHealth(executor, health.text());
       emitHealth(executor.id(), executor.host(), health);
     }
   }
 
   /** Logs recoveries at WARN too, because many logs drop lower levels. */
   private void logHealth(ExecutorId executor, String health) {
-    try (var scope = LogContext.ofQuery(queryId, null).open()) {
+    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
       LOG.warn(
           "Query {}, executor {} on {}: health is {}",
-          queryId,
+          run.queryId(),
           executor.id(),
           executor.host(),
           health);
     }
   }
 
-  private void emitHealth(String executor, String host, String health) {
-    SfHandlers.fire(
-        new SfEvent(SfEvent.Kind.HEALTH, clock.now(), queryId, executor, host, health, null, null));
+  private void emitHealth(String executor, String host, Health health) {
+    handlers.fire(
+        new SfEvent(
+            SfEvent.Kind.HEALTH,
+            clock.now(),
+            run.queryId(),
+            executor,
+            host,
+            health.text(),
+            null,
+            null));
   }
 
   private void emit(SfEvent event) {
     if (event.error() == null) {
-      SfHandlers.fire(event);
+      handlers.fire(event);
       return;
     }
     log(event.error());
-    if (SfHandlers.fire(event, this::notified) == 0) {
+    if (handlers.fire(event, this::notified) == 0) {
       notified(1, 0);
     }
   }
@@ -172,6 +207,22 @@ public final class DriverLedger {
     backlog = earlier;
   }
 
+  /** Continues from the stream's previous run. Call it before the first report. */
+  void follow(DriverLedger previous) {
+    Map<SeriesKey, MetricValues> counted = previous.newestCounters();
+    synchronized (this) {
+      countedEarlier.putAll(counted);
+    }
+  }
+
+  private synchronized Map<SeriesKey, MetricValues> newestCounters() {
+    Map<SeriesKey, MetricValues> newest = new HashMap<>();
+    for (ExecutorState state : executors.values()) {
+      state.series.forEach((key, series) -> newest.put(key, series.newest()));
+    }
+    return newest;
+  }
+
   /** Rows that are committed and not known to be acknowledged. */
   public long undeliveredRows() {
     return backlog().undeliveredRows();
@@ -191,8 +242,7 @@ public final class DriverLedger {
             case ERROR_NOTIFICATIONS_DROPPED -> notificationsDropped.sum();
             default -> 0;
           };
-      return onDriver
-          + executors.values().stream().mapToLong(state -> state.counters[metric.ordinal()]).sum();
+      return onDriver + executors.values().stream().mapToLong(state -> state.counter(metric)).sum();
     }
     return backlog.gauge(metric);
   }
@@ -203,18 +253,13 @@ public final class DriverLedger {
    */
   public synchronized String health() {
     if (executors.isEmpty()) {
-      return healthAtStart;
+      return healthAtStart.text();
     }
     return executors.entrySet().stream()
-        .filter(entry -> !entry.getValue().health.equals(OK))
-        .max(Comparator.comparing(entry -> kind(entry.getValue().health)))
-        .map(entry -> entry.getValue().health + " (executor " + entry.getKey().id() + ")")
-        .orElse(OK);
-  }
-
-  /** Parses the state from the first word of a health text. */
-  private static SenderState.Kind kind(String health) {
-    return SenderState.Kind.valueOf(health.split(" ", 2)[0].toUpperCase(Locale.ROOT));
+        .filter(entry -> !entry.getValue().health.isOk())
+        .max(Comparator.comparing(entry -> entry.getValue().health.kind()))
+        .map(entry -> entry.getValue().health.text() + " (executor " + entry.getKey().id() + ")")
+        .orElse(Health.OK.text());
   }
 
   /**
@@ -227,20 +272,20 @@ public final class DriverLedger {
     executors.forEach(
         (executor, state) -> {
           if (executor.id().equals(executorId)) {
-            state.health = OK;
+            state.health = Health.OK;
           }
         });
   }
 
   /** At the end of a query, reports the undelivered rows and their location. */
-  void logEnd(String queryId) {
+  void logEnd() {
     Map<String, Long> bySlot = undeliveredBySlot();
     if (!bySlot.isEmpty()) {
       LOG.warn(
           "Query {} ended with {} rows in slots, unacknowledged at the last report: {}. Running"
               + " executors keep sending them. To send the rest, start a query with the same sf_dir"
               + " and target, or run questdb-sf slots drain.",
-          queryId,
+          run.queryId(),
           undeliveredRows(),
           bySlot);
     }
@@ -249,31 +294,30 @@ public final class DriverLedger {
   /**
    * Returns all metrics, in total and by executor.
    *
-   * @param earlier counters to be added to the total, by ordinal of {@link SfMetric}
+   * @param earlier counters to be added to the total
    */
-  synchronized JsonObject json(long[] earlier) {
-    JsonObject total = new JsonObject();
+  synchronized String json(MetricValues earlier) {
+    ObjectNode json = Json.object();
+    ObjectNode total = json.putObject("total");
     for (SfMetric metric : SfMetric.values()) {
-      total.put(metric.key(), value(metric) + earlier[metric.ordinal()]);
+      total.put(metric.key(), value(metric) + earlier.get(metric));
     }
-    JsonObject each = new JsonObject();
+    ObjectNode each = json.putObject("executors");
     executors.forEach(
         (executor, state) -> {
-          JsonObject one = new JsonObject().put("host", executor.host());
-          one.put("health", state.health);
+          ObjectNode one = each.putObject(executor.id()).put("host", executor.host());
+          one.put("health", state.health.text());
           for (SfMetric metric : SfMetric.values()) {
             if (metric.kind() == SfMetric.Kind.COUNTER) {
-              one.put(metric.key(), state.counters[metric.ordinal()]);
+              one.put(metric.key(), state.counter(metric));
             } else if (metric != SfMetric.UNDELIVERED_ROWS) {
               one.put(metric.key(), backlog.gauge(metric, executor));
             }
           }
-          each.put(executor.id(), one);
         });
-    JsonObject bySlot = new JsonObject();
+    ObjectNode bySlot = json.put("health", health()).putObject("undelivered_rows_by_slot");
     undeliveredBySlot().forEach(bySlot::put);
-    JsonObject json = new JsonObject().put("total", total).put("executors", each);
-    return json.put("health", health()).put("undelivered_rows_by_slot", bySlot);
+    return Json.text(json.put("commit_on", commitOn.text()));
   }
 
   /**
@@ -290,6 +334,7 @@ public final class DriverLedger {
     if (!bySlot.isEmpty()) {
       metrics.put("undelivered_rows_by_slot", bySlot.toString());
     }
+    metrics.put("commit_on", commitOn.text());
     return metrics;
   }
 }

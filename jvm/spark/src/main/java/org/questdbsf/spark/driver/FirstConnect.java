@@ -14,6 +14,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.runtime.EngineContext;
 
 /**
  * The driver's first connect of a run: one attempt per server within a few seconds. Distinguishes
@@ -26,7 +27,7 @@ final class FirstConnect {
 
   private final ConnectSettings settings;
   private final long deadline =
-      DriverJvm.ENGINE.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(ATTEMPT_MILLIS);
+      EngineContext.shared().clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(ATTEMPT_MILLIS);
   private final List<ConnectFailure> failures = new ArrayList<>();
 
   FirstConnect(ConnectSettings settings) {
@@ -59,7 +60,7 @@ final class FirstConnect {
 
   /** Returns the settings with timeouts limited to a share of the remaining time. */
   ConnectSettings bounded(int shares) {
-    long left = TimeUnit.NANOSECONDS.toMillis(deadline - DriverJvm.ENGINE.clock().nanoTime());
+    long left = TimeUnit.NANOSECONDS.toMillis(deadline - EngineContext.shared().clock().nanoTime());
     return settings.within(Math.max(1, left / shares));
   }
 

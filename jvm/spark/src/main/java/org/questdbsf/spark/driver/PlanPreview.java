@@ -1,12 +1,13 @@
 package org.questdbsf.spark.driver;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Map;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.spark.report.JsonObject;
+import org.questdbsf.spark.report.Json;
 
 /**
  * Shows the type that each column will get, without writing anything.
@@ -32,19 +33,18 @@ public record PlanPreview(SfOptions options, RowPlan plan, String table, String 
   }
 
   private String json() {
-    JsonObject columns = new JsonObject();
-    for (ColumnPlan column : plan.inOrder()) {
-      columns.put(
-          column.name(),
-          new JsonObject()
-              .put("spark", column.source().sql())
-              .put("questdb", column.target().ddl())
-              .put("designated", column.equals(plan.designated()) ? "true" : null));
-    }
-    JsonObject skipped = new JsonObject();
-    plan.skipped().forEach(text -> skipped.put(text, 1));
-    JsonObject json = new JsonObject().put("target", options.target()).put("table", table);
+    ObjectNode json = Json.object().put("target", options.target()).put("table", table);
     json.put("note", note).put("create", ddl);
-    return json.put("columns", columns).put("skipped", skipped).toString();
+    ObjectNode columns = json.putObject("columns");
+    for (ColumnPlan column : plan.inOrder()) {
+      columns
+          .putObject(column.name())
+          .put("spark", column.source().sql())
+          .put("questdb", column.target().ddl())
+          .put("designated", column.equals(plan.designated()) ? "true" : null);
+    }
+    ObjectNode skipped = json.putObject("skipped");
+    plan.skipped().forEach(text -> skipped.put(text, 1));
+    return Json.text(json);
   }
 }

@@ -1,83 +1,178 @@
 package org.questdbsf.spark.driver;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.apache.spark.SparkContext;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.MetricSum;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.TelemetryMessage;
+import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This driver's running and recently ended queries that use the sink. Routes reports that executors
- * send between commits to the right ledger. Thread-safe.
+ * A driver's running and recently ended queries that use the sink, and the handlers of their
+ * events. Routes reports that executors send between commits to the right ledger. Thread-safe.
  */
-public final class QueryRegistry {
+public final class QueryRegistry implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QueryRegistry.class);
+  private static final PerContext<QueryRegistry> SHARED =
+      PerContext.with(engine -> new QueryRegistry(engine.clock(), QueryRegistry::applicationId));
 
-  /** The number of ended runs whose metrics are kept. */
+  /** The number of ended runs whose metrics are kept, and of streams whose older writes count. */
   private static final int MAX_ENDED = 256;
 
-  private QueryRegistry() {}
+  private final Clock clock;
+  private final HandlerList handlers;
+  private final AtomicLong runNumbers = new AtomicLong();
+  private final ExecutorListener executorListener = new ExecutorListener();
+  private final Set<SparkContext> listening =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  /** By query id; guarded by itself. */
-  private static Map<String, QueryRun> runs() {
-    return DriverJvm.here().runs;
+  // Guarded by this. Keys are query ids, oldest first.
+  private final Map<String, WriteRun> runs = new LinkedHashMap<>();
+  private final Set<String> ended = new LinkedHashSet<>();
+  private final MetricValues evicted = new MetricValues();
+  private final Map<String, MetricValues> evictedByStream = new LinkedHashMap<>(16, 0.75f, true);
+
+  /**
+   * Creates an empty registry.
+   *
+   * @param applicationId returns the id of the running Spark application, or null
+   */
+  public QueryRegistry(Clock clock, Supplier<String> applicationId) {
+    this.clock = clock;
+    this.handlers = new HandlerList(applicationId);
   }
 
-  /** Registers a run, replacing any earlier run with the same id. */
-  public static void begin(String queryId, QueryRun run) {
-    synchronized (runs()) {
-      runs().values().stream()
+  /** The registry of this JVM, for all its sessions. It is never closed. */
+  public static QueryRegistry shared() {
+    return SHARED.in(EngineContext.shared());
+  }
+
+  private static String applicationId() {
+    SparkEnv env = SparkEnv.get();
+    return env == null ? null : env.conf().get("spark.app.id", null);
+  }
+
+  /** For Python: {@link #json} of the shared registry. */
+  public static String counters(String queryId) {
+    return shared().json(queryId);
+  }
+
+  Clock clock() {
+    return clock;
+  }
+
+  HandlerList handlers() {
+    return handlers;
+  }
+
+  /** Returns a number above that of every earlier run. Executors tell restarts apart by it. */
+  public long nextRunNumber() {
+    return runNumbers.incrementAndGet();
+  }
+
+  /**
+   * Creates a run that has not begun.
+   *
+   * @param stream null for a batch write
+   */
+  public WriteRun newRun(LaneSettings settings, WriteRun.Stream stream, WriteRun.LocalLanes local) {
+    RunId id = new RunId(settings.queryId(), settings.run());
+    return new WriteRun(settings, stream, ledger(id, settings.options()), local);
+  }
+
+  private DriverLedger ledger(RunId id, SfOptions options) {
+    return new DriverLedger(id, options.commitOn(), clock, handlers);
+  }
+
+  /** Registers a run, replacing any earlier run with the same query id. */
+  public void begin(WriteRun run) {
+    synchronized (this) {
+      Optional<WriteRun> previous = Optional.ofNullable(runs.get(run.queryId()));
+      previous.ifPresent(earlier -> run.ledger().follow(earlier.ledger()));
+      runs.values().stream()
           .filter(run::sharesLanesWith)
           .findAny()
-          .or(() -> Optional.ofNullable(runs().get(queryId))) // restarted with other options
+          .or(() -> previous) // restarted with other options
           .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
-      evict(queryId);
-      runs().put(queryId, run);
+      evict(run.queryId());
+      runs.put(run.queryId(), run);
     }
     String message = run + ": " + run.options().commitOn().describe();
-    SfHandlers.fire(SfEvent.ofQuery(SfEvent.Kind.STARTED, queryId, message));
+    fire(SfEvent.Kind.STARTED, run, message, null);
   }
 
-  private static void evict(String queryId) {
-    DriverJvm here = DriverJvm.here();
-    here.ended.remove(queryId);
-    QueryRun run = here.runs.remove(queryId);
+  private void fire(SfEvent.Kind kind, WriteRun run, String message, WriteSummary write) {
+    handlers.fire(new SfEvent(kind, clock.now(), run.queryId(), null, null, message, null, write));
+  }
+
+  /** Returns the run that an earlier micro-batch of this stream began, if any. */
+  public synchronized Optional<WriteRun> find(String queryId, WriteRun.Stream stream) {
+    return Optional.ofNullable(runs.get(queryId)).filter(run -> stream.equals(run.stream()));
+  }
+
+  /** Returns the metrics of the newest stream to this table; all 0 if none has begun. */
+  public Map<String, String> metrics(Table table, SfOptions options) {
+    return all().stream()
+        .filter(run -> run.stream() != null && run.stream().table() == table)
+        .reduce((older, newer) -> newer)
+        .map(WriteRun::metrics)
+        .orElseGet(() -> ledger(new RunId("", 0), options).metrics());
+  }
+
+  private synchronized List<WriteRun> all() {
+    return List.copyOf(runs.values());
+  }
+
+  private void evict(String queryId) {
+    ended.remove(queryId);
+    WriteRun run = runs.remove(queryId);
     if (run == null) {
       return;
     }
-    add(here.countedByEvictedRuns, run);
-    if (run.streamId() != null) {
-      add(here.evictedCounters(run.streamId()), run);
-    }
-  }
-
-  private static void add(long[] counters, QueryRun run) {
-    for (SfMetric metric : SfMetric.values()) {
-      if (metric.kind() == SfMetric.Kind.COUNTER) {
-        counters[metric.ordinal()] += run.ledger().value(metric);
+    add(evicted, run);
+    if (run.enclosingStream() != null) {
+      add(evictedByStream.computeIfAbsent(run.enclosingStream(), id -> new MetricValues()), run);
+      if (evictedByStream.size() > MAX_ENDED) {
+        evictedByStream.remove(evictedByStream.keySet().iterator().next()); // least recently used
       }
     }
   }
 
-  /** Records that a run ended without failure. */
-  public static void end(String queryId, DriverLedger ledger, String cause) {
-    end(queryId, ledger, SfEvent.Kind.ENDED, cause, null);
+  private static void add(MetricValues counters, WriteRun run) {
+    for (SfMetric metric : SfMetric.values()) {
+      if (metric.kind() == SfMetric.Kind.COUNTER) {
+        counters.add(metric, run.ledger().value(metric));
+      }
+    }
   }
 
   /**
@@ -87,24 +182,25 @@ public final class QueryRegistry {
    * @param cause why, in a few words
    * @param write the summary of a batch write; null for a stream
    */
-  static void end(
-      String queryId, DriverLedger ledger, SfEvent.Kind kind, String cause, WriteSummary write) {
-    try (var scope = LogContext.ofQuery(queryId, null).open()) {
-      ledger.logEnd(queryId);
+  void end(WriteRun run, SfEvent.Kind kind, String cause, WriteSummary write) {
+    DriverLedger ledger = run.ledger();
+    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
+      ledger.logEnd();
     }
-    synchronized (runs()) {
-      Set<String> ended = DriverJvm.here().ended;
-      if (runs().containsKey(queryId) && ended.add(queryId) && ended.size() > MAX_ENDED) {
+    synchronized (this) {
+      // Spark announces the end later, when the stream may have restarted.
+      if (runs.get(run.queryId()) == run && ended.add(run.queryId()) && ended.size() > MAX_ENDED) {
         evict(ended.iterator().next());
       }
     }
     long rows = ledger.undeliveredRows();
     String backlog = "; " + rows + " rows to be delivered: " + ledger.undeliveredBySlot();
-    SfHandlers.fire(SfEvent.ofQuery(kind, queryId, rows == 0 ? cause : cause + backlog, write));
+    fire(kind, run, rows == 0 ? cause : cause + backlog, write);
   }
 
-  /** Listens for the end of a query and its cause, which Spark does not pass to the sink. */
-  public static void listenForEnd(SparkSession session, String queryId, DriverLedger ledger) {
+  /** Listens for the end of a stream and its cause, which Spark does not pass to the sink. */
+  public void listenForEnd(SparkSession session, WriteRun run) {
+    UUID sparkRunId = run.stream().sparkRunId();
     class QueryEndListener extends StreamingQueryListener {
       @Override
       public void onQueryStarted(QueryStartedEvent event) {}
@@ -114,12 +210,13 @@ public final class QueryRegistry {
 
       @Override
       public void onQueryTerminated(QueryTerminatedEvent event) {
-        if (event.id().toString().equals(queryId)) {
+        boolean sameRun = sparkRunId == null || sparkRunId.equals(event.runId());
+        if (sameRun && event.id().toString().equals(run.queryId())) {
           String trace = FailureCause.trace(event.json());
           if (trace.isEmpty()) {
-            end(queryId, ledger, "stopped");
+            end(run, SfEvent.Kind.ENDED, "stopped", null);
           } else {
-            end(queryId, ledger, SfEvent.Kind.FAILED, FailureCause.of(trace), null);
+            end(run, SfEvent.Kind.FAILED, FailureCause.of(trace), null);
           }
           session.streams().removeListener(this);
         }
@@ -129,39 +226,36 @@ public final class QueryRegistry {
   }
 
   /** Listens for removed executors, which send no further reports. Once per application. */
-  public static void listenForRemovedExecutors(SparkContext context) {
-    if (DriverJvm.here().listening.add(context)) {
-      context.addSparkListener(new ExecutorListener());
+  public void listenForRemovedExecutors(SparkContext context) {
+    if (listening.add(context)) {
+      context.addSparkListener(executorListener);
     }
   }
 
-  private static final class ExecutorListener extends SparkListener {
+  private final class ExecutorListener extends SparkListener {
     @Override
     public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
-      List<QueryRun> runs;
-      synchronized (runs()) {
-        runs = new ArrayList<>(runs().values());
-      }
-      runs.forEach(run -> run.ledger().executorRemoved(removed.executorId()));
+      all().forEach(run -> run.ledger().executorRemoved(removed.executorId()));
     }
   }
 
   /** Hands an executor's report to the ledger of its query. */
-  public static void receive(TelemetryMessage message) {
-    QueryRun run;
-    synchronized (runs()) {
-      run = runs().get(message.queryId());
+  public void receive(TaskReport report) {
+    String queryId = report.snapshot().run().queryId();
+    WriteRun run;
+    synchronized (this) {
+      run = runs.get(queryId);
     }
     if (run != null) {
-      run.ledger().merge(message.report());
+      run.ledger().merge(report);
       return;
     }
-    LOG.debug("Received a report for unknown query {}.", message.queryId());
-    for (SfEvent event : message.report().events()) {
+    LOG.debug("Received a report for unknown query {}.", queryId);
+    for (SfEvent event : report.events()) {
       if (event.error() != null) {
         DriverLedger.log(event.error());
       }
-      SfHandlers.fire(event);
+      handlers.fire(event);
     }
   }
 
@@ -171,46 +265,45 @@ public final class QueryRegistry {
    * query. For a query that writes in {@code foreachBatch}, the total counters cover all its
    * writes, and everything else comes from the last write.
    */
-  public static String counters(String queryId) {
-    QueryRun run;
-    long[] earlier = new long[SfMetric.values().length];
-    synchronized (runs()) {
-      run = runs().get(queryId);
-      if (run == null) {
-        run = lastOf(queryId, earlier);
-      }
+  String json(String queryId) {
+    WriteRun run;
+    MetricValues earlier = new MetricValues();
+    synchronized (this) {
+      run = runs.containsKey(queryId) ? runs.get(queryId) : lastOf(queryId, earlier);
     }
-    return run == null ? null : run.json(earlier);
+    if (run == null) {
+      return null;
+    }
+    run.refresh();
+    return run.ledger().json(earlier);
   }
 
   /** Returns a stream's last write, or null. Adds the other writes' counters to {@code earlier}. */
-  private static QueryRun lastOf(String streamId, long[] earlier) {
-    QueryRun last = null;
-    for (QueryRun run : runs().values()) {
-      if (streamId.equals(run.streamId())) {
+  private WriteRun lastOf(String streamId, MetricValues earlier) {
+    WriteRun last = null;
+    for (WriteRun run : runs.values()) {
+      if (streamId.equals(run.enclosingStream())) {
         if (last != null) {
           add(earlier, last);
         }
         last = run;
       }
     }
-    if (last != null) {
-      Arrays.setAll(earlier, i -> earlier[i] + DriverJvm.here().evictedCounter(streamId, i));
-    }
+    earlier.add(evictedByStream.getOrDefault(streamId, new MetricValues()));
     return last;
   }
 
   /** Returns a metric aggregated over all queries of this driver. */
-  public static long value(SfMetric metric) {
-    running().forEach(QueryRun::refresh);
+  public long value(SfMetric metric) {
+    running().forEach(WriteRun::refresh);
     MetricSum sum = new MetricSum(metric);
-    List<QueryRun> runs;
-    synchronized (runs()) {
-      runs = new ArrayList<>(runs().values());
-      sum.add("", DriverJvm.here().countedByEvictedRuns[metric.ordinal()]);
+    List<WriteRun> known;
+    synchronized (this) {
+      known = all();
+      sum.add("", evicted.get(metric));
     }
     Set<Backlog> counted = new HashSet<>();
-    for (QueryRun run : runs) {
+    for (WriteRun run : known) {
       if (metric.kind() == SfMetric.Kind.COUNTER || counted.add(run.ledger().backlog())) {
         sum.add(run.options().text(SfOption.SF_DIR).orElse(""), run.ledger().value(metric));
       }
@@ -218,10 +311,21 @@ public final class QueryRegistry {
     return sum.value();
   }
 
-  private static List<QueryRun> running() {
-    synchronized (runs()) {
-      Set<String> ended = DriverJvm.here().ended;
-      return runs().keySet().stream().filter(id -> !ended.contains(id)).map(runs()::get).toList();
+  private synchronized List<WriteRun> running() {
+    return runs.values().stream().filter(run -> !ended.contains(run.queryId())).toList();
+  }
+
+  /**
+   * Removes the handlers, which ends their threads, and stops listening for removed executors.
+   *
+   * @throws IllegalStateException if this is the shared registry
+   */
+  @Override
+  public void close() {
+    if (this == shared()) {
+      throw new IllegalStateException("the shared registry cannot be closed");
     }
+    handlers.removeAll();
+    listening.forEach(context -> context.removeSparkListener(executorListener));
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import java.util.ArrayDeque;
+import java.util.function.Consumer;
 import org.questdbsf.Stable;
 import org.questdbsf.spark.report.SfEvent;
 import org.slf4j.Logger;
@@ -27,6 +28,7 @@ public final class SfRegistration implements AutoCloseable {
   private final boolean errorsOnly;
   private final String application;
   private final int capacity;
+  private final Consumer<SfRegistration> onRemove;
   private final ArrayDeque<Queued> queue = new ArrayDeque<>();
   private boolean removed;
   private long delivered;
@@ -34,15 +36,20 @@ public final class SfRegistration implements AutoCloseable {
   private long dropped;
   private String lastFailure;
 
-  SfRegistration(SfEventHandler handler, boolean errorsOnly, String application, int capacity) {
+  SfRegistration(
+      SfEventHandler handler,
+      boolean errorsOnly,
+      String application,
+      int capacity,
+      Consumer<SfRegistration> onRemove) {
+    this.onRemove = onRemove;
     this.handler = handler;
     this.errorsOnly = errorsOnly;
     this.application = application;
     this.capacity = capacity;
   }
 
-  void start() {
-    long number = DriverJvm.here().handlerThreads.incrementAndGet();
+  void start(long number) {
     Thread thread = new Thread(this::run, "questdb-sf-handler-" + number);
     thread.setDaemon(true);
     thread.start();
@@ -139,7 +146,7 @@ public final class SfRegistration implements AutoCloseable {
 
   /** Unregisters the handler and drops queued events. Does not wait for a call in progress. */
   public void remove() {
-    DriverJvm.here().handlers.remove(this);
+    onRemove.accept(this);
     synchronized (this) {
       removed = true;
       queue.clear();

@@ -13,6 +13,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
@@ -57,9 +58,10 @@ public final class StartCheck {
   /**
    * Runs the checks, tries to connect and plans the write.
    *
+   * @param number see {@link QueryRegistry#nextRunNumber}
    * @throws SfException if a check fails; the message includes the remedy
    */
-  public LaneSettings run() throws InterruptedException {
+  public LaneSettings run(long number) throws InterruptedException {
     checkOptions();
     if (streaming) {
       SparkRules.check(options, SparkRules.running(queryId));
@@ -74,7 +76,7 @@ public final class StartCheck {
     if (plan.table() != null) {
       SenderSettings.table(options, plan, plan.table(), onMissing); // validate before any request
     }
-    ClearCredentials.warn(config, DriverJvm.ENGINE.warnOnce());
+    ClearCredentials.warn(config, EngineContext.shared().warnOnce());
     FirstConnect connect = new FirstConnect(config.connectSettings());
     Optional<Endpoint> reached = reach(connect);
     if (reached.isEmpty()) {
@@ -110,7 +112,16 @@ public final class StartCheck {
           plan.numbersAsTimes());
     }
     return new LaneSettings(
-        options, config, plan, streaming, queryId, senderId, onMissing, ttlFloorMicros, false);
+        options,
+        config,
+        plan,
+        streaming,
+        queryId,
+        number,
+        senderId,
+        onMissing,
+        ttlFloorMicros,
+        false);
   }
 
   /**
@@ -199,7 +210,7 @@ public final class StartCheck {
       }
       check.require(SenderSettings.table(options, fitted, fitted.table(), onMissing));
       check.admit(endpoint);
-      long nowMicros = TimeUnit.MILLISECONDS.toMicros(DriverJvm.ENGINE.clock().epochMillis());
+      long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
       ttlFloorMicros = check.retentionFloor(fitted.table()).micros(nowMicros);
     } catch (AdmissionDenied e) {
       if (e.terminal()) {

@@ -5,23 +5,23 @@
  * first attempt to reach a server), {@link org.questdbsf.spark.driver.SparkRules} (unsupported
  * uses), and {@link org.questdbsf.spark.driver.PlanPreview} (the same for Python, without a write);
  * {@link org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
- * org.questdbsf.spark.driver.QueryRun} (one run: its ledger, refreshed before it is shown; {@code
- * SfTable.metrics()} calls it) and {@link org.questdbsf.spark.driver.DriverLedger} (its counters
- * and health, with the {@code Backlog} behind {@code undelivered_rows}); {@link
- * org.questdbsf.spark.driver.BatchRun} (one batch write, with {@code FailureCause} for why it
- * failed); {@link org.questdbsf.spark.driver.SfHandlers} and {@link
+ * org.questdbsf.spark.driver.WriteRun} (one run: its settings and its ledger) and {@link
+ * org.questdbsf.spark.driver.DriverLedger} (its counters and health, with the {@code Backlog}
+ * behind {@code undelivered_rows}); {@link org.questdbsf.spark.driver.BatchJob} (the job of a batch
+ * write, with {@code FailureCause} for why it failed); {@link
+ * org.questdbsf.spark.driver.SfHandlers}, {@code HandlerList} and {@link
  * org.questdbsf.spark.driver.SfRegistration}, which call users' handlers; {@link
  * org.questdbsf.spark.driver.SinkException}, errors as Spark's callers see them. Python calls
  * {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers} by name.
  *
- * <p>Per-JVM state is in {@code DriverJvm}.
+ * <p>All state that outlives a run is in the {@code QueryRegistry}.
  *
  * <p>{@link org.questdbsf.spark.driver.SchemaCommand} is a program: the same checks without a
  * query.
  *
  * <p>Threads: each handler has one of its own.
  *
- * <p>Must not depend on: lanes. This room sees only their reports, even in local mode.
+ * <p>Must not depend on: lanes. This package sees only their reports, even in local mode.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.driver;

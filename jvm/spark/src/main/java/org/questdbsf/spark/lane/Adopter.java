@@ -4,12 +4,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
@@ -19,46 +16,54 @@ import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.orphan.DrainerPoolBuilder;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.TaskReport.LaneReport;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.table.SuspendedTables;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their rejections
- * until a pool reports them to the driver. Thread-safe.
+ * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their errors until
+ * a pool reports them to the driver. Thread-safe.
  */
-final class Adopter implements DrainListener {
+final class Adopter implements DrainListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Adopter.class);
   private static final int MAX_REMEMBERED = 256;
 
+  private final EngineContext engine;
+  private final Runnable onEvent;
   private final Path sfDir;
   private final DrainerPool drainers;
   private final ArrayDeque<LaneReport> drained = new ArrayDeque<>();
-  private final ArrayDeque<Function<String, SfEvent>> events = new ArrayDeque<>();
+  private final EventQueue<Function<String, SfEvent>> events = new EventQueue<>();
 
   /** Slots whose terminal error was already reported. */
   private final Set<String> ended = ConcurrentHashMap.newKeySet();
 
-  private final LongAdder serverErrors = new LongAdder();
-  private final LongAdder rowsDropped = new LongAdder();
   private final SuspendedTables suspended = new SuspendedTables(this::suspended);
-  private final CounterDeltas deltas = new CounterDeltas();
-  private long eventsDropped;
+  private MetricValues counts = new MetricValues(); // not yet taken by a pool
 
   /** Identifies the pool that was used last. It alone counts this adopter's work. */
   private volatile Object owner;
 
-  /** Starts draining immediately. */
-  Adopter(SenderConfig config, DeadLetterSink deadLetters) {
+  /**
+   * Starts draining immediately.
+   *
+   * @param onEvent called when an event was queued; must not block
+   */
+  Adopter(EngineContext engine, SenderConfig config, DeadLetterSink deadLetters, Runnable onEvent) {
+    this.engine = engine;
+    this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     DrainerPoolBuilder builder =
         DrainerPool.builder(config, LaneOpener.target(config, List.of()))
+            .context(engine)
             .listener(this)
             .suspended(suspended)
             .errorHandlers(slot -> error -> refused(slot, error));
@@ -74,15 +79,17 @@ final class Adopter implements DrainListener {
       drained.removeFirst();
     }
     String directory = sfDir.resolve(slot).toString();
-    drained.addLast(new LaneReport(directory, Lane.nextIncarnation(), publishedFsn, publishedFsn));
+    long incarnation = Lane.nextIncarnation(engine);
+    drained.addLast(new LaneReport(directory, incarnation, publishedFsn, publishedFsn));
+    count(SfMetric.DRAINERS_SUCCEEDED, 1);
   }
 
   private void refused(String slot, SenderError error) {
     try (var scope = new LogContext(null, error.table(), slot, error.category().name()).open()) {
       LOG.warn("Slot {}: {}", slot, error.describe());
     }
-    serverErrors.add(error.status() >= 0 ? 1 : 0);
-    rowsDropped.add(error.policy() == Policy.DROP ? error.rows() : 0);
+    count(SfMetric.SERVER_ERRORS, error.status() >= 0 ? 1 : 0);
+    count(SfMetric.ROWS_DROPPED, error.policy() == Policy.DROP ? error.rows() : 0);
     if (error.policy() == Policy.HALT) {
       ended.add(slot);
     }
@@ -93,6 +100,7 @@ final class Adopter implements DrainListener {
   /** A slot's terminal error is reported once: by its sender, or here if it had none. */
   @Override
   public void failed(String slot, SfException error, boolean givenUp) {
+    count(SfMetric.DRAINERS_FAILED, givenUp ? 1 : 0);
     if (ended.remove(slot)) {
       return;
     }
@@ -101,32 +109,22 @@ final class Adopter implements DrainListener {
   }
 
   private void suspended(String text) {
-    Instant at = ExecutorJvm.ENGINE.clock().now();
+    Instant at = engine.clock().now();
     enqueue(queryId -> SfEvent.ofTable(at, queryId, text));
   }
 
-  /** Queues an event; drops the oldest if there are too many. */
-  private void enqueue(Function<String, SfEvent> event) {
-    synchronized (this) {
-      if (events.size() >= MAX_REMEMBERED) {
-        events.removeFirst();
-        eventsDropped++;
-      }
-      events.addLast(event);
-    }
-    Housekeeper.soon(LanePools::publishAll);
+  private synchronized void count(SfMetric metric, long more) {
+    counts.add(metric, more);
   }
 
-  /** Whether any events are queued. */
-  synchronized boolean hasEvents() {
-    return !events.isEmpty();
+  private void enqueue(Function<String, SfEvent> event) {
+    events.add(event);
+    onEvent.run();
   }
 
   /** Removes the queued events, oldest first, and attributes them to the given query. */
-  synchronized List<SfEvent> takeEvents(String queryId) {
-    List<SfEvent> taken = events.stream().map(event -> event.apply(queryId)).toList();
-    events.clear();
-    return taken;
+  List<SfEvent> takeEvents(String queryId) {
+    return events.take().stream().map(event -> event.apply(queryId)).toList();
   }
 
   /** Fully drained slots, each with a higher incarnation than the lanes that filled it. */
@@ -135,7 +133,8 @@ final class Adopter implements DrainListener {
   }
 
   /** Stops sending and releases the slots. */
-  void close() {
+  @Override
+  public void close() {
     drainers.close();
   }
 
@@ -147,23 +146,14 @@ final class Adopter implements DrainListener {
     owner = pool;
   }
 
-  /** Adds the counter increments since the last claim, if this pool is the owner. */
-  void claim(Object pool, long[] totals) {
-    if (pool.equals(owner)) {
-      long[] growth = deltas.claim(totals());
-      Arrays.setAll(totals, i -> totals[i] + growth[i]);
+  /** Hands the counts since the last call to the owner; any other pool gets none. */
+  synchronized MetricValues takeCounts(Object pool) {
+    if (!pool.equals(owner)) {
+      return new MetricValues();
     }
-  }
-
-  /** The counters, by ordinal of {@link SfMetric}. */
-  private synchronized long[] totals() {
-    long[] totals = new long[SfMetric.values().length];
-    totals[SfMetric.DRAINERS_SUCCEEDED.ordinal()] = drainers.succeeded();
-    totals[SfMetric.DRAINERS_FAILED.ordinal()] = drainers.failed();
-    totals[SfMetric.SERVER_ERRORS.ordinal()] = serverErrors.sum();
-    totals[SfMetric.ROWS_DROPPED.ordinal()] = rowsDropped.sum();
-    totals[SfMetric.ERROR_NOTIFICATIONS_DROPPED.ordinal()] = eventsDropped;
-    return totals;
+    MetricValues taken = counts.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
+    counts = new MetricValues();
+    return taken;
   }
 
   /** The suspended-table state shared by adopted slots and lanes. */
@@ -171,21 +161,11 @@ final class Adopter implements DrainListener {
     return suspended;
   }
 
-  /** Adds to the gauges, by {@link SfMetric} ordinal, and to the set of suspended tables. */
-  void gauge(Object pool, long[] gauges, Set<String> suspendedTables) {
+  /** Adds to the gauges and to the set of suspended tables. */
+  void gauge(Object pool, MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(drainers.suspendedTables());
-    gauges[SfMetric.DRAINERS_ACTIVE.ordinal()] += pool.equals(owner) ? drainers.active() : 0;
-    gauges[SfMetric.FAILED_SLOTS.ordinal()] += drainers.failedSlots();
-    gauges[SfMetric.STRANDED_SLOTS.ordinal()] += drainers.strandedSlots();
-  }
-
-  /** Everything except events that a pool reports about its adopter. */
-  record Snapshot(List<Long> metrics, Set<String> suspendedTables, List<LaneReport> drained) {}
-
-  Snapshot snapshot(Object pool) {
-    long[] metrics = totals();
-    Set<String> tables = new HashSet<>();
-    gauge(pool, metrics, tables);
-    return new Snapshot(Arrays.stream(metrics).boxed().toList(), tables, drained());
+    gauges.add(SfMetric.DRAINERS_ACTIVE, pool.equals(owner) ? drainers.active() : 0);
+    gauges.add(SfMetric.FAILED_SLOTS, drainers.failedSlots());
+    gauges.add(SfMetric.STRANDED_SLOTS, drainers.strandedSlots());
   }
 }

@@ -12,6 +12,7 @@ import org.apache.spark.deploy.SparkHadoopUtil;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.runtime.Clock;
 
 /**
  * A file in {@code dead_letter_dir}, hidden until it is complete. Only its owner can read it,
@@ -51,10 +52,9 @@ final class DeadLetterFile implements AutoCloseable {
    * Saves dropped frames: the message as {@code <name>.qwp} and the server's error as {@code
    * <name>.txt}. The text goes first, so every visible message has its explanation.
    */
-  static DeadLetterSink frameSink(String dir, String queryId) {
+  static DeadLetterSink frameSink(String dir, String queryId, Clock clock) {
     return (slot, fsn, frame, error) -> {
-      String name =
-          "%s-%s-%s-%x".formatted(queryId, slot, fsn, ExecutorJvm.ENGINE.clock().nanoTime());
+      String name = "%s-%s-%s-%x".formatted(queryId, slot, fsn, clock.nanoTime());
       FileSystem files = prepare(dir);
       byte[] reason = error.describe().getBytes(StandardCharsets.UTF_8);
       new DeadLetterFile(files, dir, name + ".txt").save(reason);

@@ -5,67 +5,77 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sink's background threads in an executor JVM. One runs periodic work and never blocks.
- * Opening a slot (which task threads must not do) and closing a lane may block on a disk or a
- * server. Each gets its own thread, so no lane waits for another.
+ * The background threads of {@link LanePools}. One runs periodic work and never blocks. Opening a
+ * slot (which task threads must not do) and closing a lane may block on a disk or a server. Each
+ * gets its own thread, so no lane waits for another.
  */
-final class Housekeeper {
+final class Housekeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
   private static final long RETRY_MILLIS = 500;
 
-  private Housekeeper() {}
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(
+          1,
+          task -> daemon(task, "questdb-sf-lanes-clock"),
+          new ThreadPoolExecutor.DiscardPolicy()); // only after close
+  private final ThreadPoolExecutor workers =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE, // as many as there are lanes being opened or closed
+          10,
+          TimeUnit.SECONDS,
+          new SynchronousQueue<>(),
+          task -> daemon(task, "questdb-sf-lanes"));
 
-  /** Runs non-blocking work periodically for the life of the JVM. Logs failures. */
-  static void every(long millis, Runnable work) {
-    ExecutorJvm.here()
-        .timer
-        .scheduleWithFixedDelay(() -> guarded(work), millis, millis, TimeUnit.MILLISECONDS);
+  private static Thread daemon(Runnable task, String name) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Runs non-blocking work periodically until {@link #close}. Logs failures. */
+  void every(long millis, Runnable work) {
+    timer.scheduleWithFixedDelay(() -> guarded(work), millis, millis, TimeUnit.MILLISECONDS);
   }
 
   /** Runs non-blocking work once on the timer thread. Logs a failure. */
-  static void soon(Runnable work) {
-    ExecutorJvm.here().timer.execute(() -> guarded(work));
+  void soon(Runnable work) {
+    timer.execute(() -> guarded(work));
   }
 
   /** Runs blocking work as soon as a thread is available. Logs a failure. */
-  static void runAsync(Runnable work) {
-    runAsync(ExecutorJvm.here().workers, work);
+  void runAsync(Runnable work) {
+    runAsync(workers, work);
   }
 
-  static void runAsync(Executor workers, Runnable work) {
+  void runAsync(Executor threads, Runnable work) {
     try {
-      workers.execute(() -> guarded(work));
+      threads.execute(() -> guarded(work));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
       LOG.warn("Cannot start a lane worker thread; retrying in {} ms", RETRY_MILLIS, e);
-      ExecutorJvm.here()
-          .timer
-          .schedule(() -> runAsync(workers, work), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      timer.schedule(() -> runAsync(threads, work), RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  /** Runs blocking work after a delay. Logs a failure. */
-  static void runLater(long millis, Runnable work) {
-    ExecutorJvm.here().timer.schedule(() -> runAsync(work), millis, TimeUnit.MILLISECONDS);
-  }
-
   /** Runs blocking work on a worker thread and returns its future result. */
-  static <T> CompletableFuture<T> call(Callable<T> work) {
+  <T> CompletableFuture<T> call(Callable<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    ExecutorJvm.here()
-        .workers
-        .execute(
-            () -> {
-              try {
-                result.complete(work.call());
-              } catch (Throwable e) { // the waiting thread must see every failure
-                result.completeExceptionally(new CompletionException(e));
-              }
-            });
+    workers.execute(
+        () -> {
+          try {
+            result.complete(work.call());
+          } catch (Throwable e) { // the waiting thread must see every failure
+            result.completeExceptionally(new CompletionException(e));
+          }
+        });
     return result;
   }
 
@@ -75,5 +85,12 @@ final class Housekeeper {
     } catch (RuntimeException | Error e) { // rethrowing would stop the periodic work
       LOG.error("Lane housekeeping failed; it will be retried.", e);
     }
+  }
+
+  /** Lets running work finish and starts no more. */
+  @Override
+  public void close() {
+    timer.shutdown();
+    workers.shutdown();
   }
 }

@@ -3,16 +3,20 @@ package org.questdbsf.spark.lane;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.spark.report.TaskReport.LaneReport;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.table.TableCheck;
 import org.slf4j.Logger;
@@ -30,8 +34,16 @@ public final class Lane {
   private static final Set<ErrorCode> REFUSED =
       Set.of(ErrorCode.SERVER_REJECTED, ErrorCode.POISON_FRAME);
 
+  /** The server's limit for the tables of one connection. */
+  static final int CONNECTION_TABLES = 10_000;
+
+  /** The table limit of one task. Leaves space for the tables of earlier tasks on the lane. */
+  static final int TASK_TABLES = 9_000;
+
   /** Above this many tables a lane retires: one more task could exceed the connection's limit. */
-  private static final int MANY_TABLES = TaskRows.CONNECTION_TABLES - TaskRows.MAX_TABLES;
+  private static final int MANY_TABLES = CONNECTION_TABLES - TASK_TABLES;
+
+  private static final PerContext<AtomicLong> INCARNATIONS = PerContext.of(AtomicLong::new);
 
   private final LaneSettings settings;
   private final Sender sender;
@@ -39,14 +51,13 @@ public final class Lane {
   private final Slot diskSlot;
   private final FrameRows frameRows;
   private final String slot;
-  private final long incarnation = nextIncarnation();
+  private final long incarnation;
   private final Map<String, RowEncoder.Binding> bindings = new HashMap<>();
 
   /** Returns an incarnation above that of every earlier lane, in any process on this host. */
-  public static long nextIncarnation() {
-    return ExecutorJvm.here()
-        .incarnations
-        .updateAndGet(last -> Math.max(last + 1, ExecutorJvm.ENGINE.clock().epochMillis() << 16));
+  static long nextIncarnation(EngineContext engine) {
+    long floor = engine.clock().epochMillis() << 16;
+    return INCARNATIONS.in(engine).updateAndGet(last -> Math.max(last + 1, floor));
   }
 
   /** When the lane was returned, in clock nanoseconds. Guarded by the pool. */
@@ -58,7 +69,14 @@ public final class Lane {
    * @param diskSlot the slot that the sender appends to, or null in memory
    * @param frameRows to be filled by the borrowers
    */
-  Lane(LaneSettings settings, Sender sender, TableCheck check, Slot diskSlot, FrameRows frameRows) {
+  Lane(
+      LaneSettings settings,
+      Sender sender,
+      TableCheck check,
+      Slot diskSlot,
+      FrameRows frameRows,
+      long incarnation) {
+    this.incarnation = incarnation;
     this.settings = settings;
     this.sender = sender;
     this.check = check;
@@ -122,7 +140,7 @@ public final class Lane {
     SfException error = terminal();
     try {
       if (diskSlot != null && error != null) {
-        if (REFUSED.contains(error.code())) {
+        if (needsOperator()) {
           diskSlot.writeFailed(error.getMessage());
         } else {
           diskSlot.writeLastError(error.getMessage());
@@ -131,6 +149,12 @@ public final class Lane {
     } finally {
       end(); // release the lock and the budget even if the error cannot be written
     }
+  }
+
+  /** Whether {@link #closeFailed} marks the slot as failed. */
+  boolean needsOperator() {
+    SfException error = terminal();
+    return diskSlot != null && error != null && REFUSED.contains(error.code());
   }
 
   /** Closes the lane; unacknowledged frames stay in its slot. */
@@ -191,41 +215,33 @@ public final class Lane {
     return incarnation;
   }
 
-  /** Adds this lane's counters to the totals, by ordinal of {@link SfMetric}. Cheap. */
-  void addTo(long[] totals) {
+  /** Adds this lane's counters to the totals. Cheap. */
+  void addTo(MetricValues totals) {
     SenderCounters counts = sender.counters();
-    add(totals, SfMetric.FRAMES_WRITTEN, counts.framesWritten());
-    add(totals, SfMetric.FRAMES_SENT, counts.framesSent() - counts.framesReplayed());
-    add(totals, SfMetric.FRAMES_ACKED, counts.framesAcked());
-    add(totals, SfMetric.FRAMES_REPLAYED, counts.framesReplayed());
-    add(totals, SfMetric.FRAMES_MISSING, counts.framesMissing());
-    add(totals, SfMetric.ACKS_REJECTED, counts.acksRejected());
-    add(totals, SfMetric.RECONNECT_ATTEMPTS, counts.reconnectAttempts());
-    add(totals, SfMetric.RECONNECTS_SUCCEEDED, counts.reconnectsSucceeded());
-    add(totals, SfMetric.SERVER_ERRORS, counts.serverErrors());
-    add(totals, SfMetric.ROWS_DROPPED, counts.rowsDropped());
-    add(totals, SfMetric.BACKPRESSURE_STALLS, sender.backpressureStalls());
-    add(totals, SfMetric.ERROR_NOTIFICATIONS_DROPPED, counts.errorNotificationsDropped());
+    totals.add(SfMetric.FRAMES_WRITTEN, counts.framesWritten());
+    totals.add(SfMetric.FRAMES_SENT, counts.framesSent() - counts.framesReplayed());
+    totals.add(SfMetric.FRAMES_ACKED, counts.framesAcked());
+    totals.add(SfMetric.FRAMES_REPLAYED, counts.framesReplayed());
+    totals.add(SfMetric.FRAMES_MISSING, counts.framesMissing());
+    totals.add(SfMetric.ACKS_REJECTED, counts.acksRejected());
+    totals.add(SfMetric.RECONNECT_ATTEMPTS, counts.reconnectAttempts());
+    totals.add(SfMetric.RECONNECTS_SUCCEEDED, counts.reconnectsSucceeded());
+    totals.add(SfMetric.SERVER_ERRORS, counts.serverErrors());
+    totals.add(SfMetric.ROWS_DROPPED, counts.rowsDropped());
+    totals.add(SfMetric.BACKPRESSURE_STALLS, sender.backpressureStalls());
+    totals.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, counts.errorNotificationsDropped());
   }
 
-  private static void add(long[] totals, SfMetric metric, long count) {
-    totals[metric.ordinal()] += count;
-  }
-
-  /** Merges in this lane's gauges, by {@link SfMetric} ordinal, and its suspended tables. */
-  void gauge(long[] gauges, Set<String> suspendedTables) {
+  /** Merges in this lane's gauges and its suspended tables. */
+  void gauge(MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(check.suspendedTables());
     SenderCounters counts = sender.counters();
-    add(gauges, SfMetric.UNACKED_FRAMES, report().unackedFrames());
-    add(gauges, SfMetric.UNACKED_BYTES, counts.unackedBytes());
-    max(gauges, SfMetric.OLDEST_UNACKED_MILLIS, sender.oldestUnackedMillis());
-    max(gauges, SfMetric.ACK_LATENCY_P50_MILLIS, counts.ackLatencyP50Millis());
-    max(gauges, SfMetric.ACK_LATENCY_P99_MILLIS, counts.ackLatencyP99Millis());
-    max(gauges, SfMetric.ACK_LATENCY_MAX_MILLIS, counts.ackLatencyMaxMillis());
-  }
-
-  private static void max(long[] gauges, SfMetric metric, long value) {
-    gauges[metric.ordinal()] = Math.max(gauges[metric.ordinal()], value);
+    gauges.add(SfMetric.UNACKED_FRAMES, report().unackedFrames());
+    gauges.add(SfMetric.UNACKED_BYTES, counts.unackedBytes());
+    gauges.raise(SfMetric.OLDEST_UNACKED_MILLIS, sender.oldestUnackedMillis());
+    gauges.raise(SfMetric.ACK_LATENCY_P50_MILLIS, counts.ackLatencyP50Millis());
+    gauges.raise(SfMetric.ACK_LATENCY_P99_MILLIS, counts.ackLatencyP99Millis());
+    gauges.raise(SfMetric.ACK_LATENCY_MAX_MILLIS, counts.ackLatencyMaxMillis());
   }
 
   @Override

@@ -2,11 +2,10 @@ package org.questdbsf.spark.lane;
 
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.questdbsf.config.SenderConfig;
@@ -18,16 +17,13 @@ import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.dir.SlotDirectory;
-import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
-import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.table.SuspendedTables;
@@ -44,7 +40,10 @@ final class LaneOpener {
   /** The budget is polled, because a borrowed lane frees none of it when it becomes idle. */
   private static final long POLL_MILLIS = 100;
 
-  static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final PerContext<AtomicLong> LAST_WARNING =
+      PerContext.with(engine -> new AtomicLong(engine.clock().nanoTime() - WARN_NANOS));
+  private static final PerContext<AtomicInteger> IN_MEMORY = PerContext.of(AtomicInteger::new);
 
   /** The task was interrupted; the open continues. */
   static final class AbandonedException extends RuntimeException {
@@ -62,23 +61,36 @@ final class LaneOpener {
     void onError(SenderError error, String slot, RowRange rows);
   }
 
+  /** Frees a part of a budget. */
+  @FunctionalInterface
+  interface IdleLanes {
+    /** Closes one idle lane that uses the budget. Returns false if there is none. */
+    boolean closeOne(SegmentBudget budget) throws InterruptedException;
+  }
+
+  /** What the openers of all pools share. */
+  record Shared(EngineContext engine, Housekeeper housekeeper, IdleLanes idleLanes) {}
+
+  private final Shared shared;
   private final LaneSettings settings;
   private final SenderConfig config;
   private final SegmentBudget budget;
   private final ErrorListener errors;
   private final SuspendedTables suspended;
   private final DeadLetterSink deadLetters;
-  private final EngineContext engine = ExecutorJvm.ENGINE;
+  private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
-  private volatile boolean updateModeChecked;
 
   LaneOpener(
+      Shared shared,
       LaneSettings settings,
       SenderConfig config,
       SegmentBudget budget,
       ErrorListener errors,
       SuspendedTables suspended,
       DeadLetterSink deadLetters) {
+    this.shared = shared;
+    this.engine = shared.engine();
     this.settings = settings;
     this.config = config;
     this.budget = budget;
@@ -87,9 +99,8 @@ final class LaneOpener {
     this.deadLetters = deadLetters;
   }
 
-  /** Whether both openers use the same budget. */
-  boolean sharesBudget(LaneOpener other) {
-    return budget == other.budget;
+  boolean uses(SegmentBudget other) {
+    return budget == other;
   }
 
   /**
@@ -107,7 +118,7 @@ final class LaneOpener {
         if (e.code() != ErrorCode.BACKPRESSURE_TIMEOUT) {
           throw e;
         }
-        if (!LanePools.closeIdleLane(this)) {
+        if (!shared.idleLanes().closeOne(budget)) {
           warn(e);
           budget.awaitRoom(config.segmentBytes(), POLL_MILLIS, engine.clock());
         }
@@ -116,7 +127,7 @@ final class LaneOpener {
   }
 
   private void warn(SfException e) {
-    AtomicLong lastWarning = ExecutorJvm.here().lastBudgetWarningNanos;
+    AtomicLong lastWarning = LAST_WARNING.in(engine);
     long last = lastWarning.get();
     long now = engine.clock().nanoTime();
     if (now - last >= WARN_NANOS && lastWarning.compareAndSet(last, now)) {
@@ -126,7 +137,7 @@ final class LaneOpener {
 
   /** Opens off the task's thread, because an interrupt would close files in use. */
   private Lane openOnWorker(BiConsumer<Lane, Throwable> late) {
-    CompletableFuture<Lane> opening = Housekeeper.call(this::openInLogContext);
+    CompletableFuture<Lane> opening = shared.housekeeper().call(this::openInLogContext);
     try {
       return opening.get();
     } catch (InterruptedException e) {
@@ -158,29 +169,27 @@ final class LaneOpener {
   }
 
   private Lane openLane() throws InterruptedException {
-    if (!updateModeChecked) {
-      checkUpdateMode();
-      updateModeChecked = true;
-    }
-    TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings()), suspended);
+    TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings(), engine), suspended);
     if (settings.plan().table() != null) {
       check.require(settings.table(settings.plan().table()));
     }
     FrameRows frameRows = new FrameRows();
-    SenderBuilder builder = Sender.builder(config).admission(check).budget(budget).outages(outages);
+    SenderBuilder builder =
+        Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
     if (deadLetters != null) {
       builder.deadLetters(deadLetters);
     }
     if (config.sfDir().isEmpty()) {
-      String name = "lane-" + ExecutorJvm.here().lanesInMemory.incrementAndGet();
+      String name = "lane-" + IN_MEMORY.in(engine).incrementAndGet();
       builder.name(name).errorHandler(error -> errors.onError(error, name, rows(frameRows, error)));
-      return new Lane(settings, builder.build(), check, null, frameRows);
+      return new Lane(
+          settings, builder.build(), check, null, frameRows, Lane.nextIncarnation(engine));
     }
     Slot slot = openSlot();
     String directory = slot.directory().toString();
     builder.errorHandler(error -> errors.onError(error, directory, rows(frameRows, error)));
     Sender sender = builder.openedSlot(slot).target(target(config, check.required())).build();
-    return new Lane(settings, sender, check, slot, frameRows);
+    return new Lane(settings, sender, check, slot, frameRows, Lane.nextIncarnation(engine));
   }
 
   private static RowRange rows(FrameRows frameRows, SenderError error) {
@@ -223,57 +232,6 @@ final class LaneOpener {
       if (slot == null) {
         share.close();
       }
-    }
-  }
-
-  /**
-   * Refuses updates by key while a slot holds rows for the same target: an older value could arrive
-   * after a newer one and replace it. The {@link Housekeeper} reads the disk. Unreadable entries
-   * count only if they are slots of the same sender_id, since {@code sf_dir} may contain anything.
-   *
-   * @throws SfException CONFIG_CONFLICT naming the slot
-   */
-  private void checkUpdateMode() throws InterruptedException {
-    SfOptions options = settings.options();
-    Optional<String> dir = options.text(SfOption.SF_DIR);
-    boolean updates = options.isSet(SfOption.UPDATE_KEYS) && !options.commitOn().onDisk();
-    if (dir.isEmpty() || !updates) {
-      return; // SparkRules refuses update mode with commit_on=store
-    }
-    List<SlotInfo> slots;
-    try {
-      slots = Housekeeper.call(() -> SlotDirectory.list(Path.of(dir.get()), engine.disk())).get();
-    } catch (ExecutionException e) {
-      throw new SfException(
-          ErrorCode.DISK_FAILED, "sf_dir=" + dir.get() + " cannot be read: " + e.getCause(), e);
-    }
-    SlotTarget own = target(config, List.of());
-    for (SlotInfo slot : slots) {
-      if (slot.problem().isPresent() && slot.isOf(settings.senderId())) {
-        throw OptionRules.conflict(
-            ("outputMode(\"update\"): %s cannot be read (%s), and may hold rows for the"
-                    + " same target that were not sent yet. Fix its permissions, or move it out of"
-                    + " sf_dir, then restart the query.")
-                .formatted(slot.directory(), slot.problem().get()));
-      }
-      if (slot.hasSegments() && !slot.quarantined() && isFor(own, slot)) {
-        throw OptionRules.conflict(
-            ("outputMode(\"update\"): slot %s holds rows for the same target that were not sent"
-                 + " yet, and an older value among them could replace a newer one. Drain it first"
-                 + " (drain_orphans, or questdb-sf slots drain), then restart the query.")
-                .formatted(slot.directory()));
-      }
-    }
-  }
-
-  private static boolean isFor(SlotTarget own, SlotInfo slot) {
-    if (slot.target().isEmpty()) {
-      return false;
-    }
-    try {
-      return SlotTarget.fromMap(slot.name(), slot.target()).difference(own).isEmpty();
-    } catch (SfException e) {
-      return true; // unreadable target: assume it matches
     }
   }
 

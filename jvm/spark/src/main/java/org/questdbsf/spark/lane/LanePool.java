@@ -1,7 +1,5 @@
 package org.questdbsf.spark.lane;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -11,33 +9,37 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.questdbsf.config.SenderConfig;
+import java.util.function.BiFunction;
 import org.questdbsf.error.SfException;
-import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.slot.log.SegmentBudget;
-import org.questdbsf.spark.options.SfOption;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.report.SfErrorEvent;
-import org.questdbsf.spark.report.SfEvent;
-import org.questdbsf.spark.report.TaskReport;
 
 /**
  * The lanes of one executor JVM for one set of settings. A task borrows a lane exclusively. If
  * {@code max_lanes} are in use, it waits interruptibly. Thread-safe.
  */
-public final class LanePool {
+final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
-  private static final long WATCH_MILLIS = 1000;
 
-  private final LaneSettings settings;
+  /**
+   * Learns of lanes that leave the pool. Called with the pool's lock held, so it must not block.
+   */
+  interface Listener {
+    /** A lane failed with committed rows in its slot. It is not closed yet. */
+    void failedOnDisk(Lane lane);
+
+    /** A lane was closed. Its counters are final. */
+    void closed(Lane lane);
+  }
+
+  private final boolean onDisk;
   private final int maxLanes;
+  private final boolean hasAdopter;
   private final LaneOpener opener;
-  private final LaneTelemetry telemetry;
+  private final Listener listener;
+  private final Housekeeper housekeeper;
+  private final Clock clock;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition laneFree = lock.newCondition();
@@ -53,30 +55,29 @@ public final class LanePool {
 
   private final ArrayDeque<SfException> unreportedFailures = new ArrayDeque<>();
   private int opening;
-  private int failedSlots;
   private boolean closed;
-  private final Clock clock = ExecutorJvm.ENGINE.clock();
-  private long lastUsed = clock.nanoTime();
+  private long lastUsed;
 
   /**
    * Creates an empty pool.
    *
-   * @param adopter drains orphaned slots; may be null
+   * @param hasAdopter whether an adopter sends what closed lanes leave in their slots
    */
   LanePool(
-      LaneSettings settings,
-      SenderConfig config,
+      LaneOpener.Shared shared,
+      LaneOpener opener,
+      Listener listener,
       int maxLanes,
-      SegmentBudget budget,
-      Adopter adopter,
-      DeadLetterSink deadLetters) {
-    this.telemetry = new LaneTelemetry(adopter, settings.queryId());
-    this.settings = settings;
+      boolean onDisk,
+      boolean hasAdopter) {
+    this.housekeeper = shared.housekeeper();
+    this.clock = shared.engine().clock();
+    this.opener = opener;
+    this.listener = listener;
     this.maxLanes = maxLanes;
-    LaneOpener.ErrorListener errors =
-        (error, slot, rows) -> reportError(SfErrorEvent.of(error, slot, rows, telemetry.queryId()));
-    this.opener =
-        new LaneOpener(settings, config, budget, errors, telemetry.suspended(), deadLetters);
+    this.onDisk = onDisk;
+    this.hasAdopter = hasAdopter;
+    this.lastUsed = clock.nanoTime();
   }
 
   /**
@@ -85,7 +86,7 @@ public final class LanePool {
    * @throws SfException if an earlier task's rows have an unreported error, or no lane can be
    *     opened
    */
-  public Lane borrow() throws InterruptedException {
+  Lane borrow() throws InterruptedException {
     lock.lockInterruptibly();
     try {
       while (true) {
@@ -114,10 +115,10 @@ public final class LanePool {
     } finally {
       lock.unlock();
     }
-    return open();
+    return openLane();
   }
 
-  private Lane open() throws InterruptedException {
+  private Lane openLane() throws InterruptedException {
     boolean handed = false;
     try {
       Lane lane = opener.open(this::openedLate);
@@ -172,7 +173,7 @@ public final class LanePool {
   }
 
   /** Takes back a lane whose task committed or whose frames are on disk. */
-  public void giveBack(Lane lane) {
+  void giveBack(Lane lane) {
     lock.lock();
     try {
       if (!lent.remove(lane)) {
@@ -183,7 +184,7 @@ public final class LanePool {
         closeFailed(lane);
       } else if (lane.mustRetire()) {
         retired.add(lane);
-        Housekeeper.soon(this::evict);
+        housekeeper.soon(this::evict);
       } else {
         idle.addLast(lane);
       }
@@ -194,7 +195,7 @@ public final class LanePool {
   }
 
   /** Closes an in-memory lane immediately and drops its rows. Spark's retry sends them again. */
-  public void discard(Lane lane) {
+  void discard(Lane lane) {
     lock.lock();
     try {
       if (!lent.remove(lane)) {
@@ -217,7 +218,7 @@ public final class LanePool {
     lock.lock();
     try {
       closing.remove(lane);
-      telemetry.departed(lane);
+      listener.closed(lane);
       settled.signalAll();
     } finally {
       lock.unlock();
@@ -226,70 +227,48 @@ public final class LanePool {
 
   /** Closes a failed lane. On disk its rows were committed, so the failure must be reported. */
   private void closeFailed(Lane lane) {
-    closing.add(lane);
     SfException error = lane.terminal();
-    if (settings.options().commitOn().onDisk() && error != null) {
-      failedSlots++;
+    if (onDisk && error != null) {
+      listener.failedOnDisk(lane);
       String message =
           "rows of an earlier task stay in slot %s; inspect it with questdb-sf slots show. %s"
               .formatted(lane.slot(), error.detail());
       unreportedFailures.addLast(new SfException(error.code(), message, error));
-      Housekeeper.runAsync(() -> closeAndWatch(lane));
-    } else {
-      Housekeeper.runAsync(() -> end(lane, lane::closeFailed));
     }
+    closeAsync(lane, lane::closeFailed);
   }
 
-  private void closeAndWatch(Lane failed) {
-    try {
-      end(failed, failed::closeFailed);
-    } finally {
-      watch(Path.of(failed.slot(), MetadataFile.FAILED));
-    }
-  }
-
-  /** Stops counting a failed slot once it has no mark. May block on the disk. */
-  private void watch(Path mark) {
-    if (locked(() -> closed)) {
-      return;
-    }
-    if (Files.notExists(mark)) {
-      locked(() -> --failedSlots);
-      TelemetryPublisher.publish(this);
-    } else {
-      Housekeeper.runLater(WATCH_MILLIS, () -> watch(mark));
-    }
+  /** Closes a lane on a worker thread. The caller holds the lock and takes the lane out of use. */
+  private void closeAsync(Lane lane, Runnable how) {
+    closing.add(lane);
+    housekeeper.runAsync(
+        () -> {
+          try {
+            how.run();
+          } finally {
+            onClosed(lane);
+          }
+        });
   }
 
   /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
   void evict() {
-    List<Lane> ended = new ArrayList<>();
     lock.lock();
     try {
-      long now = clock.nanoTime();
-      collect(idle.iterator(), now, IDLE_NANOS, ended);
-      collect(retired.iterator(), now, 0, ended);
-      while (telemetry.hasAdopter() && retired.size() > maxLanes) {
+      evict(idle.iterator(), IDLE_NANOS);
+      evict(retired.iterator(), 0);
+      while (hasAdopter && retired.size() > maxLanes) {
         Lane oldest = retired.iterator().next(); // the adopter sends the rest, a few at a time
         retired.remove(oldest);
-        ended.add(oldest);
+        closeAsync(oldest, oldest::end);
       }
-      closing.addAll(ended);
     } finally {
       lock.unlock();
     }
-    ended.forEach(lane -> Housekeeper.runAsync(() -> end(lane, lane::end)));
   }
 
-  private void end(Lane lane, Runnable how) {
-    try {
-      how.run();
-    } finally {
-      onClosed(lane);
-    }
-  }
-
-  private void collect(Iterator<Lane> lanes, long now, long idleNanos, List<Lane> ended) {
+  private void evict(Iterator<Lane> lanes, long idleNanos) {
+    long now = clock.nanoTime();
     while (lanes.hasNext()) {
       Lane lane = lanes.next();
       if (lane.failed()) {
@@ -297,23 +276,26 @@ public final class LanePool {
         closeFailed(lane);
       } else if (lane.drained() && lane.idleNanos(now) >= idleNanos) {
         lanes.remove();
-        ended.add(lane);
+        closeAsync(lane, lane::end);
       }
     }
   }
 
   /**
-   * Closes the pool long after its last task and its adopter's last drain, which only a pool can
-   * report. The delay lets the next task claim the counters that the last one could not report.
+   * Closes the pool long after its last use. The delay lets the next task claim the counters that
+   * the last one could not report.
+   *
+   * @param inUse whether something other than a task needs the pool now
+   * @return whether the pool is closed and has no lanes
    */
-  boolean closeIfUnused(long nowNanos) {
+  boolean closeIfUnused(boolean inUse) {
     lock.lock();
     try {
-      if (telemetry.isAdopterDraining()) {
-        lastUsed = nowNanos;
+      if (inUse) {
+        lastUsed = clock.nanoTime();
       }
-      closed = closed || empty() && nowNanos - lastUsed > UNUSED_NANOS;
-      return closed;
+      closed = closed || empty() && clock.nanoTime() - lastUsed > UNUSED_NANOS;
+      return closed && empty();
     } finally {
       lock.unlock();
     }
@@ -324,10 +306,8 @@ public final class LanePool {
     lock.lock();
     try {
       closed = true;
-      for (Lane lane : all()) {
-        closing.add(lane);
-        Runnable how = lane.failed() ? lane::closeFailed : lane.sender()::discard;
-        Housekeeper.runAsync(() -> end(lane, how));
+      for (Lane lane : open()) {
+        closeAsync(lane, lane.failed() ? lane::closeFailed : lane.sender()::discard);
       }
       idle.clear();
       lent.clear();
@@ -350,112 +330,53 @@ public final class LanePool {
     }
   }
 
-  /** Whether everything was reported to the driver, including how the last lanes ended. */
-  boolean quiet() {
-    return locked(() -> empty() && telemetry.isQuiet());
-  }
-
   private boolean empty() {
-    return counted().isEmpty() && opening == 0;
+    return open().isEmpty() && closing.isEmpty() && opening == 0;
   }
 
-  /** Removes and returns an idle, drained lane that uses the same budget; null if there is none. */
-  Lane removeIdle(LaneOpener requester) {
-    lock.lock();
+  /** Closes one idle, drained lane if the pool uses this budget. Returns false if it has none. */
+  boolean closeIdle(SegmentBudget budget) throws InterruptedException {
+    if (!opener.uses(budget)) {
+      return false;
+    }
+    lock.lockInterruptibly();
     try {
-      if (opener.sharesBudget(requester)) {
-        for (Lane lane : idle) {
-          if (lane.drained() && !lane.failed()) {
-            idle.remove(lane);
-            telemetry.departed(lane);
-            return lane;
+      for (Lane lane : idle) {
+        if (lane.drained() && !lane.failed()) {
+          idle.remove(lane);
+          closeAsync(lane, lane::end);
+          while (closing.contains(lane)) {
+            settled.await();
           }
+          return true;
         }
       }
-      return null;
+      return false;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Lanes that are not borrowed, which the JVM may drain at shutdown. */
-  List<Lane> unborrowed() {
-    return locked(() -> Stream.concat(idle.stream(), retired.stream()).toList());
+  /** Whether all frames are acknowledged, except in lanes that are lent. */
+  boolean drained() {
+    return inspect(
+        (open, leaving) -> open.stream().allMatch(lane -> lent.contains(lane) || lane.drained()));
   }
 
-  /** Builds a report for the driver outside any task. */
-  public TaskReport report() {
-    return report(TaskReport.Output.NONE);
-  }
-
-  /**
-   * Builds a task's report for the driver. Acks, gauges and health cover all pools of the query: a
-   * stream that restarts with other settings gets a new pool while the old one may still be
-   * sending.
-   */
-  public TaskReport report(TaskReport.Output output) {
-    TaskReport own = locked(() -> telemetry.report(output, all(), counted(), failedSlots));
-    List<LanePool> pools = LanePools.ofQuery(telemetry.queryId());
-    if (pools.size() <= 1) {
-      return own;
+  /** Applies a quick function to the open and the closing lanes, while neither set changes. */
+  <T> T inspect(BiFunction<List<Lane>, List<Lane>, T> read) {
+    lock.lock();
+    try {
+      return read.apply(open(), List.copyOf(closing));
+    } finally {
+      lock.unlock();
     }
-    List<Lane> lanes = pools.stream().flatMap(pool -> pool.locked(pool::all).stream()).toList();
-    return own.withState(
-        pools.stream().flatMap(pool -> pool.laneReports().stream()).toList(),
-        pools.stream().flatMap(pool -> pool.telemetry.adopted().stream()).distinct().toList(),
-        LanePools.gauges(pools),
-        LaneTelemetry.health(telemetry.worst(lanes)));
   }
 
-  private List<TaskReport.LaneReport> laneReports() {
-    return locked(() -> telemetry.reports(counted()));
-  }
-
-  /** The counters summed over all lanes, by ordinal of {@code SfMetric}. */
-  public long[] totals() {
-    return locked(() -> telemetry.totals(counted()));
-  }
-
-  /** The current gauges over all lanes, by ordinal of {@code SfMetric}. */
-  public long[] gauges() {
-    return locked(() -> telemetry.gauges(all(), failedSlots));
-  }
-
-  /** The value of {@code sf_dir}; empty if unset. */
-  String sfDir() {
-    return settings.options().text(SfOption.SF_DIR).orElse("");
-  }
-
-  /** The pool's counters, events and reporting state. */
-  public LaneTelemetry telemetry() {
-    return telemetry;
-  }
-
-  /** Reports an error to the driver, immediately if possible. */
-  public void reportError(SfErrorEvent error) {
-    telemetry.enqueue(SfEvent.of(error));
-    TelemetryPublisher.publish(this);
-  }
-
-  private List<Lane> counted() {
-    List<Lane> lanes = all();
-    lanes.addAll(closing);
-    return lanes;
-  }
-
-  private List<Lane> all() {
+  private List<Lane> open() {
     List<Lane> lanes = new ArrayList<>(idle);
     lanes.addAll(lent);
     lanes.addAll(retired);
     return lanes;
-  }
-
-  private <T> T locked(Supplier<T> read) {
-    lock.lock();
-    try {
-      return read.get();
-    } finally {
-      lock.unlock();
-    }
   }
 }

@@ -1,16 +1,18 @@
 package org.questdbsf.spark.lane;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.report.JsonObject;
+import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskRef;
 
@@ -25,6 +27,7 @@ public final class RowDeadLetters {
   private final StructType schema;
   private final TaskRef task;
   private final SfOptions options;
+  private final Clock clock;
   private final long maxRows;
   private DeadLetterFile file;
   private String committedPath;
@@ -37,7 +40,9 @@ public final class RowDeadLetters {
    * @param options the query's options, which must include {@code dead_letter_dir}
    * @param attempt a unique id of the attempt, used in the file name
    */
-  public RowDeadLetters(SfOptions options, TaskRef task, String attempt, StructType schema) {
+  public RowDeadLetters(
+      SfOptions options, TaskRef task, String attempt, StructType schema, Clock clock) {
+    this.clock = clock;
     this.name =
         "rows-%s-%s-%s-%s".formatted(task.queryId(), task.batch(), task.partition(), attempt);
     this.schema = schema;
@@ -63,7 +68,7 @@ public final class RowDeadLetters {
       file = new DeadLetterFile(options.get(SfOption.DEAD_LETTER_DIR), name);
     }
     RowFault fault = reason instanceof RowFault known ? known : null;
-    JsonObject line = new JsonObject().put("at", ExecutorJvm.ENGINE.clock().now().toString());
+    ObjectNode line = Json.object().put("at", clock.now().toString());
     line.put("table", fault == null ? options.text(SfOption.TABLE).orElse(null) : fault.table());
     line.put("column", fault == null ? null : fault.column());
     line.put("code", reason.code().name()).put("reason", reason.detail());
@@ -71,7 +76,7 @@ public final class RowDeadLetters {
     line.put("partition", task.partition()).put("row_number", number);
     line.put("timestamp", options.text(SfOption.TIMESTAMP).orElse(null));
     line.put("table_column", options.text(SfOption.TABLE_COLUMN).orElse(null));
-    StringBuilder text = new StringBuilder(256).append(line);
+    StringBuilder text = new StringBuilder(256).append(Json.text(line));
     text.setLength(text.length() - 1);
     text.append(",\"row\":");
     JsonText.struct(text, row, schema, JsonText.Invalid.SHOWN);

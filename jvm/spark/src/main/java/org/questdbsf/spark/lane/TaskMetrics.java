@@ -1,16 +1,14 @@
 package org.questdbsf.spark.lane;
 
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.execution.metric.SQLMetric;
+import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
-import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,38 +19,24 @@ public final class TaskMetrics {
   /** The prefix of a custom metric's type; the class name follows. */
   private static final String CUSTOM = "v2Custom_";
 
-  private final LanePool pool;
-  private final long[] claimed = new long[SfMetric.values().length];
+  private MetricValues claimed = new MetricValues();
 
-  public TaskMetrics(LanePool pool) {
-    this.pool = pool;
-  }
+  TaskMetrics() {}
 
-  /** Returns the SQL tab's values. The first task to ask claims the pool's new increments. */
-  public CustomTaskMetric[] values(long rows, long bytes, long dropped) {
-    long[] growth = pool.telemetry().sqlTabDeltas().claim(pool.totals());
-    Arrays.setAll(claimed, i -> claimed[i] + growth[i]);
-    List<CustomTaskMetric> values = new ArrayList<>();
-    for (SfMetric metric : SfMetric.values()) {
-      if (metric.label().isPresent()) {
-        values.add(
-            SfCustomMetrics.value(
-                metric,
-                switch (metric) {
-                  case ROWS_WRITTEN -> rows;
-                  case BYTES_WRITTEN -> bytes;
-                  case ROWS_DROPPED -> dropped + claimed[metric.ordinal()];
-                  default -> claimed[metric.ordinal()];
-                }));
-      }
-    }
-    return values.toArray(new CustomTaskMetric[0]);
+  /**
+   * Returns the SQL tab's values. Spark adds up tasks, and lanes also count between tasks, so the
+   * first task to ask claims the pool's new increments.
+   */
+  CustomTaskMetric[] values(MeteredPool pool, TaskReport.Output output) {
+    MetricValues values = claimed.add(pool.sqlTab().claim(pool.totals())).copy();
+    output.addTo(values);
+    return SfCustomMetrics.values(values);
   }
 
   /** Releases the claimed increments to other tasks, because Spark discards this task's metrics. */
-  public void abort() {
-    pool.telemetry().sqlTabDeltas().giveBack(claimed);
-    Arrays.fill(claimed, 0);
+  void abort(MeteredPool pool) {
+    pool.sqlTab().giveBack(claimed);
+    claimed = new MetricValues();
   }
 
   /**

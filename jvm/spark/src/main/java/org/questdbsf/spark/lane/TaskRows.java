@@ -8,6 +8,7 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.FieldWriters;
 import org.questdbsf.spark.encode.RowEncoder;
@@ -22,12 +23,6 @@ import org.questdbsf.spark.report.TaskRef;
  * each frame holds. Not thread-safe.
  */
 public final class TaskRows {
-  /** A connection's limit for tables (wire format, section on limits). */
-  static final int CONNECTION_TABLES = 10_000;
-
-  /** The table limit of one task. Leaves room for the tables of earlier tasks on the lane. */
-  static final int MAX_TABLES = 9_000;
-
   /** The maximum number of rows between checks of a block's size. */
   private static final int MAX_UNCHECKED_ROWS = 4096;
 
@@ -45,6 +40,7 @@ public final class TaskRows {
   private final int frameRows;
   private final long frameBytes;
   private final TaskRef task;
+  private final Clock clock;
   private final long firstFsn;
   private final Map<UTF8String, TableBuffer> byTable = new HashMap<>();
   private final TableBuffer only;
@@ -74,7 +70,8 @@ public final class TaskRows {
     }
   }
 
-  public TaskRows(LaneSettings settings, Lane lane, TaskRef task) {
+  public TaskRows(LaneSettings settings, Lane lane, TaskRef task, Clock clock) {
+    this.clock = clock;
     this.settings = settings;
     this.lane = lane;
     this.sender = lane.sender();
@@ -170,12 +167,12 @@ public final class TaskRows {
     if (known != null) {
       return known;
     }
-    if (byTable.size() >= MAX_TABLES) {
+    if (byTable.size() >= Lane.TASK_TABLES) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
           ("table_column names more than %s tables in one task; the limit per connection is %s,"
                   + " including the tables of earlier tasks.")
-              .formatted(MAX_TABLES, CONNECTION_TABLES));
+              .formatted(Lane.TASK_TABLES, Lane.CONNECTION_TABLES));
     }
     UTF8String copy = UTF8String.fromBytes(name.getBytes());
     String table = new String(name.getBytes(), StandardCharsets.UTF_8);
@@ -257,9 +254,9 @@ public final class TaskRows {
       sender.persist();
       sender.checkError();
     } else {
-      long began = ExecutorJvm.ENGINE.clock().nanoTime();
+      long began = clock.nanoTime();
       sender.awaitAcked(lastFsn);
-      ackWaitNanos += ExecutorJvm.ENGINE.clock().nanoTime() - began;
+      ackWaitNanos += clock.nanoTime() - began;
     }
   }
 

@@ -68,7 +68,7 @@ public enum SfOption {
       oneOf("error", "null"),
       "error",
       "How to handle values that QuestDB reads as null: the minimum Int and Long, infinities, the"
-          + " address 0.0.0.0 and the CHAR U+0000. error: reject the row. null: write null."),
+          + " address 0.0.0.0 and the CHAR U+0000. error: refuse the row. null: write null."),
   UNSUPPORTED(
       oneOf("error", "skip", "json"),
       "error",
@@ -77,7 +77,7 @@ public enum SfOption {
   NTZ_ZONE(
       of(STRING),
       "UTC",
-      "Time zone of TimestampNTZ values. A time in a daylight saving gap is rejected. An ambiguous"
+      "Time zone of TimestampNTZ values. A time in a daylight saving gap is refused. An ambiguous"
           + " time resolves to the earlier instant."),
   DECIMALS_DOUBLE(of(LIST), null, "Decimal columns to write as DOUBLE, which may lose precision."),
 
@@ -190,7 +190,7 @@ public enum SfOption {
       ConnectKey.FRAME_BYTES,
       "Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known."),
 
-  // Rejections
+  // Refusals
   ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false, "whose rows do not fit the table"),
   ON_PARSE_ERROR(ConnectKey.ON_PARSE_ERROR, false, "that it cannot parse"),
   ON_SECURITY_ERROR(ConnectKey.ON_SECURITY_ERROR, false, "because the user lacks permission"),
@@ -201,7 +201,7 @@ public enum SfOption {
       ConnectKey.ON_SERVER_ERROR,
       oneOf("halt", "drop", "retry"),
       null,
-      "Policy for every rejection category whose own option is not set."),
+      "Policy for every category of refusal whose own option is not set."),
   ON_ROW_ERROR(
       oneOf("fail", "dead_letter"),
       "fail",
@@ -237,7 +237,7 @@ public enum SfOption {
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS,
       ConnectKey.RECONNECT_MAX_DURATION_MILLIS.type(),
       null,
-      "How long to retry during an outage or a transient rejection before failing. 0 means no"
+      "How long to retry during an outage or a transient refusal before failing. 0 means no"
           + " limit. Default: 0 for streams, 300000 for batch writes."),
   DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(
       ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS,
@@ -317,12 +317,12 @@ public enum SfOption {
   }
 
   private static String nulls(String type, String zero) {
-    return "How to handle nulls, which %s cannot store. error: reject the row. zero: write %s."
+    return "How to handle nulls, which %s cannot store. error: refuse the row. zero: write %s."
         .formatted(type, zero);
   }
 
   private static String refused(boolean retried, String why) {
-    return ("What to do when the server rejects a frame %s.%s halt: fail the query with"
+    return ("What to do when the server refuses a frame %s.%s halt: fail the query with"
             + " the server's message. drop: write the frame to dead_letter_dir and continue.")
         .formatted(why, retried ? " retry: resend it with backoff while it may succeed." : "");
   }

@@ -16,6 +16,7 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  * @param plan how rows are written
  * @param streaming false for a batch write
  * @param queryId Spark's id of the query, for names and messages
+ * @param run higher for each run that the driver starts, so also after a restart of a stream
  * @param senderId family of the slots
  * @param onMissing what lanes do if a table is missing
  * @param ttlFloorMicros oldest time that the table's TTL kept when the query started; {@code
@@ -28,6 +29,7 @@ public record LaneSettings(
     RowPlan plan,
     boolean streaming,
     String queryId,
+    long run,
     String senderId,
     OnMissingTable onMissing,
     long ttlFloorMicros,
@@ -47,7 +49,16 @@ public record LaneSettings(
   /** Returns these settings for a truncated table, whose old TTL floor no longer applies. */
   public LaneSettings forEmptied() {
     return new LaneSettings(
-        options, config, plan, streaming, queryId, senderId, onMissing, RetentionFloor.NONE, true);
+        options,
+        config,
+        plan,
+        streaming,
+        queryId,
+        run,
+        senderId,
+        onMissing,
+        RetentionFloor.NONE,
+        true);
   }
 
   /** The engine's settings, with segments sized for this executor's number of lanes. */

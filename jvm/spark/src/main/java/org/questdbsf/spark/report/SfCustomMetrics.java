@@ -1,9 +1,7 @@
 package org.questdbsf.spark.report;
 
 import java.util.Arrays;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 
@@ -12,9 +10,7 @@ import org.apache.spark.sql.connector.metric.CustomTaskMetric;
  * process that shows them, so each needs a public class and constructor.
  */
 public final class SfCustomMetrics {
-  private static final int PLACES = 32;
-
-  private static final List<CustomMetric> ALL =
+  private static final List<TabMetric> ALL =
       List.of(
           new RowsWritten(),
           new BytesWritten(),
@@ -30,64 +26,35 @@ public final class SfCustomMetrics {
           new BackpressureStalls(),
           new RowsDropped());
 
-  /** Internal metric names; users see only the labels. */
-  private static final Map<SfMetric, String> NAMES = names();
-
   private SfCustomMetrics() {}
-
-  private static Map<SfMetric, String> names() {
-    Map<SfMetric, String> names = new EnumMap<>(SfMetric.class);
-    for (SfMetric metric : SfMetric.values()) {
-      if (metric.label().isPresent()) {
-        names.put(metric, nameAt(names.size(), metric.key()));
-      }
-    }
-    return Map.copyOf(names);
-  }
 
   /** All metrics, in the order in which the SQL tab should show them. */
   public static CustomMetric[] all() {
     return ALL.toArray(new CustomMetric[0]);
   }
 
-  /** A value that a task reports. */
-  public static CustomTaskMetric value(SfMetric metric, long value) {
-    return new Value(NAMES.get(metric), value);
-  }
-
-  /**
-   * Appends a number that hashes the name to the given position in the root of a Scala hash map.
-   * Spark shows a node's metrics in the iteration order of such a map, keyed by name.
-   */
-  private static String nameAt(int place, String key) {
-    int number = 0;
-    while (place(key + number) != place) {
-      number++;
-    }
-    return key + number;
-  }
-
-  /** The root index in {@code scala.collection.immutable.HashMap} of Scala 2.12 and 2.13. */
-  private static int place(String name) {
-    int hash = name.hashCode();
-    hash += ~(hash << 9);
-    hash ^= hash >>> 14;
-    hash += hash << 4;
-    return (hash ^ (hash >>> 10)) & (PLACES - 1);
+  /** The values that a task reports. */
+  public static CustomTaskMetric[] values(MetricValues values) {
+    return ALL.stream()
+        .map(shown -> new Value(shown.name, values.get(shown.metric)))
+        .toArray(CustomTaskMetric[]::new);
   }
 
   private record Value(String name, long value) implements CustomTaskMetric {}
 
   private abstract static class TabMetric implements CustomMetric {
     private final SfMetric metric;
+    private final String name;
 
-    TabMetric(SfMetric metric) {
+    /** Users see only the label. Spark orders the tab by hashes of the names, hence the numbers. */
+    TabMetric(SfMetric metric, String name) {
       this.metric = metric;
+      this.name = name;
     }
 
     @Override
     public String name() {
-      return NAMES.get(metric);
+      return name;
     }
 
     @Override
@@ -110,91 +77,91 @@ public final class SfCustomMetrics {
   /** {@link SfMetric#ROWS_WRITTEN}. */
   public static final class RowsWritten extends TabMetric {
     public RowsWritten() {
-      super(SfMetric.ROWS_WRITTEN);
+      super(SfMetric.ROWS_WRITTEN, "rows_written41");
     }
   }
 
   /** {@link SfMetric#BYTES_WRITTEN}. */
   public static final class BytesWritten extends TabMetric {
     public BytesWritten() {
-      super(SfMetric.BYTES_WRITTEN);
+      super(SfMetric.BYTES_WRITTEN, "bytes_written3");
     }
   }
 
   /** {@link SfMetric#FRAMES_WRITTEN}. */
   public static final class FramesWritten extends TabMetric {
     public FramesWritten() {
-      super(SfMetric.FRAMES_WRITTEN);
+      super(SfMetric.FRAMES_WRITTEN, "frames_written13");
     }
   }
 
   /** {@link SfMetric#FRAMES_SENT}. */
   public static final class FramesSent extends TabMetric {
     public FramesSent() {
-      super(SfMetric.FRAMES_SENT);
+      super(SfMetric.FRAMES_SENT, "frames_sent33");
     }
   }
 
   /** {@link SfMetric#FRAMES_ACKED}. */
   public static final class FramesAcked extends TabMetric {
     public FramesAcked() {
-      super(SfMetric.FRAMES_ACKED);
+      super(SfMetric.FRAMES_ACKED, "frames_acked17");
     }
   }
 
   /** {@link SfMetric#ACK_WAIT_MILLIS}. */
   public static final class AckWaitMillis extends TabMetric {
     public AckWaitMillis() {
-      super(SfMetric.ACK_WAIT_MILLIS);
+      super(SfMetric.ACK_WAIT_MILLIS, "ack_wait_millis3");
     }
   }
 
   /** {@link SfMetric#FRAMES_REPLAYED}. */
   public static final class FramesReplayed extends TabMetric {
     public FramesReplayed() {
-      super(SfMetric.FRAMES_REPLAYED);
+      super(SfMetric.FRAMES_REPLAYED, "frames_replayed31");
     }
   }
 
   /** {@link SfMetric#ACKS_REJECTED}. */
   public static final class AcksRejected extends TabMetric {
     public AcksRejected() {
-      super(SfMetric.ACKS_REJECTED);
+      super(SfMetric.ACKS_REJECTED, "acks_rejected38");
     }
   }
 
   /** {@link SfMetric#RECONNECT_ATTEMPTS}. */
   public static final class ReconnectAttempts extends TabMetric {
     public ReconnectAttempts() {
-      super(SfMetric.RECONNECT_ATTEMPTS);
+      super(SfMetric.RECONNECT_ATTEMPTS, "reconnect_attempts25");
     }
   }
 
   /** {@link SfMetric#RECONNECTS_SUCCEEDED}. */
   public static final class ReconnectsSucceeded extends TabMetric {
     public ReconnectsSucceeded() {
-      super(SfMetric.RECONNECTS_SUCCEEDED);
+      super(SfMetric.RECONNECTS_SUCCEEDED, "reconnects_succeeded11");
     }
   }
 
   /** {@link SfMetric#SERVER_ERRORS}. */
   public static final class ServerErrors extends TabMetric {
     public ServerErrors() {
-      super(SfMetric.SERVER_ERRORS);
+      super(SfMetric.SERVER_ERRORS, "server_errors72");
     }
   }
 
   /** {@link SfMetric#BACKPRESSURE_STALLS}. */
   public static final class BackpressureStalls extends TabMetric {
     public BackpressureStalls() {
-      super(SfMetric.BACKPRESSURE_STALLS);
+      super(SfMetric.BACKPRESSURE_STALLS, "backpressure_stalls34");
     }
   }
 
   /** {@link SfMetric#ROWS_DROPPED}. */
   public static final class RowsDropped extends TabMetric {
     public RowsDropped() {
-      super(SfMetric.ROWS_DROPPED);
+      super(SfMetric.ROWS_DROPPED, "rows_dropped79");
     }
   }
 }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.report;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.Serializable;
 import java.time.Instant;
 import org.questdbsf.Stable;
@@ -148,8 +149,8 @@ public record SfErrorEvent(
     return deadLetter() == null ? text.toString() : text + " [kept in " + deadLetter() + "]";
   }
 
-  JsonObject json() {
-    JsonObject to = new JsonObject();
+  ObjectNode json() {
+    ObjectNode to = Json.object();
     to.put("category", category).put("policy", policy()).put("status", status());
     to.put("message", message()).put("table", table());
     to.put("from_fsn", fromFsn()).put("to_fsn", toFsn());

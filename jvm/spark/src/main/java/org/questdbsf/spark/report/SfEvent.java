@@ -1,5 +1,6 @@
 package org.questdbsf.spark.report;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Locale;
@@ -87,16 +88,16 @@ public record SfEvent(
 
   /** Returns the event as a JSON object with snake_case names. */
   public String toJson() {
-    JsonObject json = new JsonObject();
+    ObjectNode json = Json.object();
     json.put("kind", kind.name().toLowerCase(Locale.ROOT)).put("at", at.toString());
     json.put("query_id", queryId).put("executor", executorId).put("host", host);
     json.put("message", message);
     if (error != null) {
-      json.put("error", error.json());
+      json.set("error", error.json());
     }
     if (write != null) {
-      json.put("write", write.json());
+      json.set("write", write.json());
     }
-    return json.toString();
+    return Json.text(json);
   }
 }

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.report;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.Serializable;
 import java.util.Map;
 import org.questdbsf.Stable;
@@ -41,11 +42,12 @@ public record WriteSummary(
         + (rowsDropped == 0 ? "" : "; " + Amounts.count(rowsDropped) + " rows in dead letters");
   }
 
-  JsonObject json() {
-    JsonObject all = new JsonObject();
-    metrics.forEach(all::put);
-    JsonObject json = new JsonObject().put("target", target).put("stream_id", streamId);
+  ObjectNode json() {
+    ObjectNode json = Json.object().put("target", target).put("stream_id", streamId);
     json.put("batch", batch).put("rows", rows).put("bytes", bytes);
-    return json.put("rows_dropped", rowsDropped).put("millis", millis).put("metrics", all);
+    json.put("rows_dropped", rowsDropped).put("millis", millis);
+    ObjectNode all = json.putObject("metrics");
+    metrics.forEach(all::put);
+    return json;
   }
 }

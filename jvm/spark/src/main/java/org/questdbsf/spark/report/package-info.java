@@ -3,14 +3,14 @@
  * built by {@code DriverLedger} in {@code driver}.
  *
  * <p>Reading order: {@link org.questdbsf.spark.report.SfMetric} (the table of metrics) with {@link
- * org.questdbsf.spark.report.MetricSum}; {@link org.questdbsf.spark.report.ExecutorId}; {@link
- * org.questdbsf.spark.report.TaskReport}; {@link org.questdbsf.spark.report.SfEvent} with {@link
- * org.questdbsf.spark.report.SfErrorEvent} and {@link org.questdbsf.spark.report.WriteSummary};
- * {@link org.questdbsf.spark.report.Amounts}; {@link org.questdbsf.spark.report.TelemetryMessage}
- * (a report outside of a commit); {@link org.questdbsf.spark.report.SfCustomMetrics} for Spark's
- * SQL tab.
+ * org.questdbsf.spark.report.MetricValues} and {@link org.questdbsf.spark.report.MetricSum}; {@link
+ * org.questdbsf.spark.report.TaskReport}, which carries a {@link
+ * org.questdbsf.spark.report.Snapshot} with its {@link org.questdbsf.spark.report.Health}; {@link
+ * org.questdbsf.spark.report.SfEvent} with {@link org.questdbsf.spark.report.SfErrorEvent} and
+ * {@link org.questdbsf.spark.report.WriteSummary}; {@link
+ * org.questdbsf.spark.report.SfCustomMetrics} for Spark's SQL tab.
  *
- * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this room
+ * <p>Values only: {@code lane} counts on the executors, {@code driver} aggregates, and this package
  * depends on neither.
  */
 @org.questdbsf.Internal

@@ -1,104 +1,130 @@
 package org.questdbsf.spark.driver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.questdbsf.spark.lane.Lane;
-import org.questdbsf.spark.report.ExecutorId;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.questdbsf.spark.Await;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.spark.report.TaskReport.LaneReport;
+import org.questdbsf.status.SenderState.Kind;
 
-/** Tests the driver's view of executors that come and go. */
+/** The driver's view of executors that come and go, and of reports in any order. */
+@Timeout(Await.SECONDS)
 class DriverLedgerTest {
-  private static final int METRICS = SfMetric.values().length;
+  private static final SfMetric SENT = SfMetric.FRAMES_SENT;
+  private static final SfMetric UNACKED = SfMetric.UNACKED_FRAMES;
 
-  private final DriverLedger ledger = new DriverLedger(true);
+  @RegisterExtension final TestDriver driver = new TestDriver();
+  private final DriverLedger ledger =
+      driver.begin(Planned.stream("q", Planned.store(Path.of("/sf")))).ledger();
 
-  private static TaskReport report(
-      String host,
-      String executor,
-      String health,
-      SfMetric gauge,
-      long value,
-      List<TaskReport.Part> parts,
-      List<LaneReport> adopted) {
-    long[] gauges = new long[METRICS];
-    gauges[gauge.ordinal()] = value;
-    return new TaskReport(
-        new ExecutorId(host, executor),
-        0,
-        new TaskReport.Output(parts, 0, 0, 0),
-        List.of(),
-        adopted,
-        new long[METRICS],
-        gauges,
-        health,
-        List.of());
+  @Test
+  void theNewestSnapshotCountsWhateverIsRepeatedOrLate() {
+    Reports newest = new Reports("1").at(1, 3).with(SENT, 9);
+    newest.to(ledger);
+    newest.to(ledger);
+    new Reports("1")
+        .at(1, 2)
+        .with(SENT, 4)
+        .with(UNACKED, 1)
+        .health(Kind.RECONNECTING)
+        .wrote(5)
+        .to(ledger);
+    assertEquals(9, ledger.value(SENT));
+    assertEquals(0, ledger.value(UNACKED));
+    assertEquals("ok", ledger.health());
+    assertEquals(5, ledger.value(SfMetric.ROWS_WRITTEN), "a late task's output still counts");
   }
 
-  private static TaskReport said(String host, String executor, SfMetric gauge, long value) {
-    return report(host, executor, "ok", gauge, value, List.of(), List.of());
-  }
-
-  private static TaskReport healthy(String executor, String health) {
-    return report("h", executor, health, SfMetric.UNACKED_FRAMES, 1, List.of(), List.of());
+  @Test
+  void seriesAndExecutorsAddUp() {
+    new Reports("1").at(1, 2).with(SENT, 9).to(ledger);
+    new Reports("1").at(3, 4).with(SENT, 20).to(ledger);
+    new Reports("2").at(1, 2).with(SENT, 300).to(ledger);
+    assertEquals(329, ledger.value(SENT));
   }
 
   /** The executor that adopts a slot may be older than the one that filled it. */
   @Test
-  void anAdoptedSlotHoldsNothingBackWhoeverAdoptedIt() {
-    long filled = Lane.nextIncarnation();
-    List<TaskReport.Part> parts = List.of(new TaskReport.Part("/sf/a", filled, 9, 100));
-    ledger.merge(report("h", "2", "ok", SfMetric.UNACKED_FRAMES, 0, parts, List.of()));
-    assertEquals(100, ledger.undeliveredRows());
-    List<LaneReport> adopted = List.of(new LaneReport("/sf/a", Lane.nextIncarnation(), 9, 9));
-    ledger.merge(report("h", "1", "ok", SfMetric.UNACKED_FRAMES, 0, List.of(), adopted));
+  void rowsOfAnAdoptedSlotAreDeliveredWhicheverExecutorAdoptedIt() {
+    new Reports("2").wrote(100, new TaskReport.Part("/sf/a", 5, 9, 100)).to(ledger);
+    new Reports("1").adopted(new LaneReport("/sf/a", 4, 9, 9)).to(ledger);
+    assertEquals(100, ledger.undeliveredRows(), "drained before this lane filled it");
+    new Reports("1").adopted(new LaneReport("/sf/a", 6, 9, 9)).to(ledger);
     assertEquals(0, ledger.undeliveredRows());
-  }
-
-  /** Each JVM counts on from the clock of the host, not from its own start. */
-  @Test
-  void incarnationsFollowTheClock() {
-    for (int i = 0; i < 3; i++) {
-      long now = System.currentTimeMillis() << 16;
-      long one = Lane.nextIncarnation();
-      assertTrue(one >= now, one + " is older than the lanes of others, " + now);
-      assertTrue(Lane.nextIncarnation() > one);
-    }
   }
 
   @Test
   void aSlotThatTwoExecutorsOfAHostSeeCountsOnce() {
     for (SfMetric metric : List.of(SfMetric.FAILED_SLOTS, SfMetric.STRANDED_SLOTS)) {
-      ledger.merge(said("one", "1", metric, 2));
-      ledger.merge(said("one", "2", metric, 2));
-      ledger.merge(said("two", "3", metric, 1));
+      new Reports("one", "1").with(metric, 2).to(ledger);
+      new Reports("one", "2").with(metric, 2).to(ledger);
+      new Reports("two", "3").with(metric, 1).to(ledger);
       assertEquals(3, ledger.value(metric));
     }
-    ledger.merge(said("one", "1", SfMetric.UNACKED_FRAMES, 2));
-    ledger.merge(said("one", "2", SfMetric.UNACKED_FRAMES, 2));
-    assertEquals(4, ledger.value(SfMetric.UNACKED_FRAMES), "lanes are each executor's own");
+    new Reports("one", "1").with(UNACKED, 2).to(ledger);
+    new Reports("one", "2").with(UNACKED, 2).to(ledger);
+    assertEquals(4, ledger.value(UNACKED), "lanes are each executor's own");
   }
 
   @Test
-  void theWorstExecutorTellsTheHealth() {
+  void suspendedTablesAreTheMaximumOfTheReportsOfTheLastMinute() {
+    SfMetric suspended = SfMetric.SUSPENDED_TABLES;
+    new Reports("1").with(suspended, 2).to(ledger);
+    driver.clock.pass(TimeUnit.SECONDS.toNanos(59));
+    new Reports("2").with(suspended, 1).to(ledger);
+    assertEquals(2, ledger.value(suspended));
+    driver.clock.pass(TimeUnit.SECONDS.toNanos(2));
+    assertEquals(1, ledger.value(suspended));
+    new Reports("2").to(ledger);
+    assertEquals(0, ledger.value(suspended));
+  }
+
+  /** Programs read this text. */
+  @Test
+  void healthIsThatOfTheWorstExecutor() {
     assertEquals("ok", ledger.health());
-    ledger.merge(healthy("1", "unanswered since 12:00"));
-    ledger.merge(healthy("2", "failed since 12:01"));
-    ledger.merge(healthy("3", "reconnecting since 12:02"));
-    ledger.merge(healthy("4", "ok"));
-    assertEquals("failed since 12:01 (executor 2)", ledger.health());
+    new Reports("1").health(Kind.UNANSWERED).to(ledger);
+    new Reports("2").health(Kind.FAILED).to(ledger);
+    new Reports("3").health(Kind.RECONNECTING).to(ledger);
+    new Reports("4").to(ledger);
+    assertEquals(
+        "failed since 1970-01-01T00:00:00Z, host db:9000, 3 attempts: why (executor 2)",
+        ledger.health());
   }
 
   @Test
-  void anExecutorThatIsGoneLeavesItsCountersOnly() {
-    ledger.merge(healthy("1", "reconnecting since 12:02"));
-    ledger.merge(healthy("2", "ok"));
+  void anOutageAtTheStartLastsUntilAFrameIsSentAndEachChangeIsOneEvent() throws Exception {
+    BlockingQueue<SfEvent> events = driver.events();
+    ledger.unreachableAtStart("down");
+    String atStart = "reconnecting since " + driver.clock.now() + ": down";
+    assertEquals(atStart, ledger.health());
+    new Reports("1").at(1, 1).to(ledger);
+    assertEquals(atStart + " (executor 1)", ledger.health());
+    new Reports("1").at(1, 2).health(Kind.RECONNECTING).to(ledger);
+    new Reports("1").at(1, 3).with(SENT, 1).to(ledger);
+    assertEquals(List.of(atStart, "ok"), List.of(events.take().message(), events.take().message()));
+  }
+
+  @Test
+  void aRemovedExecutorLeavesOnlyItsCounters() {
+    new Reports("1").at(1, 1).with(SENT, 4).with(UNACKED, 5).health(Kind.UNANSWERED).to(ledger);
+    new Reports("2").with(UNACKED, 1).to(ledger);
     ledger.executorRemoved("1");
     assertEquals("ok", ledger.health());
-    assertEquals(1, ledger.value(SfMetric.UNACKED_FRAMES));
+    assertEquals(List.of(4L, 1L), List.of(ledger.value(SENT), ledger.value(UNACKED)));
+    // A task that it finished may be committed later.
+    new Reports("1").at(1, 2).with(SENT, 8).with(UNACKED, 5).health(Kind.UNANSWERED).to(ledger);
+    assertEquals("ok", ledger.health());
+    assertEquals(List.of(8L, 1L), List.of(ledger.value(SENT), ledger.value(UNACKED)));
   }
 }

@@ -3,115 +3,120 @@ package org.questdbsf.spark.driver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import java.util.List;
-import java.util.Map;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.file.Path;
+import java.util.concurrent.BlockingQueue;
 import org.junit.jupiter.api.Test;
-import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.report.ExecutorId;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.questdbsf.spark.Await;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.spark.report.TaskReport.LaneReport;
 
-/** Tests which queries can be looked up on the driver. */
+/** Which runs the driver knows, and what a restart carries over. */
+@Timeout(Await.SECONDS)
 class QueryRegistryTest {
-  private static DriverLedger beginStoring(String queryId) {
-    Map<String, String> options =
-        Map.of(
-            "addr", "h:1", "table", "t", "timestamp", "ts", "commit_on", "store", "sf_dir", "/sf");
-    QueryRun run = new QueryRun(SfOptions.of(options), () -> {});
-    run.usesLanes(queryId);
-    QueryRegistry.begin(queryId, run);
-    return run.ledger();
+  private static final String[] STORE = Planned.store(Path.of("/sf"));
+  private static final SfMetric ACKED = SfMetric.FRAMES_ACKED;
+
+  @RegisterExtension final TestDriver driver = new TestDriver();
+  private final QueryRegistry registry = driver.registry;
+
+  private static Reports acked(long fsn) {
+    return new Reports("1").lane(new LaneReport("slot", 1, 9, fsn));
   }
 
-  private static TaskReport report(long ackedFsn, TaskReport.Part... parts) {
-    long[] none = new long[SfMetric.values().length];
-    List<LaneReport> lanes = List.of(new LaneReport("slot", 1, 9, ackedFsn));
-    return new TaskReport(
-        new ExecutorId("h", "1"),
-        0,
-        new TaskReport.Output(List.of(parts), 0, 0, 0),
-        lanes,
-        List.of(),
-        none,
-        none,
-        "ok",
-        List.of());
+  private WriteRun restart(String... options) {
+    return driver.begin(Planned.run(true, new RunId("q", 2), options));
   }
 
   @Test
   void aRestartedStreamKeepsItsBacklog() {
-    DriverLedger first = beginStoring("restarted");
+    WriteRun first = driver.begin(Planned.stream("q", STORE));
     // Tasks are committed in the order of their partitions, not of their frames.
-    first.merge(
-        report(-1, new TaskReport.Part("slot", 1, 9, 30), new TaskReport.Part("slot", 1, 4, 7)));
-    QueryRegistry.end("restarted", first, "stopped");
-    DriverLedger second = beginStoring("restarted");
+    acked(-1)
+        .wrote(37, new TaskReport.Part("slot", 1, 9, 30), new TaskReport.Part("slot", 1, 4, 7))
+        .to(first.ledger());
+    driver.end(first);
+    DriverLedger second = restart(STORE).ledger();
     assertEquals(37, second.undeliveredRows());
-    second.merge(report(4));
+    registry.receive(acked(4).build());
     assertEquals(30, second.undeliveredRows());
-    second.merge(report(9));
+    registry.receive(acked(9).build());
     assertEquals(0, second.undeliveredRows());
-    QueryRegistry.end("restarted", second, "stopped");
   }
 
   @Test
   void aStreamRestartedWithOtherOptionsKeepsItsBacklog() {
-    beginStoring("changed").merge(report(-1, new TaskReport.Part("slot", 1, 9, 30)));
-    Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
-    QueryRun inMemory = new QueryRun(SfOptions.of(options), () -> {});
-    inMemory.usesLanes("other lanes");
-    QueryRegistry.begin("changed", inMemory);
-    DriverLedger second = inMemory.ledger();
-    second.merge(report(-1, new TaskReport.Part("memory", 2, 0, 5)));
-    assertEquals(30, second.undeliveredRows());
-    second.merge(report(9));
-    assertEquals(0, second.undeliveredRows());
-    QueryRegistry.end("changed", second, "stopped");
+    WriteRun first = driver.begin(Planned.stream("q", STORE));
+    acked(-1).wrote(30, new TaskReport.Part("slot", 1, 9, 30)).to(first.ledger());
+    DriverLedger inMemory = restart().ledger();
+    acked(-1).wrote(5, new TaskReport.Part("memory", 2, 0, 5)).to(inMemory);
+    assertEquals(30, inMemory.undeliveredRows());
+    acked(9).to(inMemory);
+    assertEquals(0, inMemory.undeliveredRows());
   }
 
   @Test
-  void aRunningQueryStaysWhateverIsWrittenBesideIt() {
-    Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
-    QueryRun run = new QueryRun(SfOptions.of(options), () -> {});
-    QueryRegistry.begin("running", run);
-    for (int n = 0; n < 300; n++) {
-      QueryRegistry.begin("batch " + n, run);
-      QueryRegistry.end("batch " + n, run.ledger(), "stopped");
-    }
-    assertNotNull(QueryRegistry.counters("running"));
-    assertNotNull(QueryRegistry.counters("batch 299"), "the last ones can still be asked");
-    assertNull(QueryRegistry.counters("batch 0"), "and there is a bound");
-    QueryRegistry.end("running", run.ledger(), "stopped");
+  void aRestartedStreamCountsOnlyWhatItsExecutorsGainSinceTheRestart() {
+    driver.begin(Planned.stream("q"));
+    registry.receive(new Reports("1").at(1, 1).with(ACKED, 100).build());
+    DriverLedger second = restart().ledger();
+    registry.receive(new Reports("1").at(1, 2).with(ACKED, 103).build());
+    assertEquals(3, second.value(ACKED));
+    registry.receive(new Reports("1").run(2).at(3, 4).with(ACKED, 20).build());
+    assertEquals(23, second.value(ACKED));
+    assertEquals(123, registry.value(ACKED));
+    registry.receive(new Reports("2").at(1, 1).with(ACKED, 5000).build());
+    assertEquals(23, second.value(ACKED), "an earlier run's series that the driver does not know");
   }
 
-  /** Of a stream with foreachBatch, also when most of its writes are no longer known. */
   @Test
-  void whatTheWritesOfAStreamCountedAddsUp() {
-    Map<String, String> options = Map.of("addr", "h:1", "table", "t", "timestamp", "ts");
+  void aRunningQueryIsNeverEvicted() {
+    WriteRun stopped = driver.begin(Planned.stream("q"));
+    restart();
+    driver.end(stopped); // Spark announces it late
     for (int n = 0; n < 300; n++) {
-      QueryRun run = new QueryRun(SfOptions.of(options), () -> {});
-      run.setStreamId("stream");
-      QueryRegistry.begin("write " + n, run);
-      long[] none = new long[SfMetric.values().length];
-      run.ledger()
-          .merge(
-              new TaskReport(
-                  new ExecutorId("h", "1"),
-                  0,
-                  new TaskReport.Output(List.of(), 10, 100, 0),
-                  List.of(),
-                  List.of(),
-                  none,
-                  none,
-                  "ok",
-                  List.of()));
-      QueryRegistry.end("write " + n, run.ledger(), "committed");
+      driver.end(driver.begin(Planned.batch("batch " + n)));
     }
-    String counters = QueryRegistry.counters("stream");
-    assertTrue(counters.contains("\"rows_written\":3000,"), counters);
-    assertNull(QueryRegistry.counters("another"));
+    assertNotNull(registry.json("q"));
+    assertNotNull(registry.json("batch 44"));
+    assertNull(registry.json("batch 43"));
+  }
+
+  @Test
+  void theWritesOfAForeachBatchAddUpAfterTheyAreEvicted() throws Exception {
+    for (int n = 0; n < 300; n++) {
+      WriteRun run = driver.begin(Planned.batch("write " + n));
+      run.setEnclosingStream("stream");
+      new Reports("1").wrote(10).to(run.ledger());
+      driver.end(run);
+    }
+    JsonNode json = new ObjectMapper().readTree(registry.json("stream"));
+    assertEquals(3000, json.at("/total/rows_written").asLong());
+    assertEquals(10, json.at("/executors/1/rows_written").asLong());
+    assertEquals("ack", json.at("/commit_on").asText());
+    assertEquals(3000, registry.value(SfMetric.ROWS_WRITTEN));
+    assertNull(registry.json("another"));
+  }
+
+  @Test
+  void eventsOfAnUnknownQueryStillReachHandlers() throws Exception {
+    BlockingQueue<SfEvent> events = driver.events();
+    SfEvent event = SfEvent.ofDeadLetters("q", "late");
+    registry.receive(new Reports("1").build(event));
+    assertEquals(event, events.take());
+  }
+
+  @Test
+  void theSharedRegistryCannotBeClosed() {
+    assertThrows(IllegalStateException.class, QueryRegistry.shared()::close);
   }
 }

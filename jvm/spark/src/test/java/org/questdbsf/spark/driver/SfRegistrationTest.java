@@ -12,12 +12,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.spark.Await;
 import org.questdbsf.spark.report.SfEvent;
 
 /** Tests handlers that are slow, throw or never return. */
 class SfRegistrationTest {
   private static final int CAPACITY = 3;
-  private static final long WAIT_SECONDS = 60;
+  private static final long WAIT_SECONDS = Await.SECONDS;
 
   private final AtomicInteger delivered = new AtomicInteger();
   private final AtomicInteger dropped = new AtomicInteger();
@@ -33,13 +34,14 @@ class SfRegistrationTest {
   }
 
   private static SfRegistration started(SfEventHandler handler) {
-    SfRegistration registration = new SfRegistration(handler, false, "app", CAPACITY);
-    registration.start();
+    SfRegistration registration =
+        new SfRegistration(handler, false, "app", CAPACITY, removed -> {});
+    registration.start(1);
     return registration;
   }
 
   @Test
-  void theOldestGoWhileAHandlerIsBusy() throws InterruptedException {
+  void theOldestEventsAreDroppedWhileAHandlerIsBusy() throws InterruptedException {
     BlockingQueue<String> heard = new LinkedBlockingQueue<>();
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch go = new CountDownLatch(1);
@@ -66,7 +68,7 @@ class SfRegistrationTest {
   }
 
   @Test
-  void whatIsThrownIsCountedAndTheNextEventComes() throws InterruptedException {
+  void anExceptionIsCountedAndTheNextEventIsDelivered() throws InterruptedException {
     CountDownLatch second = new CountDownLatch(2);
     try (SfRegistration registration =
         started(
@@ -78,11 +80,7 @@ class SfRegistrationTest {
       registration.offer(event(1), outcome);
       registration.offer(event(2), outcome);
       assertTrue(second.await(WAIT_SECONDS, TimeUnit.SECONDS));
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
-      while (registration.failed() < 2 && System.nanoTime() < end) {
-        Thread.onSpinWait();
-      }
-      assertEquals(2, registration.failed());
+      Await.until("two failures", () -> registration.failed() == 2);
       assertEquals(0, registration.delivered());
       assertEquals(0, delivered.get());
       assertTrue(registration.lastFailure().endsWith("at 2"));
@@ -113,7 +111,8 @@ class SfRegistrationTest {
 
   @Test
   void errorsOnlyMeansErrorsOnly() {
-    SfRegistration registration = new SfRegistration(event -> {}, true, "app", CAPACITY);
+    SfRegistration registration =
+        new SfRegistration(event -> {}, true, "app", CAPACITY, removed -> {});
     assertFalse(registration.wants(event(1)));
     assertTrue(registration.belongsTo("app"));
     assertFalse(registration.belongsTo("other"));
@@ -122,9 +121,9 @@ class SfRegistrationTest {
 
   @Test
   void jsonHoldsEveryKindOfText() {
-    String json = SfEvent.ofQuery(SfEvent.Kind.ENDED, "q\"", "line\nbreak ü").toJson();
+    String json = SfEvent.ofQuery(SfEvent.Kind.ENDED, "q\"", "line\nbreak ü \ud800").toJson();
     assertTrue(json.contains("\"query_id\":\"q\\\"\""), json);
-    assertTrue(json.contains("\"message\":\"line\\nbreak ü\""), json);
+    assertTrue(json.contains("\"message\":\"line\\nbreak ü \\uD800\""), json);
     assertTrue(json.contains("\"executor\":null"), json);
     assertTrue(json.contains("\"kind\":\"ended\""), json);
   }

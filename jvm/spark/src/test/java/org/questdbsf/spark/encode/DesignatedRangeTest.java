@@ -52,7 +52,7 @@ class DesignatedRangeTest {
   }
 
   @Test
-  void theServerTakesWhatIsTakenHereAndRefusesTheRest() {
+  void theRangeMatchesTheServers() {
     server.sql("CREATE TABLE edges (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     DesignatedRange range =
         new DesignatedRange(QwpType.TIMESTAMP, new RetentionFloor(), RetentionFloor.NONE);

@@ -10,40 +10,39 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 
 /** Each increment of a counter is reported once, to one caller. */
 class CounterDeltasTest {
-  private static final int FRAMES = SfMetric.FRAMES_WRITTEN.ordinal();
+  private static final SfMetric FRAMES = SfMetric.FRAMES_WRITTEN;
 
   private final CounterDeltas deltas = new CounterDeltas();
 
-  private static long[] totals(long frames) {
-    long[] totals = new long[SfMetric.values().length];
-    totals[FRAMES] = frames;
-    return totals;
+  private static MetricValues totals(long frames) {
+    return new MetricValues().add(FRAMES, frames);
   }
 
   @Test
   void aClaimIsWhatWasAddedSinceTheLastOne() {
-    assertEquals(5, deltas.claim(totals(5))[FRAMES]);
-    assertEquals(0, deltas.claim(totals(5))[FRAMES]);
-    assertEquals(2, deltas.claim(totals(7))[FRAMES]);
+    assertEquals(5, deltas.claim(totals(5)).get(FRAMES));
+    assertEquals(0, deltas.claim(totals(5)).get(FRAMES));
+    assertEquals(2, deltas.claim(totals(7)).get(FRAMES));
   }
 
   /** Totals are read without a lock, so that a claimant may come with older ones. */
   @Test
   void olderTotalsClaimNothingAndTakeNothingBack() {
-    assertEquals(7, deltas.claim(totals(7))[FRAMES]);
-    assertEquals(0, deltas.claim(totals(4))[FRAMES]);
-    assertEquals(1, deltas.claim(totals(8))[FRAMES]);
+    assertEquals(7, deltas.claim(totals(7)).get(FRAMES));
+    assertEquals(0, deltas.claim(totals(4)).get(FRAMES));
+    assertEquals(1, deltas.claim(totals(8)).get(FRAMES));
   }
 
   @Test
-  void whatATaskGivesBackIsTheNextOnes() {
-    long[] claimed = deltas.claim(totals(5));
+  void aReturnedClaimIsPartOfTheNext() {
+    MetricValues claimed = deltas.claim(totals(5));
     deltas.giveBack(claimed);
-    assertEquals(6, deltas.claim(totals(6))[FRAMES]);
+    assertEquals(6, deltas.claim(totals(6)).get(FRAMES));
   }
 
   @Test
@@ -55,7 +54,7 @@ class CounterDeltasTest {
         () -> {
           long mine = 0;
           for (int i = 0; i < each; i++) {
-            mine += deltas.claim(totals(total.incrementAndGet()))[FRAMES];
+            mine += deltas.claim(totals(total.incrementAndGet())).get(FRAMES);
           }
           return mine;
         };

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.options.SfOptions;
@@ -41,11 +42,11 @@ class DeadLetterFilesTest {
                 "on_row_error", "dead_letter",
                 "dead_letter_dir", dir.toString()));
     TaskRef task = new TaskRef("q", 5, 3);
-    RowDeadLetters letters = new RowDeadLetters(options, task, "1", schema);
+    RowDeadLetters letters = new RowDeadLetters(options, task, "1", schema, new ManualClock());
     SfException reason = new SfException(ErrorCode.VALUE_INVALID, "no");
     letters.add(new GenericInternalRow(new Object[] {7L}), 1, reason);
     assertOwnersOnly(dir);
-    assertTrue(letters.event().isEmpty(), "told before the task has committed");
+    assertTrue(letters.event().isEmpty(), "reported before the task has committed");
     letters.commit();
     assertOwnersOnly(dir);
     String line = Files.readString(dir.resolve("rows-q-5-3-1.jsonl"));
@@ -64,7 +65,8 @@ class DeadLetterFilesTest {
     SenderError error =
         new SenderError(
             Category.WRITE_ERROR, Policy.DROP, 9, 0, 0, 0, "t", 1, "no", "h", Instant.EPOCH, null);
-    DeadLetterFile.frameSink(dir.toString(), "query").store("slot", 0, new byte[] {1}, error);
+    DeadLetterFile.frameSink(dir.toString(), "query", new ManualClock())
+        .store("slot", 0, new byte[] {1}, error);
     assertOwnersOnly(dir);
   }
 

@@ -50,7 +50,7 @@ class FrameRowsTest {
   }
 
   @Test
-  void acknowledgedFramesGoWhenThereAreManyAndOthersStay() {
+  void onlyAcknowledgedFramesAreEvictedEarly() {
     for (int fsn = 0; fsn < 3000; fsn++) {
       frameRows.begin(fsn, rows(fsn, fsn), fsn < 2000 ? fsn - 1 : 1999);
       frameRows.end(fsn);
@@ -62,7 +62,7 @@ class FrameRowsTest {
   }
 
   @Test
-  void thereIsAnEndToWhatIsKept() {
+  void theEntriesAreBounded() {
     for (int fsn = 0; fsn < 40_000; fsn++) {
       frameRows.begin(fsn, rows(fsn, fsn), -1);
       frameRows.end(fsn);

@@ -9,13 +9,22 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.questdbsf.spark.Await;
 
 /** Tests the connector's background work on an executor. */
-@Timeout(300)
+@Timeout(Await.SECONDS)
 class HousekeeperTest {
   private static final int SLOW = 8;
+
+  private final Housekeeper housekeeper = new Housekeeper();
+
+  @AfterEach
+  void close() {
+    housekeeper.close();
+  }
 
   @Test
   void lanesThatTakeLongToOpenOrToCloseDelayNothingElse() throws Exception {
@@ -26,13 +35,13 @@ class HousekeeperTest {
     for (int i = 0; i < SLOW; i++) {
       int lane = i;
       opening.add(
-          Housekeeper.call(
+          housekeeper.call(
               () -> {
                 waiting.countDown();
                 goOn.await();
                 return lane;
               }));
-      Housekeeper.runAsync(
+      housekeeper.runAsync(
           () -> {
             waiting.countDown();
             awaitQuietly(goOn);
@@ -40,10 +49,10 @@ class HousekeeperTest {
           });
     }
     waiting.await();
-    assertEquals("opened", Housekeeper.call(() -> "opened").get());
+    assertEquals("opened", housekeeper.call(() -> "opened").get());
     CountDownLatch others = new CountDownLatch(2);
-    Housekeeper.runAsync(others::countDown);
-    Housekeeper.soon(others::countDown);
+    housekeeper.runAsync(others::countDown);
+    housekeeper.soon(others::countDown);
     others.await();
     goOn.countDown();
     for (int i = 0; i < SLOW; i++) {
@@ -54,7 +63,7 @@ class HousekeeperTest {
 
   /** The caller has taken the lane out of its pool: nobody would close it later. */
   @Test
-  void aThreadThatIsNotToBeHadIsAskedForAgain() throws Exception {
+  void workIsRetriedIfNoThreadCanBeStarted() throws Exception {
     AtomicInteger asked = new AtomicInteger();
     CountDownLatch closed = new CountDownLatch(2);
     Executor few =
@@ -62,11 +71,11 @@ class HousekeeperTest {
           switch (asked.getAndIncrement()) {
             case 0 -> throw new OutOfMemoryError("unable to create native thread");
             case 1 -> throw new RejectedExecutionException("no more");
-            default -> Housekeeper.runAsync(task);
+            default -> housekeeper.runAsync(task);
           }
         };
-    Housekeeper.runAsync(few, closed::countDown);
-    Housekeeper.runAsync(few, closed::countDown);
+    housekeeper.runAsync(few, closed::countDown);
+    housekeeper.runAsync(few, closed::countDown);
     closed.await();
     assertEquals(4, asked.get());
   }

@@ -64,7 +64,7 @@ class SfOptionsTest {
   }
 
   @Test
-  void namesAndWordsInAnyCase() {
+  void namesAndValuesAreCaseInsensitive() {
     SfOptions options =
         SfOptions.of(Map.of("ADDR", "h:1", "Table", "t", "Commit_On", "ACK", "TLS", "FALSE"));
     assertEquals("t", options.get(SfOption.TABLE));
@@ -73,7 +73,7 @@ class SfOptionsTest {
   }
 
   @Test
-  void sparksOwnOptionsArePassedOver() {
+  void sparksOwnOptionsAreIgnored() {
     of("checkpointLocation", "/x", "path", "/y", "queryName", "q", "__partition_columns", "[]");
     of(
         "asyncProgressTrackingEnabled",
@@ -185,7 +185,7 @@ class SfOptionsTest {
   }
 
   @Test
-  void whatIsRequired() {
+  void requiredOptions() {
     refused(ErrorCode.CONFIG_MISSING, set("addr", null), "addr");
     refused(ErrorCode.CONFIG_MISSING, set("table", null), "table_column");
     refused(ErrorCode.CONFIG_CONFLICT, set("table_column", "c"), "table_column");

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.spark.report.RunId;
 
 /** Settings reach the executors as parsed values, with secret references unresolved. */
 class LaneSettingsTest {
   private static LaneSettings onDriver(String keys) {
     SfOptions options = SfOptions.of(Map.of("connect_string", "ws::addr=h;table=t;" + keys));
     RowPlan plan = SchemaCheck.plan(options, new StructType().add("a", DataTypes.LongType), null);
-    return Planned.settings(options, plan, false, "query", "family", OnMissingTable.FAIL);
+    return Planned.settings(options, plan, false, new RunId("query", 1), "family");
   }
 
   private static LaneSettings onExecutor(String keys) {

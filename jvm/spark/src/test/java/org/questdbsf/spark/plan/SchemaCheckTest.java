@@ -219,7 +219,7 @@ class SchemaCheckTest {
   }
 
   @Test
-  void typesThatDoNotGo() {
+  void unsupportedTypesAreRefused() {
     refused(
         ErrorCode.TYPE_UNSUPPORTED, "a struct<x:int>", set(), "'a'", "STRUCT", "unsupported=json");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a map<string,int>", set(), "'a'", "MAP");

@@ -16,7 +16,7 @@ class MetricSumTest {
     "FAILED_SLOTS, 5", // 2 and 3 are of one place
     "STRANDED_SLOTS, 5",
   })
-  void eachMetricInItsWay(SfMetric metric, long together) {
+  void aggregatesBySumMaximumOrHost(SfMetric metric, long together) {
     MetricSum sum = new MetricSum(metric).add("/a", 2).add("/a", 3);
     long other = metric.isPerHost() ? 2 : 1;
     assertEquals(together, sum.add("/b", other).value());

@@ -40,7 +40,7 @@ class SfErrorEventTest {
   }
 
   @Test
-  void aRefusedFrameIsToldWithItsRows() {
+  void aRefusedFrameIsReportedWithItsRows() {
     SfErrorEvent event = SfErrorEvent.of(error(8, 8, null), "lane-1", ROWS, "other");
     assertEquals(
         "SCHEMA_MISMATCH (status 0x03), frame 8, table 't', rows 11 to 15 of partition 2 of batch"
@@ -50,12 +50,12 @@ class SfErrorEventTest {
   }
 
   @Test
-  void theServersTableGoesBeforeThatOfTheRows() {
+  void theServersTableTakesPrecedence() {
     assertEquals("u", SfErrorEvent.of(error(8, 8, "u"), "lane-1", ROWS, "q").table());
   }
 
   @Test
-  void anErrorAboutNoFrameTellsNone() {
+  void anErrorWithoutFramesNamesNoRows() {
     SfErrorEvent event = SfErrorEvent.of(error(9, 8, null), "lane-1", ROWS, "asked");
     assertFalse(event.describe().contains("frame"), event.describe());
     assertEquals(-1, event.fromFsn());
@@ -65,7 +65,7 @@ class SfErrorEventTest {
   }
 
   @Test
-  void aFrameThatNobodyRemembersHasNoRows() {
+  void anUnknownFrameHasNoRows() {
     SfErrorEvent event = SfErrorEvent.of(error(3, 3, null), "lane-1", RowRange.UNKNOWN, "asked");
     assertEquals(3, event.fromFsn());
     assertEquals(0, event.fromRow());

@@ -7,13 +7,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
-/** Checks the allowed dependencies of the sink's rooms, and prints each rule. */
-class RoomsTest {
+/** Checks the allowed dependencies of the sink's packages, and prints each rule. */
+class PackagesTest {
   private static final String TOP = "org.questdbsf.spark";
   private static final int MOST_CLASSES = 24;
 
-  /** Rooms from the lowest to the highest, and which rooms each knows. */
-  private static final String ROOMS =
+  /** Packages from the lowest to the highest, and which packages each uses. */
+  private static final String PACKAGES =
       """
       options
       plan      options
@@ -28,7 +28,7 @@ class RoomsTest {
       new ClassFileImporter()
           .importUrl(SfTable.class.getProtectionDomain().getCodeSource().getLocation());
 
-  private static final SinkRules RULES = new SinkRules(TOP, ROOMS, MOST_CLASSES, SINK);
+  private static final SinkRules RULES = new SinkRules(TOP, PACKAGES, MOST_CLASSES, SINK);
 
   @BeforeEach
   void say(TestInfo rule) {
@@ -36,15 +36,21 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("A room of the sink depends only on its listed lower rooms")
-  void roomsKnowWhatTheListSays() {
-    RULES.roomsKnowWhatTheListSays();
+  @DisplayName("A package of the sink depends only on its listed lower packages")
+  void dependenciesMatchTheList() {
+    RULES.dependenciesMatchTheList();
   }
 
   @Test
-  @DisplayName("There are no cycles among rooms of the sink")
+  @DisplayName("There are no cycles among packages of the sink")
   void noCycles() {
     RULES.noCycles();
+  }
+
+  @Test
+  @DisplayName("There are no cycles among the classes of lane")
+  void noCyclesAmongLaneClasses() {
+    RULES.noCyclesAmongLaneClasses();
   }
 
   @Test
@@ -55,8 +61,8 @@ class RoomsTest {
 
   @Test
   @DisplayName("Options do not depend on Spark")
-  void optionsKnowNoSpark() {
-    RULES.optionsKnowNoSpark();
+  void optionsDoNotUseSpark() {
+    RULES.optionsDoNotUseSpark();
   }
 
   @Test
@@ -78,8 +84,8 @@ class RoomsTest {
   }
 
   @Test
-  @DisplayName("A room of the sink has at most " + MOST_CLASSES + " classes")
-  void roomsAreSmall() {
-    RULES.roomsAreSmall();
+  @DisplayName("A package of the sink has at most " + MOST_CLASSES + " classes")
+  void packagesAreSmall() {
+    RULES.packagesAreSmall();
   }
 }

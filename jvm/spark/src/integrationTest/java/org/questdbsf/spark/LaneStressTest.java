@@ -16,23 +16,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.spark.report.RunId;
 import org.questdbsf.testserver.CutRule;
 
 /**
  * Tasks write, commit, abort and are interrupted at random while the network is cut. Once it is
  * back, all rows drain, idle lanes close and no lane thread remains.
  */
+@ExtendWith(TestSpark.class)
 @Timeout(600)
 class LaneStressTest {
   private static final StructType SCHEMA = StructType.fromDDL("id bigint, ts timestamp");
@@ -47,6 +52,12 @@ class LaneStressTest {
   private final Collection<String> wrong = new ConcurrentLinkedQueue<>();
   private final AtomicInteger tasks = new AtomicInteger();
   private volatile long end;
+  private final LanePools pools = new LanePools(EngineContext.shared());
+
+  @AfterEach
+  void close() {
+    pools.close();
+  }
 
   private LaneSettings settings(int port, boolean store, int query) {
     Map<String, String> map = new HashMap<>();
@@ -68,8 +79,7 @@ class LaneStressTest {
     }
     SfOptions options = SfOptions.of(map);
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
-    return Planned.settings(
-        options, plan, true, "stress" + query, "stress" + query, OnMissingTable.CREATE);
+    return Planned.settings(options, plan, true, new RunId("stress" + query, 1), "stress" + query);
   }
 
   private static List<String> lanes() {
@@ -128,7 +138,7 @@ class LaneStressTest {
           wrong.add(thread + " does not end: " + List.of(thread.getStackTrace()));
         }
       }
-      TestSpark.await("no lane: ", () -> before.containsAll(lanes()));
+      Await.until("no lane", () -> before.containsAll(lanes()));
       System.out.println(tasks + " tasks, seed " + SEED);
       assertEquals(List.of(), List.copyOf(wrong));
     }
@@ -141,7 +151,8 @@ class LaneStressTest {
   private void work(LaneSettings settings, SplittableRandom random) {
     while (goesOn()) {
       Thread.interrupted();
-      SfDataWriter writer = new SfDataWriter(settings, SCHEMA, 0, tasks.incrementAndGet(), 1);
+      SfDataWriter writer =
+          new SfDataWriter(pools, settings, SCHEMA, 0, tasks.incrementAndGet(), 1);
       try {
         int rows = random.nextInt(200);
         for (int n = 0; n < rows; n++) {

@@ -16,9 +16,10 @@ class ShutdownTest {
   public static final class WithoutLanes {
     private WithoutLanes() {}
 
-    /** Ends at once; Spark tells the plugin from a shutdown hook. */
+    /** Ends at once; Spark stops the plugin from a shutdown hook. */
     public static void main(String[] args) {
-      Runtime.getRuntime().addShutdownHook(new Thread(TelemetryPublisher::disconnect));
+      Runtime.getRuntime()
+          .addShutdownHook(new Thread(() -> LanePools.shared().reporter().disconnect()));
     }
   }
 

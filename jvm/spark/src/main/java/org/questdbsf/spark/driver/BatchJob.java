@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks one batch write and reports its outcome to the log and to handlers. Used by the thread
- * that runs the job.
+ * Tracks the job of a batch write and reports its outcome to the log and to handlers. Used by the
+ * thread that runs the job.
  */
-public final class BatchRun {
-  private static final Logger LOG = LoggerFactory.getLogger(BatchRun.class);
+public final class BatchJob {
+  private static final Logger LOG = LoggerFactory.getLogger(BatchJob.class);
 
   /** Local properties that Spark sets on the thread of a {@code foreachBatch}. */
   private static final String STREAM_ID = "sql.streaming.queryId";
@@ -40,16 +40,19 @@ public final class BatchRun {
   private static final long CAUSE_TIMEOUT_SECONDS = 30;
 
   private final SparkContext context;
+  private final QueryRegistry registry;
   private final String queryId;
-  private final QueryRun run;
+  private final WriteRun run;
   private final String streamId;
   private final long batch;
-  private final long began = DriverJvm.ENGINE.clock().nanoTime();
+  private final long began;
   private final JobListener listener = new JobListener();
 
-  private BatchRun(SparkContext context, String queryId, QueryRun run) {
+  private BatchJob(SparkContext context, QueryRegistry registry, WriteRun run) {
     this.context = context;
-    this.queryId = queryId;
+    this.registry = registry;
+    this.queryId = run.queryId();
+    this.began = registry.clock().nanoTime();
     this.run = run;
     String microBatch = context.getLocalProperty(MICRO_BATCH);
     this.streamId = microBatch == null ? null : context.getLocalProperty(STREAM_ID);
@@ -57,12 +60,12 @@ public final class BatchRun {
   }
 
   /** Begins tracking a write. Call it on the thread that will start the job. */
-  public static BatchRun begin(SparkContext context, String queryId, QueryRun run) {
-    BatchRun begun = new BatchRun(context, queryId, run);
-    run.setStreamId(begun.streamId);
-    context.setLocalProperty(WRITE_ID, queryId);
+  public static BatchJob begin(SparkContext context, QueryRegistry registry, WriteRun run) {
+    BatchJob begun = new BatchJob(context, registry, run);
+    run.setEnclosingStream(begun.streamId);
+    context.setLocalProperty(WRITE_ID, run.queryId());
     context.addSparkListener(begun.listener);
-    QueryRegistry.begin(queryId, run);
+    registry.begin(run);
     return begun;
   }
 
@@ -74,7 +77,7 @@ public final class BatchRun {
     WriteSummary summary = summary();
     LOG.info("{} wrote {}.", this, summary.describe());
     String message = "committed: " + summary.describe();
-    QueryRegistry.end(queryId, run.ledger(), SfEvent.Kind.ENDED, message, summary);
+    registry.end(run, SfEvent.Kind.ENDED, message, summary);
   }
 
   /** Reports the job's failure once Spark has given the reason. Never throws. */
@@ -98,7 +101,8 @@ public final class BatchRun {
    * Empties the table for {@code mode("overwrite")} before the job begins. Blocking. If the server
    * refuses, the table is unchanged and the write fails.
    */
-  public void truncate(LaneSettings settings) {
+  public void truncate() {
+    LaneSettings settings = run.settings();
     try {
       SenderConfig config = settings.config();
       TableTruncation.run(
@@ -121,7 +125,7 @@ public final class BatchRun {
     context.removeSparkListener(listener);
     String text = cause.endsWith(".") ? cause : cause + ".";
     String message = text + " Written before the failure: " + summary.describe();
-    QueryRegistry.end(queryId, run.ledger(), SfEvent.Kind.FAILED, message, summary);
+    registry.end(run, SfEvent.Kind.FAILED, message, summary);
   }
 
   private void ended() {
@@ -137,7 +141,7 @@ public final class BatchRun {
         ledger.value(SfMetric.ROWS_WRITTEN),
         ledger.value(SfMetric.BYTES_WRITTEN),
         ledger.value(SfMetric.ROWS_DROPPED),
-        TimeUnit.NANOSECONDS.toMillis(DriverJvm.ENGINE.clock().nanoTime() - began),
+        TimeUnit.NANOSECONDS.toMillis(registry.clock().nanoTime() - began),
         run.metrics());
   }
 

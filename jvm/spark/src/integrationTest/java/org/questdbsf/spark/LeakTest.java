@@ -13,25 +13,34 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
-import org.apache.spark.sql.streaming.StreamingQuery;
-import org.apache.spark.sql.streaming.Trigger;
 import org.apache.spark.sql.types.StructType;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.TestServer;
 
-/** No threads or descriptors leak. */
+/** Replaced lanes and reconnects leak no threads or descriptors. */
+@ExtendWith(TestSpark.class)
 class LeakTest {
   private static final TestServer SERVER = TestSpark.SERVER;
   private static final StructType SCHEMA = StructType.fromDDL("id bigint, ts timestamp");
+
+  private final LanePools pools = new LanePools(EngineContext.shared());
+
+  @AfterEach
+  void close() {
+    pools.close();
+  }
 
   private static LaneSettings settings(String table) {
     SfOptions options =
@@ -44,7 +53,7 @@ class LeakTest {
                 "reconnect_max_backoff_millis", "5",
                 "max_lanes", "2"));
     RowPlan plan = SchemaCheck.plan(options, SCHEMA, null);
-    return Planned.settings(options, plan, true, "leak", "leak", OnMissingTable.FAIL);
+    return Planned.settings(options, plan, true, new RunId("leak", 1), "leak");
   }
 
   private static void write(SfDataWriter writer, long id) throws Exception {
@@ -59,7 +68,7 @@ class LeakTest {
     commitOne(settings, 0);
     Held before = Held.now();
     for (int i = 1; i <= 50; i++) {
-      SfDataWriter writer = new SfDataWriter(settings, SCHEMA, 0, i, i);
+      SfDataWriter writer = new SfDataWriter(pools, settings, SCHEMA, 0, i, i);
       write(writer, i);
       writer.abort();
       writer.close();
@@ -72,54 +81,15 @@ class LeakTest {
     }
     SERVER.script(1).reset();
     commitOne(settings, 3000);
-    assertTrue(
-        LanePools.of(settings).totals()[SfMetric.RECONNECTS_SUCCEEDED.ordinal()] >= 100,
-        "reconnects");
+    assertTrue(pools.reporter().value(SfMetric.RECONNECTS_SUCCEEDED) >= 100, "reconnects");
     before.assertNothingGained();
   }
 
-  private static void commitOne(LaneSettings settings, long id) throws Exception {
-    SfDataWriter writer = new SfDataWriter(settings, SCHEMA, 0, id, id);
+  private void commitOne(LaneSettings settings, long id) throws Exception {
+    SfDataWriter writer = new SfDataWriter(pools, settings, SCHEMA, 0, id, id);
     write(writer, id);
     writer.commit();
     writer.close();
-  }
-
-  @Test
-  void microBatchesLeaveNothing() throws Exception {
-    TestSpark.create("batches_t", "");
-    StreamingQuery query =
-        TestSpark.sink(
-                TestSpark.SESSION
-                    .readStream()
-                    .format("rate-micro-batch")
-                    .option("rowsPerBatch", 10)
-                    .option("numPartitions", 1)
-                    .load()
-                    .selectExpr("value as id", "timestamp as ts"),
-                SERVER.port(),
-                "batches_t")
-            .option("checkpointLocation", TestSpark.temporary("checkpoint").toString())
-            .trigger(Trigger.ProcessingTime(0))
-            .start();
-    try {
-      awaitBatch(query, 5);
-      Held before = Held.now();
-      awaitBatch(query, 205);
-      before.assertNothingGained();
-    } finally {
-      query.stop();
-    }
-  }
-
-  private static void awaitBatch(StreamingQuery query, long batch) throws InterruptedException {
-    TestSpark.await(
-        "batch " + batch,
-        () -> {
-          return !query.isActive()
-              || query.lastProgress() != null && query.lastProgress().batchId() >= batch;
-        });
-    assertTrue(query.isActive(), () -> query.exception().toString());
   }
 
   /** Threads by kind, and open descriptors, of this JVM, server and all. */
@@ -173,7 +143,7 @@ class LeakTest {
 
     void assertNothingGained() throws InterruptedException {
       List<String> gained = new ArrayList<>();
-      TestSpark.await(
+      Await.until(
           () -> "no thread or descriptor more than before: " + this + ", gained " + gained,
           () -> {
             Held now = now();

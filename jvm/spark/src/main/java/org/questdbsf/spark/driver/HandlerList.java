@@ -1,0 +1,68 @@
+package org.questdbsf.spark.driver;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.report.SfEvent;
+
+/** The registered handlers of a {@link QueryRegistry}; see {@link SfHandlers}. Thread-safe. */
+final class HandlerList {
+  private final Supplier<String> applicationId;
+  private final List<SfRegistration> handlers = new CopyOnWriteArrayList<>();
+  private final AtomicLong threads = new AtomicLong();
+
+  HandlerList(Supplier<String> applicationId) {
+    this.applicationId = applicationId;
+  }
+
+  /** See {@link SfHandlers#add}. */
+  SfRegistration add(SfEventHandler handler, boolean errorsOnly, int capacity) {
+    String application = applicationId.get();
+    if (application == null) {
+      throw new SfException(
+          ErrorCode.SPARK_UNSUPPORTED,
+          "Cannot add a handler: no Spark application is running in this JVM; create a session"
+              + " first.");
+    }
+    if (capacity < 1) {
+      throw new SfException(
+          ErrorCode.CONFIG_INVALID_VALUE,
+          "A handler's queue capacity must be at least 1, but is " + capacity + ".");
+    }
+    SfRegistration added =
+        new SfRegistration(handler, errorsOnly, application, capacity, handlers::remove);
+    handlers.add(added);
+    added.start(threads.incrementAndGet());
+    return added;
+  }
+
+  /**
+   * Queues the event for all interested handlers; never waits.
+   *
+   * @return the number of interested handlers
+   */
+  int fire(SfEvent event, SfRegistration.OutcomeCounter outcome) {
+    String application = applicationId.get();
+    int interested = 0;
+    for (SfRegistration one : handlers) {
+      if (!one.belongsTo(application)) {
+        one.remove();
+      } else if (one.wants(event)) {
+        one.offer(event, outcome);
+        interested++;
+      }
+    }
+    return interested;
+  }
+
+  void fire(SfEvent event) {
+    fire(event, SfRegistration.OutcomeCounter.NONE);
+  }
+
+  void removeAll() {
+    handlers.forEach(SfRegistration::remove);
+  }
+}

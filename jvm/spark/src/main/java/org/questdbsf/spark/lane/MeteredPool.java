@@ -1,0 +1,185 @@
+package org.questdbsf.spark.lane;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.slot.log.SegmentBudget;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SfErrorEvent;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.table.SuspendedTables;
+import org.questdbsf.target.SlotTarget;
+
+/**
+ * A {@link LanePool} with everything that is reported about it: counters, gauges, health and
+ * events, its adopter's included. Thread-safe.
+ */
+final class MeteredPool {
+  private final LaneSettings settings;
+  private final Adopter adopter;
+  private final LanePool lanes;
+  private final UpdateModeGuard guard;
+  private final PoolHistory history = new PoolHistory();
+  private final EventQueue<SfEvent> events = new EventQueue<>();
+  private final CounterDeltas sqlTab = new CounterDeltas();
+  private final CounterDeltas runs = new CounterDeltas();
+  private volatile RunId user;
+
+  /**
+   * Creates an empty pool.
+   *
+   * @param adopter drains orphaned slots; may be null
+   * @param publish sends the pool's report to the driver now, if possible
+   */
+  MeteredPool(
+      LaneOpener.Shared shared,
+      LaneSettings settings,
+      SenderConfig config,
+      SegmentBudget budget,
+      Adopter adopter,
+      DeadLetterSink deadLetters,
+      Consumer<MeteredPool> publish) {
+    this.settings = settings;
+    this.adopter = adopter;
+    usedBy(run(settings));
+    LaneOpener.ErrorListener errors =
+        (error, slot, rows) -> {
+          events.add(SfEvent.of(SfErrorEvent.of(error, slot, rows, user.queryId())));
+          publish.accept(this);
+        };
+    Consumer<String> notices = // on the thread of a send loop, which must not wait
+        text -> {
+          events.add(SfEvent.ofTable(shared.engine().clock().now(), user.queryId(), text));
+          shared.housekeeper().soon(() -> publish.accept(this));
+        };
+    SuspendedTables suspended =
+        adopter == null ? new SuspendedTables(notices) : adopter.suspended();
+    LaneOpener opener =
+        new LaneOpener(shared, settings, config, budget, errors, suspended, deadLetters);
+    int maxLanes = TaskSlots.lanes(settings.options());
+    boolean onDisk = settings.options().commitOn().onDisk();
+    this.lanes = new LanePool(shared, opener, history, maxLanes, onDisk, adopter != null);
+    SlotTarget target = LaneOpener.target(config, List.of());
+    this.guard = new UpdateModeGuard(settings, target, shared.housekeeper(), shared.engine());
+  }
+
+  static RunId run(LaneSettings settings) {
+    return new RunId(settings.queryId(), settings.run());
+  }
+
+  /** Borrows a lane for a task with these settings; see {@link LanePool#borrow}. */
+  Lane borrow(LaneSettings task) throws InterruptedException {
+    guard.check();
+    Lane lane = lanes.borrow();
+    if (lane != null) {
+      usedBy(run(task));
+    }
+    return lane;
+  }
+
+  private void usedBy(RunId run) {
+    user = run;
+    if (adopter != null) {
+      adopter.assignTo(this);
+    }
+  }
+
+  /** The run that used the pool last, which gets the reports between commits. */
+  RunId user() {
+    return user;
+  }
+
+  SfOptions options() {
+    return settings.options();
+  }
+
+  LanePool lanes() {
+    return lanes;
+  }
+
+  PoolHistory history() {
+    return history;
+  }
+
+  EventQueue<SfEvent> events() {
+    return events;
+  }
+
+  /** Divides the counters among the tasks, for the SQL tab. */
+  CounterDeltas sqlTab() {
+    return sqlTab;
+  }
+
+  /** Returns the counts that no run has yet: batch writes and restarts share a pool. */
+  MetricValues takeUnassigned() {
+    return runs.claim(totals());
+  }
+
+  /** Removes the queued events: the pool's, then the adopter's, each oldest first. */
+  List<SfEvent> takeEvents() {
+    List<SfEvent> taken = new ArrayList<>(events.take());
+    if (adopter != null) {
+      taken.addAll(adopter.takeEvents(user.queryId()));
+    }
+    return taken;
+  }
+
+  /** The counters of all lanes so far. */
+  MetricValues totals() {
+    MetricValues more = adopter == null ? new MetricValues() : adopter.takeCounts(this);
+    more.add(SfMetric.ERROR_NOTIFICATIONS_DROPPED, events.takeDropped());
+    return lanes.inspect(
+        (open, closing) -> {
+          MetricValues totals = history.countersWith(more);
+          open.forEach(lane -> lane.addTo(totals));
+          closing.forEach(lane -> lane.addTo(totals));
+          return totals;
+        });
+  }
+
+  MetricValues gauges() {
+    MetricValues gauges = new MetricValues();
+    Set<String> tables = new HashSet<>(); // count a table once, however many lanes see it
+    openLanes().forEach(lane -> lane.gauge(gauges, tables));
+    if (adopter != null) {
+      adopter.gauge(this, gauges, tables);
+    }
+    gauges.add(SfMetric.SUSPENDED_TABLES, tables.size());
+    return gauges.raise(SfMetric.FAILED_SLOTS, history.failedSlots());
+  }
+
+  List<Lane> openLanes() {
+    return lanes.inspect((open, closing) -> open);
+  }
+
+  /** The progress of each lane, recently closed ones included. */
+  List<LaneReport> progress() {
+    return lanes.inspect(
+        (open, closing) -> {
+          List<LaneReport> reports = history.closedLanes();
+          open.forEach(lane -> reports.add(lane.report()));
+          closing.forEach(lane -> reports.add(lane.report()));
+          return reports;
+        });
+  }
+
+  /** The slots that the adopter has drained. */
+  List<LaneReport> adopted() {
+    return adopter == null ? List.of() : adopter.drained();
+  }
+
+  /** Closes an unused pool, unless its adopter is at work, which only a pool can report. */
+  boolean closeIfUnused() {
+    return lanes.closeIfUnused(adopter != null && adopter.isDraining());
+  }
+}

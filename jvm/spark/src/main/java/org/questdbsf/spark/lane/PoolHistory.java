@@ -1,0 +1,89 @@
+package org.questdbsf.spark.lane;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.questdbsf.slot.files.MetadataFile;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
+
+/**
+ * What outlives the lanes of a pool: their counters, their last progress, and the slots that
+ * failed. Thread-safe.
+ */
+final class PoolHistory implements LanePool.Listener {
+  private static final int MAX_CLOSED = 256;
+
+  private final MetricValues counters = new MetricValues();
+  private final ArrayDeque<LaneReport> closed = new ArrayDeque<>();
+  private final Set<Lane> failing = new HashSet<>(); // their marks may not be written yet
+  private final Set<Path> marks = new HashSet<>();
+  private final AtomicBoolean checkingMarks = new AtomicBoolean();
+  private long ackWaitNanos;
+
+  @Override
+  public synchronized void failedOnDisk(Lane lane) {
+    if (lane.needsOperator()) {
+      failing.add(lane);
+    }
+  }
+
+  @Override
+  public synchronized void closed(Lane lane) {
+    lane.addTo(counters);
+    closed.addLast(lane.report());
+    if (closed.size() > MAX_CLOSED) {
+      closed.removeFirst();
+    }
+    if (failing.remove(lane)) {
+      marks.add(Path.of(lane.slot(), MetadataFile.FAILED));
+    }
+  }
+
+  /** Counts how long a task waited for acknowledgements when it committed. */
+  synchronized void waited(long nanos) {
+    ackWaitNanos += nanos;
+  }
+
+  /** Adds counts that belong to no lane of the pool, and returns all counters. */
+  synchronized MetricValues countersWith(MetricValues more) {
+    long waited = TimeUnit.NANOSECONDS.toMillis(ackWaitNanos);
+    return counters.add(more).copy().add(SfMetric.ACK_WAIT_MILLIS, waited);
+  }
+
+  /** The last progress of the most recently closed lanes. */
+  synchronized List<LaneReport> closedLanes() {
+    return new ArrayList<>(closed);
+  }
+
+  synchronized int failedSlots() {
+    return failing.size() + marks.size();
+  }
+
+  /** Stops counting the failed slots that have no mark. May block on the disk. */
+  void checkMarks() {
+    if (!checkingMarks.compareAndSet(false, true)) {
+      return; // a stuck disk must not take one more thread at each call
+    }
+    try {
+      marks().stream().filter(mark -> Files.notExists(mark)).forEach(this::cleared);
+    } finally {
+      checkingMarks.set(false);
+    }
+  }
+
+  private synchronized List<Path> marks() {
+    return List.copyOf(marks);
+  }
+
+  private synchronized void cleared(Path mark) {
+    marks.remove(mark);
+  }
+}

@@ -1,0 +1,212 @@
+package org.questdbsf.spark.lane;
+
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkEnv;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.MetricSum;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot;
+import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.status.SenderState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds an executor's reports, one {@link Snapshot} over all pools of a query: a stream that
+ * restarts with other settings gets a new pool while the old one may still be sending. Tasks carry
+ * reports in their commit messages; between commits they go through a {@link Channel}, if there is
+ * one. Thread-safe.
+ */
+public final class Reporter {
+  private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
+
+  /** How long the counters of a run without a pool are kept. */
+  private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** A way to the driver: a call in local mode, otherwise the plugin's messages. */
+  @FunctionalInterface
+  public interface Channel {
+    /** Sends a report without waiting for a reply. */
+    void send(TaskReport report) throws IOException;
+  }
+
+  /** A channel ends with its Spark application, which a JVM may outlive. */
+  private record Link(Channel channel, SparkEnv application) {}
+
+  /** The cumulative counters of one run on this executor. */
+  private static final class Series {
+    final RunId run;
+    final long id;
+    final MetricValues counters = new MetricValues();
+    long lastUsed;
+    volatile Snapshot published;
+
+    Series(RunId run, long id) {
+      this.run = run;
+      this.id = id;
+    }
+  }
+
+  private final EngineContext engine;
+  private final Set<MeteredPool> pools = new LinkedHashSet<>();
+  private final Map<String, Series> byQuery = new HashMap<>();
+  private final MetricValues past = new MetricValues(); // of closed pools and committed tasks
+  private volatile Link link;
+
+  Reporter(EngineContext engine) {
+    this.engine = engine;
+  }
+
+  /** Sends reports between commits through this channel from now on. */
+  public void connect(Channel channel) {
+    link = new Link(channel, SparkEnv.get());
+  }
+
+  /** Sends the remaining reports when the executor shuts down. */
+  public void disconnect() {
+    publishAll();
+    link = null;
+  }
+
+  synchronized void add(MeteredPool pool) {
+    pools.add(pool);
+  }
+
+  synchronized void remove(MeteredPool pool) {
+    if (pools.remove(pool)) {
+      past.add(pool.totals());
+    }
+  }
+
+  /** Forgets idle runs that have no pool. */
+  synchronized void evict() {
+    long now = engine.clock().nanoTime();
+    Set<String> used =
+        pools.stream().map(pool -> pool.user().queryId()).collect(Collectors.toSet());
+    byQuery
+        .values()
+        .removeIf(one -> !used.contains(one.run.queryId()) && now - one.lastUsed > KEEP_NANOS);
+  }
+
+  /** Returns a metric aggregated over all pools. */
+  public synchronized long value(SfMetric metric) {
+    if (metric.kind() == SfMetric.Kind.GAUGE) {
+      return gauges(pools).get(metric);
+    }
+    return past.get(metric) + pools.stream().mapToLong(pool -> pool.totals().get(metric)).sum();
+  }
+
+  /**
+   * Builds a run's report, which takes the queued events.
+   *
+   * @param own the run's pool, even if another batch write has used it since
+   */
+  synchronized TaskReport report(RunId run, MeteredPool own, TaskReport.Output output) {
+    output.addTo(past);
+    Set<MeteredPool> sources = poolsOf(run);
+    sources.add(own);
+    Series series = series(run);
+    sources.forEach(pool -> series.counters.add(pool.takeUnassigned()));
+    Snapshot snapshot =
+        new Snapshot(
+            ExecutorId.here(),
+            series.run,
+            series.id,
+            Lane.nextIncarnation(engine), // also grows across JVMs, whose executor ids may repeat
+            gauges(sources).add(series.counters),
+            worst(each(sources, MeteredPool::openLanes)),
+            each(sources, MeteredPool::progress),
+            each(sources, MeteredPool::adopted).stream().distinct().toList());
+    return new TaskReport(output, snapshot, each(sources, MeteredPool::takeEvents));
+  }
+
+  private synchronized Set<MeteredPool> poolsOf(RunId run) {
+    return pools.stream()
+        .filter(pool -> pool.user().queryId().equals(run.queryId()))
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  /** The series of the query's newest run. */
+  private synchronized Series series(RunId run) {
+    Series series = byQuery.get(run.queryId());
+    if (series == null || series.run.number() < run.number()) {
+      series = new Series(run, Lane.nextIncarnation(engine));
+      byQuery.put(run.queryId(), series);
+    }
+    series.lastUsed = engine.clock().nanoTime();
+    return series;
+  }
+
+  private static <T> List<T> each(Set<MeteredPool> pools, Function<MeteredPool, List<T>> read) {
+    return pools.stream().flatMap(pool -> read.apply(pool).stream()).toList();
+  }
+
+  private static MetricValues gauges(Set<MeteredPool> pools) {
+    Map<MeteredPool, MetricValues> each = new HashMap<>();
+    pools.forEach(pool -> each.put(pool, pool.gauges()));
+    MetricValues all = new MetricValues();
+    for (SfMetric metric : SfMetric.values()) {
+      MetricSum sum = new MetricSum(metric);
+      each.forEach(
+          (pool, gauges) ->
+              sum.add(pool.options().text(SfOption.SF_DIR).orElse(""), gauges.get(metric)));
+      all.add(metric, sum.value());
+    }
+    return all;
+  }
+
+  /** The worst state among the lanes that have tried to connect. */
+  private static Health worst(List<Lane> lanes) {
+    return lanes.stream()
+        .map(lane -> lane.sender().state())
+        .filter(state -> state.kind() != SenderState.Kind.RECONNECTING || state.host() != null)
+        .max(Comparator.comparing(SenderState::kind))
+        .map(Health::of)
+        .orElse(Health.OK);
+  }
+
+  /** Reports on every query that has open lanes or something new. Never waits. */
+  void publishAll() {
+    Map<String, MeteredPool> onePerQuery = new LinkedHashMap<>();
+    synchronized (this) {
+      pools.forEach(pool -> onePerQuery.put(pool.user().queryId(), pool));
+    }
+    onePerQuery.values().forEach(pool -> publish(pool.user(), pool));
+  }
+
+  /** As {@link #publishAll}, for one run. The events of a lost report go into the next one. */
+  void publish(RunId run, MeteredPool own) {
+    Link to = link;
+    if (to == null || to.application() != SparkEnv.get()) {
+      return; // everything waits for the next commit
+    }
+    Series series = series(run);
+    TaskReport report = report(run, own, TaskReport.Output.NONE);
+    boolean idle = each(poolsOf(run), MeteredPool::openLanes).isEmpty();
+    if (idle && report.events().isEmpty() && report.snapshot().repeats(series.published)) {
+      return;
+    }
+    try {
+      to.channel().send(report);
+      series.published = report.snapshot();
+    } catch (IOException | RuntimeException e) {
+      own.events().putBack(report.events());
+      LOG.warn("Cannot reach the driver; the next report will include {}.", report, e);
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package org.questdbsf.spark.lane;
+
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.spark.sql.connector.metric.CustomTaskMetric;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.SfErrorEvent;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.TaskReport;
+
+/**
+ * A task's use of its pool: one lane at a time, the task's metrics and its reports. If the pool has
+ * closed when the task borrows, all of these move to the new one. Not thread-safe, except for
+ * {@link #release}.
+ */
+public final class TaskLanes {
+  private record Loan(LanePool pool, Lane lane) {}
+
+  private final LanePools pools;
+  private final LaneSettings settings;
+  private final TaskMetrics metrics = new TaskMetrics();
+  private final AtomicReference<Loan> loan = new AtomicReference<>();
+  private MeteredPool pool;
+
+  public TaskLanes(LanePools pools, LaneSettings settings) {
+    this.pools = pools;
+    this.settings = settings;
+    this.pool = pools.of(settings);
+  }
+
+  /**
+   * Borrows a lane until {@link #release}. Waits if {@code max_lanes} are in use.
+   *
+   * @throws SfException if an earlier task's rows have an unreported error, or no lane can be
+   *     opened
+   */
+  public Lane borrow() throws InterruptedException {
+    Lane lane = pool.borrow(settings);
+    while (lane == null) {
+      pool = pools.replace(pool, settings);
+      lane = pool.borrow(settings);
+    }
+    loan.set(new Loan(pool.lanes(), lane));
+    return lane;
+  }
+
+  /**
+   * Returns the lane, if the task has one. Uncommitted frames in memory are dropped with their
+   * lane; Spark's retry sends them again.
+   */
+  public void release(boolean committed) {
+    Loan ended = loan.getAndSet(null);
+    if (ended == null) {
+      return;
+    }
+    if (committed || settings.options().commitOn().onDisk()) {
+      ended.lane().clearBlocks();
+      ended.pool().giveBack(ended.lane());
+    } else {
+      ended.pool().discard(ended.lane());
+    }
+  }
+
+  /** Counts how long the task waited for acknowledgements. */
+  public void waited(long nanos) {
+    pool.history().waited(nanos);
+  }
+
+  /** Queues an event for the next report. */
+  public void enqueue(SfEvent event) {
+    pool.events().add(event);
+  }
+
+  /** Reports an error to the driver, immediately if possible. */
+  public void reportError(SfErrorEvent error) {
+    enqueue(SfEvent.of(error));
+    pools.reporter().publish(MeteredPool.run(settings), pool);
+  }
+
+  /** Builds the report of a task that commits. */
+  public TaskReport report(TaskReport.Output output) {
+    return pools.reporter().report(MeteredPool.run(settings), pool, output);
+  }
+
+  /** The values for the SQL tab, given what the task has written so far. */
+  public CustomTaskMetric[] metrics(TaskReport.Output output) {
+    return metrics.values(pool, output);
+  }
+
+  /** Leaves the lanes' counts in the SQL tab to other tasks, because this one was aborted. */
+  public void abortMetrics() {
+    metrics.abort(pool);
+  }
+}

@@ -1,0 +1,86 @@
+package org.questdbsf.spark.lane;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.dir.SlotInfo;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.target.SlotTarget;
+
+/**
+ * Refuses updates by key while a slot holds rows for the same target: an older value could arrive
+ * after a newer one and replace it. Thread-safe.
+ */
+final class UpdateModeGuard {
+  private final LaneSettings settings;
+  private final SlotTarget own;
+  private final Housekeeper housekeeper;
+  private final EngineContext engine;
+  private volatile boolean passed;
+
+  UpdateModeGuard(
+      LaneSettings settings, SlotTarget own, Housekeeper housekeeper, EngineContext engine) {
+    this.settings = settings;
+    this.own = own;
+    this.housekeeper = housekeeper;
+    this.engine = engine;
+  }
+
+  /**
+   * Reads {@code sf_dir}, until the check has passed once. Unreadable entries count only if they
+   * are slots of the same sender_id, since {@code sf_dir} may contain anything.
+   *
+   * @throws SfException CONFIG_CONFLICT naming the slot
+   */
+  void check() throws InterruptedException {
+    SfOptions options = settings.options();
+    Optional<String> dir = options.text(SfOption.SF_DIR);
+    boolean updates = options.isSet(SfOption.UPDATE_KEYS) && !options.commitOn().onDisk();
+    if (passed || dir.isEmpty() || !updates) {
+      return; // SparkRules refuses update mode with commit_on=store
+    }
+    List<SlotInfo> slots;
+    try {
+      slots = housekeeper.call(() -> SlotDirectory.list(Path.of(dir.get()), engine.disk())).get();
+    } catch (ExecutionException e) {
+      throw new SfException(
+          ErrorCode.DISK_FAILED, "sf_dir=" + dir.get() + " cannot be read: " + e.getCause(), e);
+    }
+    for (SlotInfo slot : slots) {
+      if (slot.problem().isPresent() && slot.isOf(settings.senderId())) {
+        throw OptionRules.conflict(
+            ("outputMode(\"update\"): %s cannot be read (%s), and may hold rows for the"
+                    + " same target that were not sent yet. Fix its permissions, or move it out of"
+                    + " sf_dir, then restart the query.")
+                .formatted(slot.directory(), slot.problem().get()));
+      }
+      if (slot.hasSegments() && !slot.quarantined() && isFor(own, slot)) {
+        throw OptionRules.conflict(
+            ("outputMode(\"update\"): slot %s holds rows for the same target that were not sent"
+                 + " yet, and an older value among them could replace a newer one. Drain it first"
+                 + " (drain_orphans, or questdb-sf slots drain), then restart the query.")
+                .formatted(slot.directory()));
+      }
+    }
+    passed = true;
+  }
+
+  private static boolean isFor(SlotTarget own, SlotInfo slot) {
+    if (slot.target().isEmpty()) {
+      return false;
+    }
+    try {
+      return SlotTarget.fromMap(slot.name(), slot.target()).difference(own).isEmpty();
+    } catch (SfException e) {
+      return true; // unreadable target: assume it matches
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package org.questdbsf.spark.report;
+
+import java.io.Serializable;
+import java.time.Instant;
+import java.util.Locale;
+import org.questdbsf.status.SenderState;
+
+/** The state of an executor's worst lane. The components are those of {@link SenderState}. */
+public record Health(SenderState.Kind kind, Instant since, String cause, String host, int attempts)
+    implements Serializable {
+  public static final Health OK = new Health(SenderState.Kind.OK, null, null, null, 0);
+
+  /** Converts a lane's state. All healthy states become {@link #OK}. */
+  public static Health of(SenderState state) {
+    return state.kind() == SenderState.Kind.OK
+        ? OK
+        : new Health(state.kind(), state.since(), state.cause(), state.host(), state.attempts());
+  }
+
+  public boolean isOk() {
+    return kind == SenderState.Kind.OK;
+  }
+
+  /** What users see: {@code ok}, or the state followed by details. */
+  public String text() {
+    if (isOk()) {
+      return "ok";
+    }
+    StringBuilder text = new StringBuilder(kind.name().toLowerCase(Locale.ROOT));
+    text.append(" since ").append(since);
+    if (host != null) {
+      text.append(", host ").append(host);
+    }
+    if (attempts > 0) {
+      text.append(", ").append(attempts).append(" attempts");
+    }
+    return cause == null ? text.toString() : text + ": " + cause;
+  }
+}

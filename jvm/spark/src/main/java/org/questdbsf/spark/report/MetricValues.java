@@ -1,0 +1,57 @@
+package org.questdbsf.spark.report;
+
+import java.io.Serializable;
+import java.util.Arrays;
+
+/** One value for each {@link SfMetric}, at first 0. Not thread-safe. */
+public final class MetricValues implements Serializable {
+  private static final long serialVersionUID = 1L;
+
+  private final long[] values = new long[SfMetric.values().length];
+
+  public long get(SfMetric metric) {
+    return values[metric.ordinal()];
+  }
+
+  public MetricValues add(SfMetric metric, long value) {
+    values[metric.ordinal()] += value;
+    return this;
+  }
+
+  public MetricValues add(MetricValues other) {
+    Arrays.setAll(values, i -> values[i] + other.values[i]);
+    return this;
+  }
+
+  public MetricValues subtract(MetricValues other) {
+    Arrays.setAll(values, i -> values[i] - other.values[i]);
+    return this;
+  }
+
+  /** Raises a metric to this value, unless it is higher already. */
+  public MetricValues raise(SfMetric metric, long value) {
+    values[metric.ordinal()] = Math.max(get(metric), value);
+    return this;
+  }
+
+  /** Returns by how much each value exceeds the earlier one; never less than 0. */
+  public MetricValues since(MetricValues earlier) {
+    MetricValues growth = new MetricValues();
+    Arrays.setAll(growth.values, i -> Math.max(0, values[i] - earlier.values[i]));
+    return growth;
+  }
+
+  public MetricValues copy() {
+    return new MetricValues().add(this);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof MetricValues that && Arrays.equals(values, that.values);
+  }
+
+  @Override
+  public int hashCode() {
+    return Arrays.hashCode(values);
+  }
+}

@@ -1,0 +1,51 @@
+package org.questdbsf.spark.report;
+
+import java.io.Serializable;
+import java.util.List;
+
+/**
+ * What one executor knows of one run. A snapshot replaces all earlier ones, so it may be lost,
+ * repeated or overtaken.
+ *
+ * @param series the counters are cumulative among snapshots of one series. An executor that has
+ *     forgotten an idle run begins another series at 0
+ * @param number orders an executor's snapshots; a task's arrives only when its batch ends
+ * @param metrics the counters and gauges of the lanes, without the output of tasks; never modified
+ * @param lanes the progress of each lane, recently closed ones included
+ * @param adopted orphaned slots that the executor has fully drained
+ */
+public record Snapshot(
+    ExecutorId executor,
+    RunId run,
+    long series,
+    long number,
+    MetricValues metrics,
+    Health health,
+    List<LaneReport> lanes,
+    List<LaneReport> adopted)
+    implements Serializable {
+
+  /**
+   * A lane's progress.
+   *
+   * @param slot directory of the slot, or the lane's name in memory
+   * @param incarnation distinguishes successive lanes on the same slot
+   * @param publishedFsn newest frame in the ring, −1 for none
+   * @param ackedFsn newest acknowledged frame, −1 for none
+   */
+  public record LaneReport(String slot, long incarnation, long publishedFsn, long ackedFsn)
+      implements Serializable {
+    public long unackedFrames() {
+      return publishedFsn - ackedFsn;
+    }
+  }
+
+  /** Whether nothing has changed since an earlier snapshot of the series, which may be null. */
+  public boolean repeats(Snapshot earlier) {
+    return earlier != null
+        && metrics.equals(earlier.metrics)
+        && health.equals(earlier.health)
+        && lanes.equals(earlier.lanes)
+        && adopted.equals(earlier.adopted);
+  }
+}

@@ -1,0 +1,7 @@
+package org.questdbsf.plantedsink.lane;
+
+class Pool {
+  static class Listener {
+    Telemetry telemetry;
+  }
+}

@@ -1,0 +1,5 @@
+package org.questdbsf.plantedsink.lane;
+
+class Telemetry {
+  Pool pool;
+}

@@ -1,0 +1,138 @@
+package org.questdbsf.spark;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.connector.metric.CustomTaskMetric;
+import org.apache.spark.unsafe.types.UTF8String;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.sender.Sender;
+import org.questdbsf.spark.driver.DriverLedger;
+import org.questdbsf.spark.driver.TestDriver;
+import org.questdbsf.spark.lane.TestExecutor;
+import org.questdbsf.spark.lane.TestExecutor.Loan;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.testserver.NackRule;
+
+/** One task's writer on pools of its own. */
+@ExtendWith(TestSpark.class)
+@Timeout(Await.SECONDS)
+class SfDataWriterTest {
+  @RegisterExtension final TestExecutor executor = new TestExecutor();
+  @RegisterExtension final TestDriver driver = new TestDriver();
+  @TempDir Path dir;
+
+  private SfDataWriter writer(LaneSettings settings) {
+    return new SfDataWriter(executor.pools, settings, Planned.SCHEMA, 0, 0, 0);
+  }
+
+  private static InternalRow row(long n) {
+    return new GenericInternalRow(
+        new Object[] {UTF8String.fromString("a symbol with a long name, number " + n), n});
+  }
+
+  private static TaskReport commit(SfDataWriter writer) throws IOException {
+    return ((SfCommitMessage) writer.commit()).report();
+  }
+
+  @Test
+  void aTaskWhosePoolClosesBeforeItsFirstRowReportsTheNewPool() throws Exception {
+    SfDataWriter writer = writer(Planned.stream("q", Planned.store(dir)));
+    executor.pass(Duration.ofHours(2));
+    writer.write(row(1));
+    TaskReport report = commit(writer);
+    assertEquals(1, report.snapshot().metrics().get(SfMetric.FRAMES_WRITTEN));
+    assertEquals(report.output().parts().get(0).slot(), report.snapshot().lanes().get(0).slot());
+    List<Long> frames =
+        Stream.of(writer.currentMetricsValues())
+            .filter(metric -> metric.name().startsWith(SfMetric.FRAMES_WRITTEN.key()))
+            .map(CustomTaskMetric::value)
+            .toList();
+    assertEquals(List.of(1L), frames, "in the SQL tab");
+  }
+
+  /** A task whose symbols filled two lanes: that the last is drained says nothing of the first. */
+  @Test
+  void rowsOfATaskAreTrackedByTheLaneThatTookThem() throws Exception {
+    LaneSettings settings =
+        Planned.stream("q", Planned.store(dir, "symbols", "sym", "max_symbols_per_slot", "1000"));
+    SfDataWriter writer = writer(settings);
+    for (long n = 0; n < 2500; n++) {
+      writer.write(row(n));
+    }
+    TaskReport report = commit(writer);
+    List<TaskReport.Part> parts = report.output().parts();
+    assertTrue(parts.size() > 1, parts::toString);
+    assertEquals(parts.size(), parts.stream().map(TaskReport.Part::incarnation).distinct().count());
+    DriverLedger ledger = driver.begin(settings).ledger();
+    ledger.merge(report);
+    assertEquals(2500, ledger.undeliveredRows());
+    TaskReport.Part last = parts.get(parts.size() - 1);
+    ledger.merge(acknowledged(report.snapshot(), last));
+    assertEquals(2500 - last.rows(), ledger.undeliveredRows());
+    parts.forEach(part -> ledger.merge(acknowledged(report.snapshot(), part)));
+    assertEquals(0, ledger.undeliveredRows());
+  }
+
+  private static TaskReport acknowledged(Snapshot old, TaskReport.Part part) {
+    var lane = new LaneReport(part.slot(), part.incarnation(), part.lastFsn(), part.lastFsn());
+    var now =
+        new Snapshot(
+            old.executor(),
+            old.run(),
+            old.series(),
+            old.number() + 1,
+            old.metrics(),
+            old.health(),
+            List.of(lane),
+            List.of());
+    return new TaskReport(TaskReport.Output.NONE, now, List.of());
+  }
+
+  /** With one row per frame the write fails; with more, the commit does. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "100"})
+  void aTaskWhoseLaneFailsNamesTheSlot(String frameRows) throws Exception {
+    String table = TestSpark.uniqueTable();
+    TestSpark.create(table, "");
+    String addr = "127.0.0.1:" + TestSpark.SERVER.port();
+    LaneSettings settings =
+        Planned.stream(
+            "q", Planned.store(dir, "addr", addr, "table", table, "frame_rows", frameRows));
+    Loan loan = executor.borrow(settings);
+    loan.giveBack(); // the writer gets the same lane
+    SfDataWriter writer = writer(settings);
+    writer.write(row(1));
+    Sender sender = loan.lane().sender();
+    executor.awaitInTime("an acknowledgement", () -> sender.ackedFsn() == sender.publishedFsn());
+    TestSpark.SERVER.script().nack(NackRule.always(0x03, "no"));
+    executor.awaitInTime("the lane fails", loan.publishRow(table).lane()::failed);
+    Errors.of(
+        ErrorCode.SERVER_REJECTED,
+        () -> {
+          writer.write(row(2));
+          writer.commit();
+        },
+        loan.lane().slot());
+    writer.abort();
+  }
+}

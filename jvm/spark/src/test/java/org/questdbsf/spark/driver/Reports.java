@@ -1,0 +1,80 @@
+package org.questdbsf.spark.driver;
+
+import java.time.Instant;
+import java.util.List;
+import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.status.SenderState;
+
+/** Builds one report of an executor. By default it is empty and about run 1 of query q. */
+final class Reports {
+  private final ExecutorId executor;
+  private final MetricValues metrics = new MetricValues();
+  private RunId run = new RunId("q", 1);
+  private long series;
+  private long number;
+  private Health health = Health.OK;
+  private TaskReport.Output output = TaskReport.Output.NONE;
+  private List<LaneReport> lanes = List.of();
+  private List<LaneReport> adopted = List.of();
+
+  Reports(String executor) {
+    this("h", executor);
+  }
+
+  Reports(String host, String executor) {
+    this.executor = new ExecutorId(host, executor);
+  }
+
+  Reports run(long runNumber) {
+    run = new RunId("q", runNumber);
+    return this;
+  }
+
+  Reports at(long inSeries, long snapshotNumber) {
+    series = inSeries;
+    number = snapshotNumber;
+    return this;
+  }
+
+  Reports with(SfMetric metric, long value) {
+    metrics.add(metric, value);
+    return this;
+  }
+
+  Reports health(SenderState.Kind kind) {
+    health = new Health(kind, Instant.EPOCH, "why", "db:9000", 3);
+    return this;
+  }
+
+  Reports wrote(long rows, TaskReport.Part... parts) {
+    output = new TaskReport.Output(List.of(parts), rows, 0, 0);
+    return this;
+  }
+
+  Reports lane(LaneReport lane) {
+    lanes = List.of(lane);
+    return this;
+  }
+
+  Reports adopted(LaneReport slot) {
+    adopted = List.of(slot);
+    return this;
+  }
+
+  TaskReport build(SfEvent... events) {
+    var snapshot = new Snapshot(executor, run, series, number, metrics, health, lanes, adopted);
+    return new TaskReport(output, snapshot, List.of(events));
+  }
+
+  void to(DriverLedger ledger) {
+    ledger.merge(build());
+  }
+}

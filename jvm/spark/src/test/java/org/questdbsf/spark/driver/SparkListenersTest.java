@@ -1,0 +1,111 @@
+package org.questdbsf.spark.driver;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.spark.Await;
+import org.questdbsf.spark.TestSpark;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.testserver.NackRule;
+
+/** What the driver learns from Spark: why a query ended, and which executor is gone. */
+@ExtendWith(TestSpark.class)
+class SparkListenersTest {
+  private static final String TRACE =
+      "org.apache.spark.SparkException: [TASK_WRITE_FAILED] Writing failed.\\n"
+          + "\\tat org.apache.spark.Some.where(Some.java:1)\\n"
+          + "Caused by: org.questdbsf.error.SfException: TABLE_MISSING: table 't' is not there\\n"
+          + "\\tat org.questdbsf.Some.where(Some.java:1)\\n"
+          + "Caused by: java.io.IOException: below\\n"
+          + "\\t... 9 more\\n";
+
+  @RegisterExtension final TestDriver driver = new TestDriver();
+  private final String table = TestSpark.uniqueTable();
+
+  private static String json(String exception) {
+    return "{\"id\":\"1\",\"exception\":" + exception + "}";
+  }
+
+  @Test
+  void theCauseIsTheSinksErrorOrElseTheInnermost() {
+    String trace = FailureCause.trace(json("\"" + TRACE + "\""));
+    assertEquals("TABLE_MISSING: table 't' is not there", FailureCause.of(trace));
+    assertEquals(
+        "java.io.IOException: below",
+        FailureCause.of(trace.replace("questdbsf.error", "other") + "\n\nDriver stacktrace:"));
+    assertEquals("just words", FailureCause.of("just words"));
+    assertEquals(
+        "VALUE_INVALID: row 1",
+        FailureCause.of("Job aborted: org.questdbsf.error.SfException: VALUE_INVALID: row 1\n"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "{\"exception\":null}", "{\"exception\":\"\"}"})
+  void withoutAnExceptionItWasStopped(String json) {
+    assertEquals("", FailureCause.trace(json));
+  }
+
+  @Test
+  void anUnreadableEventIsAFailure() {
+    assertNotEquals("", FailureCause.trace("no JSON"));
+  }
+
+  private SfEvent endOfAQuery() throws Exception {
+    List<SfEvent> ends = new CopyOnWriteArrayList<>();
+    SfEventHandler handler =
+        event -> {
+          if (event.kind() == SfEvent.Kind.ENDED || event.kind() == SfEvent.Kind.FAILED) {
+            ends.add(event);
+          }
+        };
+    try (SfRegistration registered = SfHandlers.add(handler, false, 64)) {
+      String id =
+          TestSpark.sink(TestSpark.stream(10, 1, 1), TestSpark.SERVER.port(), table)
+              .start()
+              .id()
+              .toString();
+      Supplier<Optional<SfEvent>> own =
+          () -> ends.stream().filter(event -> event.queryId().equals(id)).findAny();
+      Await.until("the end of the query", () -> own.get().isPresent());
+      return own.get().orElseThrow();
+    }
+  }
+
+  @Test
+  void theEndOfAQueryHasItsCause() throws Exception {
+    TestSpark.create(table, "");
+    assertEquals(SfEvent.Kind.ENDED, endOfAQuery().kind());
+    TestSpark.SERVER.script().nack(NackRule.always(0x03, "no such shape"));
+    SfEvent failed = endOfAQuery();
+    assertEquals(SfEvent.Kind.FAILED, failed.kind());
+    for (String value : List.of("SERVER_REJECTED: ", table, "no such shape")) {
+      assertTrue(failed.message().contains(value), failed.message());
+    }
+  }
+
+  @Test
+  void aRemovedExecutorLosesItsGauges() throws Exception {
+    SparkContext context = TestSpark.SESSION.sparkContext();
+    driver.registry.listenForRemovedExecutors(context);
+    DriverLedger ledger = driver.begin(Planned.stream("q")).ledger();
+    new Reports("8").with(SfMetric.UNACKED_FRAMES, 8).to(ledger);
+    new Reports("9").with(SfMetric.UNACKED_FRAMES, 9).to(ledger);
+    context.listenerBus().post(new SparkListenerExecutorRemoved(0, "8", "lost"));
+    context.listenerBus().waitUntilEmpty(Await.MILLIS);
+    assertEquals(9, ledger.value(SfMetric.UNACKED_FRAMES));
+  }
+}

@@ -1,0 +1,93 @@
+package org.questdbsf.spark.lane;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.dir.SlotInfo;
+import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.spark.Await;
+import org.questdbsf.spark.Errors;
+import org.questdbsf.spark.lane.TestExecutor.Loan;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.SfMetric;
+
+/** How the pools of an executor end. */
+@Timeout(Await.SECONDS)
+class LanePoolsTest {
+  @RegisterExtension final TestExecutor executor = new TestExecutor();
+  @TempDir Path dir;
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void eachPoolHasItsOwnTimeToDrain(boolean patientFirst) throws Exception {
+    List<String> limits = patientFirst ? List.of("60000", "0") : List.of("0", "60000");
+    for (String millis : limits) {
+      executor
+          .borrow(Planned.stream(millis, "drain_on_stop_millis", millis))
+          .publishRow()
+          .giveBack();
+    }
+    executor.borrow(Planned.stream("empty", "drain_on_stop_millis", "99000")).giveBack();
+    executor.borrow(Planned.stream("lent", "drain_on_stop_millis", "99000")).publishRow();
+    long stoppedAt = executor.clock.nanoTime();
+    executor.pass(Duration.ofMillis(59_999));
+    assertTrue(executor.pools.isDraining(stoppedAt));
+    executor.pass(Duration.ofMillis(1));
+    assertFalse(executor.pools.isDraining(stoppedAt));
+  }
+
+  private List<Boolean> locked() {
+    return SlotDirectory.list(dir, DiskIo.PRODUCTION).stream().map(SlotInfo::locked).toList();
+  }
+
+  @Test
+  void closeLanesReleasesIdleLentAndAdoptedSlotsAndKeepsTheirFrames() throws Exception {
+    LaneSettings settings = Planned.stream("q", Planned.store(dir, "max_lanes", "2"));
+    Loan lent = executor.borrow(settings).publishRow();
+    executor.borrow(settings).publishRow().giveBack();
+    assertEquals(List.of(true, true), locked());
+    executor.pools.closeLanes();
+    assertEquals(List.of(false, false), locked());
+    Errors.of(ErrorCode.SENDER_CLOSED, lent::publishRow);
+    lent.giveBack();
+    assertEquals(2, executor.pools.reporter().value(SfMetric.FRAMES_WRITTEN));
+
+    LaneSettings adopting = Planned.stream("later", Planned.store(dir, "drain_orphans", "own"));
+    executor.pools.of(adopting);
+    Await.until("two drainers", () -> executor.value(adopting, SfMetric.DRAINERS_ACTIVE) == 2);
+    executor.pools.closeLanes();
+    assertEquals(List.of(false, false), locked());
+    assertNotSame(lent.lane(), executor.borrow(settings).lane());
+  }
+
+  @Test
+  void anUnusedPoolClosesAfterAnHour() {
+    LaneSettings settings = Planned.stream("q");
+    MeteredPool pool = executor.pools.of(settings);
+    executor.pass(Duration.ofHours(1));
+    assertSame(pool, executor.pools.of(settings));
+    executor.pass(Duration.ofSeconds(1));
+    assertNotSame(pool, executor.pools.of(settings));
+  }
+
+  @Test
+  void theSharedPoolsCannotBeClosed() {
+    assertThrows(IllegalStateException.class, LanePools.shared()::close);
+  }
+}
