@@ -96,7 +96,7 @@ class LaneStressTest {
     TestSpark.create("stress_t", "");
     List<String> before = lanes();
     end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    try (Relay relay = new Relay(TestSpark.SERVER.port(1)).up()) {
+    try (Relay relay = new Relay(TestSpark.SERVER.port()).up()) {
       List<Thread> threads = new ArrayList<>();
       List<LaneSettings> all = new ArrayList<>();
       for (int n = 0; n < 4; n++) {
@@ -120,15 +120,15 @@ class LaneStressTest {
             }
             up = !up;
           }
-          case 1 -> TestSpark.SERVER.script(1).silent(true);
-          case 2 -> TestSpark.SERVER.script(1).holdAcks(true);
-          case 3 -> TestSpark.SERVER.script(1).drop(CutRule.drop(random.nextInt(4)));
+          case 1 -> TestSpark.SERVER.script().silent(true);
+          case 2 -> TestSpark.SERVER.script().holdAcks(true);
+          case 3 -> TestSpark.SERVER.script().drop(CutRule.drop(random.nextInt(4)));
           case 4, 5, 6, 7 -> threads.get(random.nextInt(threads.size())).interrupt();
-          default -> TestSpark.SERVER.script(1).reset();
+          default -> TestSpark.SERVER.script().reset();
         }
         TimeUnit.MILLISECONDS.sleep(random.nextInt(40));
       }
-      TestSpark.SERVER.script(1).reset();
+      TestSpark.SERVER.script().reset();
       if (!up) {
         relay.up();
       }

@@ -46,7 +46,7 @@ class LeakTest {
     SfOptions options =
         SfOptions.of(
             Map.of(
-                "addr", "127.0.0.1:" + SERVER.port(1),
+                "addr", "127.0.0.1:" + SERVER.port(),
                 "table", table,
                 "timestamp", "ts",
                 "reconnect_initial_backoff_millis", "1",
@@ -76,10 +76,10 @@ class LeakTest {
     }
     for (int i = 0; i < 200; i++) {
       // Cut before the message is acknowledged: it goes out again on the next connection.
-      SERVER.script(1).drop(new CutRule(0, null, 1, 1));
+      SERVER.script().drop(new CutRule(0, null, 1, 1));
       commitOne(settings, 2000 + i);
     }
-    SERVER.script(1).reset();
+    SERVER.script().reset();
     commitOne(settings, 3000);
     assertTrue(pools.reporter().value(SfMetric.RECONNECTS_SUCCEEDED) >= 100, "reconnects");
     before.assertNothingGained();
@@ -136,9 +136,7 @@ class LeakTest {
     private static boolean isOpenToServer(String line) {
       String[] columns = line.strip().split("\\s+");
       boolean held = columns[3].equals("01") || columns[3].equals("08");
-      return held
-          && (columns[2].endsWith(String.format(":%04X", SERVER.port(0)))
-              || columns[2].endsWith(String.format(":%04X", SERVER.port(1))));
+      return held && columns[2].endsWith(String.format(":%04X", SERVER.port()));
     }
 
     void assertNothingGained() throws InterruptedException {

@@ -142,11 +142,11 @@ class OutageTest {
       assertEquals("3000", metrics.get("undelivered_rows"));
       assertTrue(metrics.get("health").startsWith("reconnecting"), metrics.get("health"));
       assertTrue(metrics.get("undelivered_rows_by_slot").contains(sfDir.toString()));
-      assertEquals(0, TestSpark.number("select count() from " + table));
+      assertEquals(0, TestSpark.count(table));
       relay.up();
       TestSpark.awaitIds(table, 3000);
     }
-    assertEquals(3000, TestSpark.number("select count() from " + table));
+    assertEquals(3000, TestSpark.count(table));
   }
 
   @Test
@@ -183,17 +183,16 @@ class OutageTest {
   @Test
   void stopEndsAWaitForAcknowledgements() throws Exception {
     TestSpark.create(table, "");
-    SERVER.script(1).holdAcks(true);
+    SERVER.script().holdAcks(true);
     StreamingQuery query =
-        TestSpark.sink(TestSpark.stream(1000, 1, 1), SERVER.port(1), table)
+        TestSpark.sink(TestSpark.stream(1000, 1, 1), SERVER.port(), table)
             .option("checkpointLocation", TestSpark.temporary("stop").toString())
             .start();
-    Await.until(
-        "rows at the server", () -> TestSpark.number("select count() from " + table) == 1000);
+    Await.until("rows at the server", () -> TestSpark.count(table) == 1000);
     query.stop();
     Await.until(
         "no job runs", () -> SPARK.sparkContext().statusTracker().getActiveJobIds().length == 0);
-    Await.until("the connection is closed", () -> SERVER.counters(1).connections() == 0);
+    Await.until("the connection is closed", () -> SERVER.counters().connections() == 0);
   }
 
   @Test

@@ -96,7 +96,7 @@ class SchemaDriftTest {
                           .save()));
       assertEquals(ErrorCode.VALUE_INVALID, error.code(), error.getMessage());
       Errors.says(error.getMessage(), "table '" + table + "'", "column 'x'", "row 1");
-      assertEquals(3, TestSpark.number("SELECT count() FROM " + table));
+      assertEquals(3, TestSpark.count(table));
     }
   }
 
@@ -211,6 +211,6 @@ class SchemaDriftTest {
             Exception.class,
             () -> TestSpark.batch(rows("id as x"), SERVER.port(), table).mode(mode).save());
     assertTrue(thrown.getMessage().toLowerCase().contains("append"), thrown.getMessage());
-    assertEquals(0, TestSpark.number("SELECT count() FROM " + table));
+    assertEquals(0, TestSpark.count(table));
   }
 }

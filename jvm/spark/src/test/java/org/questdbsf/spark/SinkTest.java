@@ -59,7 +59,7 @@ class SinkTest {
     assertTrue(query.awaitTermination(Await.MILLIS));
     SERVER.awaitRows(table, 3000);
     TestSpark.awaitIds(table, 3000);
-    assertEquals(3000, TestSpark.number("select count() from " + table));
+    assertEquals(3000, TestSpark.count(table));
     Map<String, String> metrics = query.lastProgress().sink().metrics();
     assertEquals("3000", metrics.get("rows_written"));
     assertEquals(metrics.get("frames_written"), metrics.get("frames_acked"));
@@ -87,8 +87,7 @@ class SinkTest {
         .option("frame_rows", 100)
         .save();
     for (int i = 0; i < 3; i++) {
-      SERVER.awaitRows(table + i, 333);
-      assertEquals(333, TestSpark.number("select count() from " + table + i));
+      assertEquals(333, TestSpark.count(table + i));
       int n = i;
       assertEquals(
           0, TestSpark.number("select count() from " + table + i + " where id % 3 != " + n));
@@ -115,7 +114,7 @@ class SinkTest {
         TestSpark.rows(1000).selectExpr("fail_once(id) as id", "sym", "txt", "dbl", "ts");
     TestSpark.batch(rows, SERVER.port(), table).option("frame_rows", 50).save();
     TestSpark.awaitIds(table, 1000);
-    long count = TestSpark.number("select count() from " + table);
+    long count = TestSpark.count(table);
     assertTrue(count >= 1000 && count <= 1250, "rows: " + count);
   }
 
@@ -146,8 +145,7 @@ class SinkTest {
         .option("dead_letter_dir", dir.toUri().toString())
         .option("frame_rows", 50)
         .save();
-    SERVER.awaitRows(table, 50);
-    assertEquals(50, TestSpark.number("select count() from " + table));
+    assertEquals(50, TestSpark.count(table));
     assertEquals(1, files(dir, ".qwp").size());
     Errors.says(Files.readString(files(dir, ".txt").get(0)), "not this one", table);
   }
@@ -163,8 +161,7 @@ class SinkTest {
         .option("on_row_error", "dead_letter")
         .option("dead_letter_dir", dir.toString())
         .save();
-    SERVER.awaitRows(table, 999);
-    assertEquals(999, TestSpark.number("select count() from " + table));
+    assertEquals(999, TestSpark.count(table));
     List<Path> kept = files(dir, ".jsonl");
     assertEquals(1, kept.size());
     Errors.says(
@@ -244,7 +241,7 @@ class SinkTest {
     assertTrue(query.awaitTermination(Await.MILLIS));
     SERVER.awaitRows(table, 1); // the sum of no rows is NULL
     Await.until("the newest counts", () -> TestSpark.number("select sum(n) from " + table) == 700);
-    assertEquals(7, TestSpark.number("select count() from " + table));
+    assertEquals(7, TestSpark.count(table));
   }
 
   @Test

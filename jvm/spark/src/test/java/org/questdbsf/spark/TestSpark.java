@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.testserver.TestServer;
-import org.questdbsf.testserver.TestServerOptions;
 
 /**
  * The session and server that a JVM's tests share: two task slots, three attempts per task. As an
@@ -44,12 +43,11 @@ public final class TestSpark implements AfterEachCallback {
           .config("spark.sql.streaming.noDataMicroBatches.enabled", "false")
           .getOrCreate();
 
-  public static final TestServer SERVER =
-      TestServer.start(TestServerOptions.defaults().withPorts(0, 0));
+  public static final TestServer SERVER = TestServer.shared();
 
   static {
     SESSION.sparkContext().setLogLevel("WARN");
-    Runtime.getRuntime().addShutdownHook(new Thread(SERVER::close));
+    create(uniqueTable(), ""); // the first statement is slow, and must not count against a test
   }
 
   @Override
@@ -58,8 +56,7 @@ public final class TestSpark implements AfterEachCallback {
       query.stop();
     }
     LanePools.shared().closeLanes();
-    SERVER.script(0).reset();
-    SERVER.script(1).reset();
+    SERVER.script().reset();
   }
 
   /** A table name that no other test has. */
@@ -120,6 +117,12 @@ public final class TestSpark implements AfterEachCallback {
         .option("table", table)
         .option("timestamp", "ts")
         .trigger(Trigger.AvailableNow());
+  }
+
+  /** The rows of a table, late duplicates included. Wait for the acknowledgements first. */
+  static long count(String table) {
+    SERVER.awaitApplied(table);
+    return number("select count() from " + table);
   }
 
   static long number(String sql) {

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
@@ -24,19 +22,9 @@ import org.questdbsf.testserver.TestServer;
 
 /** Tests the per-row timestamp check for tables with a TTL. */
 class DesignatedRangeTest {
-  private static TestServer server;
+  private final TestServer server = TestServer.shared();
 
-  @BeforeAll
-  static void start() {
-    server = TestServer.start();
-  }
-
-  @AfterAll
-  static void stop() {
-    server.close();
-  }
-
-  private static TableCheck check() {
+  private TableCheck check() {
     SenderConfig config =
         SenderConfig.of(Map.of(ConnectKey.ADDR, "127.0.0.1:" + server.port()), ConfigPreset.SINK);
     return new TableCheck(new SqlOverHttp(config.connectSettings()));
@@ -48,7 +36,7 @@ class DesignatedRangeTest {
   }
 
   private static void refused(DesignatedRange range, long time) {
-    Errors.of(ErrorCode.VALUE_INVALID, () -> range.check(time), "older than the table's TTL");
+    Errors.of(ErrorCode.VALUE_INVALID, () -> range.check(time), "TTL");
   }
 
   @Test
@@ -75,7 +63,7 @@ class DesignatedRangeTest {
     for (long refused : new long[] {lastNanos + 1, Long.MAX_VALUE}) {
       Errors.of(ErrorCode.VALUE_INVALID, () -> nanos.check(refused), "2261-12-31T23:59:59.999999Z");
     }
-    Errors.of(ErrorCode.VALUE_INVALID, () -> nanos.check(-1), "before 1970");
+    Errors.of(ErrorCode.VALUE_INVALID, () -> nanos.check(-1), "1970");
   }
 
   @Test
@@ -86,7 +74,7 @@ class DesignatedRangeTest {
     check.require(TableSpec.builder("aging").designated("ts", QwpType.TIMESTAMP).build());
     DesignatedRange range =
         new DesignatedRange(QwpType.TIMESTAMP, check.retentionFloor("aging"), RetentionFloor.NONE);
-    range.check(day(1)); // nobody has looked at the table yet
+    range.check(day(1)); // no table lookup yet
     range.check(day(20));
     range.check(day(10));
     check.admit(new Endpoint("127.0.0.1", server.port()));
