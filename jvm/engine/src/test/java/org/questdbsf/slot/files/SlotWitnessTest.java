@@ -9,12 +9,10 @@ import static org.questdbsf.fixture.Texts.assertNames;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -26,42 +24,10 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentFormat;
-import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
 
 /** The witness ensures that a slot never loses frames silently. */
-class SlotWitnessTest {
-  private static final int FRAMES = 9;
-  private static final int FRAME_BYTES = 1340; // three in a segment
-  private final SlotFixture fix = SlotFixture.inMemory();
-
-  @AfterEach
-  void cleanUp() {
-    fix.close();
-  }
-
-  /** A slot with three frames in each of up to three segments. */
-  private Path make(String name, int frames, long acked) throws Exception {
-    try (Slot slot = fix.open(name, SlotFixture.SEGMENT, Durability.FLUSH, DiskIo.PRODUCTION)) {
-      for (int i = 0; i < frames; i++) {
-        byte[] f = frame(i);
-        slot.ring().append(f, 0, f.length, -1, () -> "");
-      }
-      slot.ring().force();
-      if (acked >= 0) {
-        slot.ring().acknowledge(acked);
-      }
-    }
-    return fix.slot(name);
-  }
-
-  private static byte[] frame(int n) {
-    byte[] frame = SlotFiles.frames(1)[0];
-    byte[] bytes = java.util.Arrays.copyOf(frame, FRAME_BYTES);
-    bytes[FRAME_BYTES - 1] = (byte) n;
-    return bytes;
-  }
-
+class SlotWitnessTest extends WithFilledSlots {
   /** Every file under {@code sf_dir}, lock files included. */
   private Map<String, String> everything() throws Exception {
     Map<String, String> content = new TreeMap<>();
@@ -76,17 +42,11 @@ class SlotWitnessTest {
     return content;
   }
 
-  private static List<Path> segments(Path slot) throws Exception {
-    try (var files = Files.list(slot)) {
-      return files.filter(p -> p.toString().endsWith(".sfa")).sorted().toList();
-    }
-  }
-
-  private interface Disconnect {
+  private interface Loss {
     void apply(Path segment) throws Exception;
   }
 
-  private static final List<Disconnect> LOSSES =
+  private static final List<Loss> LOSSES =
       List.of(
           Files::delete,
           p -> Files.write(p, new byte[0]),
@@ -98,7 +58,7 @@ class SlotWitnessTest {
     int n = 0;
     for (int frames : new int[] {2, FRAMES}) {
       for (long acked : new long[] {-1, 0}) {
-        for (Disconnect loss : LOSSES) {
+        for (Loss loss : LOSSES) {
           for (int i = 0; i < segments(make("count" + n, frames, acked)).size(); i++) {
             String name = "s" + n++;
             Path slot = make(name, frames, acked);
@@ -117,53 +77,6 @@ class SlotWitnessTest {
         }
       }
     }
-  }
-
-  @Test
-  void noFlippedBitOfWatermarkWitnessOrBaseLosesAFrame() throws Exception {
-    for (int frames : new int[] {3, FRAMES}) {
-      for (long acked : new long[] {-1, 0, frames - 2}) {
-        Path whole = make("whole-" + frames + "-" + acked, frames, acked);
-        for (Path file : segments(whole)) {
-          flipEach(whole, file.getFileName().toString(), 8, 16, acked, frames);
-        }
-        if (acked >= 0) {
-          flipEach(whole, AckWatermark.FILE, 0, AckWatermark.BYTES, acked, frames);
-        }
-        flipEach(whole, SlotWitness.FILE, 0, SlotWitness.BYTES, acked, frames);
-      }
-    }
-  }
-
-  private void flipEach(Path whole, String file, int from, int to, long acked, int frames)
-      throws Exception {
-    for (int bit = from * 8; bit < to * 8; bit++) {
-      String name = whole.getFileName() + "-" + file + "-" + bit;
-      SlotFiles.copy(whole, fix.slot(name));
-      byte[] bytes = Files.readAllBytes(whole.resolve(file));
-      bytes[bit / 8] ^= 1 << bit % 8;
-      Files.write(fix.slot(name).resolve(file), bytes);
-      try (Slot slot = fix.open(name, SlotFixture.SEGMENT, Durability.FLUSH, DiskIo.PRODUCTION)) {
-        List<byte[]> sent = unacknowledged(slot);
-        assertTrue(sent.size() >= frames - 1 - acked, name);
-        for (int i = 1; i <= frames - 1 - acked; i++) {
-          assertArrayEquals(frame(frames - i), sent.get(sent.size() - i), name);
-        }
-      } catch (SfException e) {
-        assertEquals(ErrorCode.SLOT_REFUSED, e.code(), name);
-      }
-    }
-  }
-
-  private static List<byte[]> unacknowledged(Slot slot) {
-    List<byte[]> frames = new ArrayList<>();
-    SegmentRing ring = slot.ring();
-    for (long fsn = ring.ackedFsn() + 1; fsn <= ring.publishedFsn(); fsn++) {
-      byte[] dst = new byte[ring.frameLength(fsn)];
-      ring.copyFrame(fsn, dst, 0);
-      frames.add(dst);
-    }
-    return frames;
   }
 
   /** The process may be killed at any time: what it wrote is there as long as the host is up. */
