@@ -105,6 +105,7 @@ class LimitsTest extends WithSharedServer {
       client.message(Messages.row("table_3", 1));
       assertRefused(RefusedException.WRITE_ERROR, "too many distinct tables, limit: 2", client);
     }
+    server.script().reset();
     try (RawClient client = RawClient.open(server.port())) {
       for (int table = 1; table <= 257; table++) {
         client.message(Messages.deferred(Messages.row("table_" + table, 3)));
