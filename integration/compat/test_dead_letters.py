@@ -1,6 +1,7 @@
 """The dead letters of each release are replayed."""
 
 import json
+import struct
 
 import pytest
 
@@ -62,3 +63,17 @@ def test_the_operator_names_what_a_line_lacks(server, table, tmp_path, capsys):
     assert dlq("replay", "--to", server.addr, *named)[0] == 0
     server.assert_rows(table, "n, at", [[1, "2024-01-01T00:00:00.000000Z"]])
     server.assert_rows(other, "n", [[2]])
+
+
+def test_a_frame_that_continues_a_dictionary_is_sent_if_it_uses_only_its_own_symbols(
+    server, tmp_path
+):
+    server.sql("CREATE TABLE t (s SYMBOL, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    dictionary = b"\xc8\x01\x01\x03own"  # from id 200, one entry
+    for name, symbol in (("own", b"\xc8\x01"), ("earlier", b"\x07")):
+        body = dictionary + b"\x01t\x01\x01\x01s\x09\x00" + symbol
+        header = struct.pack("<4sBBHI", b"QWP1", 1, 0x08, 1, len(body))
+        (tmp_path / f"{name}.qwp").write_bytes(header + body)
+    dead_letters.replay(tmp_path, f"ws::addr={server.addr};sf_min_free_bytes=0;")
+    server.assert_rows("t", "s", [["own"]])
+    assert [letter.file.stem for letter in dead_letters.find(tmp_path)] == ["earlier"]

@@ -24,7 +24,7 @@ import google_crc32c
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import times
-from questdb_sf.dead_letters import _insert
+from questdb_sf.dead_letters import _insert, _symbols
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 from questdb_sf.slot_commands import unused_name
 
@@ -212,11 +212,11 @@ def replay(
     for letter in (one for one in letters if one.kind == FRAME):
         if missing := [name for name in letter.tables if name.lower() not in found]:
             outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
-        elif _decoded(letter.file).delta_start:
+        elif (frame := _symbols.self_contained(letter.file.read_bytes())) is None:
             # The engine would refuse the whole temporary slot for it.
             outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
         else:
-            ready.append(letter)
+            ready.append((letter, frame))
     return outcomes + (_replay_frames(ready, target) if ready else [])
 
 
@@ -281,20 +281,20 @@ def _mark_replayed(file: Path, rest: str) -> None:
     temporary.replace(file)
 
 
-def _replay_frames(letters: list[DeadLetter], target: str) -> list[Replay]:
+def _replay_frames(ready: list[tuple[DeadLetter, bytes]], target: str) -> list[Replay]:
     """Drains the frames from a temporary slot. Frames that are refused again keep their files."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    with tempfile.TemporaryDirectory(prefix=".replay-", dir=letters[0].file.parent) as scratch:
+    with tempfile.TemporaryDirectory(prefix=".replay-", dir=ready[0][0].file.parent) as scratch:
         slot = Path(scratch, "replay")
         slot.mkdir(mode=0o700)
         (slot / ".lock").touch()
-        for fsn, letter in enumerate(letters):
-            _write_segment(slot, fsn, letter.file.read_bytes())
+        for fsn, (_, frame) in enumerate(ready):
+            _write_segment(slot, fsn, frame)
         _, report = commands.drain(
             slot, f"{target.rstrip(';')};{drops}", any_target=True, silent=True
         )
         outcomes = []
-        for fsn, letter in enumerate(letters):
+        for fsn, (letter, _) in enumerate(ready):
             refused = Path(scratch, _REJECTED, f"replay-{fsn:016x}.txt")
             if refused.exists():
                 why = refused.read_text("utf-8", "replace").strip()
