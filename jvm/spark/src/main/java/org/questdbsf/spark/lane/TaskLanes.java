@@ -2,6 +2,7 @@ package org.questdbsf.spark.lane;
 
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
+import org.questdbsf.error.SfException;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
