@@ -30,7 +30,7 @@ import org.questdbsf.sender.SenderBuilder;
 class RandomScriptTest {
   private static final int FRAMES = 120;
   private static final int ROWS = 3;
-  private static final int RUNS = 30;
+  private static final int RUNS = 80;
 
   /** One run; everything in it happens on the server's thread unless it says otherwise. */
   private static final class Run implements ScriptServer.Script {

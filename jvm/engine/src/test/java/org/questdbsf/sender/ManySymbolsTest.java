@@ -226,6 +226,7 @@ class ManySymbolsTest {
                   sender.flush();
                   SenderState state = sender.state();
                   assertEquals(SenderState.Kind.OK, state.kind(), state.toString());
+                  sender.awaitAcked(sender.publishedFsn()); // or the backlog takes long to drain
                 }
                 assertTrue(sender.drain(30_000));
               });
