@@ -108,8 +108,8 @@ def test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time(tmp_path:
 
 
 def test_bundle_holds_what_spark_lacks_and_nothing_that_spark_brings() -> None:
-    for room in ("spark", "sender", "slot", "qwp", "net", "error"):
-        assert has(BUNDLE, f"org/questdbsf/{room}/"), room
+    for package in ("spark", "sender", "slot", "qwp", "net", "error"):
+        assert has(BUNDLE, f"org/questdbsf/{package}/"), package
     assert has(BUNDLE, "com/sun/jna/linux-x86-64/")
     for foreign in (
         "io/netty/",

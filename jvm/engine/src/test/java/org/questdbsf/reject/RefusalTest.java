@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.reject.Refusal.Retryability;
 
-/** Uses error texts recorded from QuestDB 9.4.4-SNAPSHOT, built from source. */
+/** Uses error texts recorded from QuestDB 9.4.4-SNAPSHOT. */
 class RefusalTest {
   private static Retryability classify(int status, String text) {
     return Refusal.of(Category.ofStatus(status), text).retryability();

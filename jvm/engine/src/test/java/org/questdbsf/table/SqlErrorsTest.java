@@ -23,8 +23,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
- * Tests which SQL errors are terminal, using texts recorded from QuestDB 9.4.4-SNAPSHOT, built from
- * source.
+ * Tests which SQL errors are terminal, using texts recorded from QuestDB 9.4.4-SNAPSHOT.
  */
 class SqlErrorsTest {
   private static final String NOTHING_FOUND =
