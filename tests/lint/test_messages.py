@@ -28,6 +28,7 @@ OTHERS = {
     *("table_name", "wal_tables", "current_timestamp", "acked_fsn", "published_fsn"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
+    *("assert_count", "await_count", "start_server"),  # fixtures
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
     *("posix_fallocate", "batch_cap", "written_on", "noted_at", "waiting_since", "row_number"),
 }
