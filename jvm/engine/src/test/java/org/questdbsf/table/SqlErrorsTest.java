@@ -22,9 +22,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
-/**
- * Tests which SQL errors are terminal, using texts recorded from QuestDB 9.4.4-SNAPSHOT.
- */
+/** Tests which SQL errors are terminal, using texts recorded from QuestDB 9.4.4-SNAPSHOT. */
 class SqlErrorsTest {
   private static final String NOTHING_FOUND =
       "{\"columns\":[{\"name\":\"table_name\",\"type\":\"STRING\"}],\"dataset\":[]}";
