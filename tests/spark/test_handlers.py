@@ -203,6 +203,7 @@ def test_history_and_watch(spark: Any, server: ServerProcess, tmp_path: Path) ->
         last = watch(query, every=0.2, seconds=0.5, file=drawn)
         assert last.rows_written == 30
         assert 2 <= drawn.getvalue().count("rows in      30") <= 5
+        assert watch(query, every=0.0001, seconds=0.5, file=StringIO()).rows_written == 30
         assert drawn.getvalue().count("nothing pending") == drawn.getvalue().count("rows in")
         of_query = history(query)
         assert [row["batch"] for row in of_query.rows()] == [0, 1, 2]

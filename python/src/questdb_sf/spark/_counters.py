@@ -169,7 +169,8 @@ def watch(
             break
         left = every if deadline is None else min(every, deadline - time.monotonic())
         try:
-            ended = left <= 0 or query.awaitTermination(left)
+            # Spark counts in whole milliseconds, and refuses 0.
+            ended = left <= 0 or query.awaitTermination(max(left, 0.001))
         except KeyboardInterrupt:
             break
         ended = ended or (deadline is not None and time.monotonic() >= deadline)
