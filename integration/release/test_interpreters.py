@@ -15,7 +15,7 @@ REPO = Path(__file__).resolve().parents[2]
 PINS = REPO / "tools/requirements-spark.txt"
 TEST_TOOLS = ("pytest", "pytest-timeout", "requests")
 MINORS = range(10, 14)
-TESTS = ("test_slots.py", "test_frames.py", "test_spark_api.py")
+TESTS = ("test_slots.py", "test_slot_commands.py", "test_frames.py", "test_spark_api.py")
 
 
 def candidates(minor: int) -> Iterator[Path]:

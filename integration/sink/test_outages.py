@@ -153,14 +153,17 @@ def test_batch_writes_share_one_backlog(spark: Any, new_server: NewServer, tmp_p
         frame.write.format("questdb-sf").mode("append").options(**options).save()
 
     gauges = partial(live_metrics, spark, "undelivered_rows", "unacked_frames")
+    left, _ = gauges()  # in the slots of earlier tests; the driver may forget them
     writer = feed(tmp_path / "in", 3, SIZE).stream(spark).writeStream.foreachBatch(write)
     query = writer.option("checkpointLocation", str(tmp_path / "cp")).start()
     query.processAllAvailable()
     assert counters(query).undelivered_rows == 3 * SIZE
     waiting_rows, waiting_frames = gauges()
-    assert (waiting_rows, waiting_frames) == (3 * SIZE, 3)
+    assert 3 * SIZE <= waiting_rows <= left + 3 * SIZE
+    assert waiting_frames == 3
     server.start()
-    eventually("no row and no frame waits", lambda: gauges() == [0, 0])
+    eventually("no row waits", lambda: gauges()[0] <= left)
+    eventually("no frame waits", lambda: gauges()[1] == 0)
     eventually("the query agrees", lambda: counters(query).undelivered_rows == 0)
     server.assert_count("t", 3 * SIZE)
 

@@ -60,3 +60,11 @@ def make_slot(
 def boot() -> int:
     """Returns the host's current boot id as a witness stores it."""
     return int(google_crc32c.value(Path("/proc/sys/kernel/random/boot_id").read_bytes().strip()))
+
+
+def damage(slot: Path, segment_number: int, frame: int) -> None:
+    """Flips one byte of a frame's payload."""
+    file = slot / f"sf-{segment_number:016x}.sfa"
+    data = bytearray(file.read_bytes())
+    data[24 + frame * FRAME_BYTES + FRAME_BYTES - 1] ^= 0xFF
+    file.write_bytes(data)

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-PATIENCE_SECONDS = float(os.environ.get("QUESTDB_SF_PATIENCE", "300"))
+PATIENCE_SECONDS = int(os.environ.get("QUESTDB_SF_PATIENCE", "300"))
 """A timeout that only a hang should reach. ``make test`` sets 30 s; the slow tier shares two cores among many JVMs."""
 
 

@@ -14,10 +14,10 @@ from typing import Any
 
 import pytest
 
-from questdb_sf import cli, dead_letters
+from questdb_sf import cli, dead_letters, slot_commands
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
-from tests.harness.slotfiles import make_slot, message
+from tests.harness.slotfiles import damage, make_slot, message
 
 ROW = {
     "at": "2026-01-01T00:00:00Z",
@@ -318,3 +318,33 @@ def test_mistakes_are_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
         assert json.loads(capsys.readouterr().out)["error"].keys() == {"code", "message"}
     assert run("check", "h", "--schema", "x") == 2
     assert "--schema needs a table" in capsys.readouterr().err
+
+
+def test_drain_sends_a_repaired_slot_and_refuses_it_before(
+    tmp_path: Path,
+    server: ServerProcess,
+    capfd: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    slot = make_slot(tmp_path, (0, 3))
+    damage(slot, 0, 1)
+    connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
+    monkeypatch.setenv(slot_commands.CONNECT_STRING_VARIABLE, connect_string)
+
+    def drain(*more: str) -> tuple[int, dict]:
+        status = run("slots", "drain", slot, *more)
+        out, err = capfd.readouterr()
+        answer = json.loads(out)
+        assert answer["error"] is None or err.count(answer["error"]) == 1, "told once"
+        return status, answer
+
+    status, answer = drain("--json")
+    assert (status, answer["code"]) == (1, "SLOT_REFUSED")  # no .target
+    status, answer = drain("--json", "--any-target")
+    assert (status, answer["code"]) == (1, "SLOT_REFUSED")
+    assert "slots repair" in answer["error"]
+    slot_commands.repair(slot)
+    status, answer = drain("--any-target")  # a pipe gets the report without --json
+    assert (status, answer["drained"]) == (0, True)
+    server.assert_rows("t", "n", [[0]])
+    assert not list(slot.glob("*.sfa"))
