@@ -25,6 +25,8 @@ final class Backlog {
   /** Identifies a lane: one use of a slot on a host. */
   private record LaneKey(String host, String slot, long incarnation) {}
 
+  private record SlotKey(String host, String slot) {}
+
   /** Rows of one task, in frames up to this FSN. */
   private record Committed(long fsn, long rows) {}
 
@@ -34,24 +36,30 @@ final class Backlog {
   /** How long a report of suspended tables stays valid. */
   private static final long SUSPENDED_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** The number of lanes whose last ack is kept. An ack may be reported before its commit. */
+  /** The number of acks and of adoptions that are kept. Both may be reported before a commit. */
   private static final int MAX_LANES = 4096;
 
   private final Clock clock;
   private final Map<ExecutorId, Gauges> gauges = new HashMap<>();
   private final Map<LaneKey, ArrayDeque<Committed>> waiting = new LinkedHashMap<>();
-  private final Map<LaneKey, Long> acked =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
+  private final Map<LaneKey, Long> acked = newest();
 
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<LaneKey, Long> eldest) {
-          return size() > MAX_LANES;
-        }
-      };
+  /** Lanes of a slot below this incarnation have been drained by an adopter. */
+  private final Map<SlotKey, Long> adopted = newest();
 
   Backlog(Clock clock) {
     this.clock = clock;
+  }
+
+  private static <K> Map<K, Long> newest() {
+    return new LinkedHashMap<>() {
+      private static final long serialVersionUID = 1L;
+
+      @Override
+      protected boolean removeEldestEntry(Map.Entry<K, Long> eldest) {
+        return size() > MAX_LANES;
+      }
+    };
   }
 
   /** Stores a snapshot's gauges, unless a newer one has overtaken it. */
@@ -102,14 +110,14 @@ final class Backlog {
       acknowledged(key, lane.ackedFsn());
     }
     for (LaneReport slot : report.snapshot().adopted()) {
-      waiting
-          .keySet()
-          .removeIf(
-              lane ->
-                  lane.host().equals(host)
-                      && lane.slot().equals(slot.slot())
-                      && lane.incarnation() < slot.incarnation());
+      adopted.merge(new SlotKey(host, slot.slot()), slot.incarnation(), Math::max);
     }
+    waiting.keySet().removeIf(this::isAdopted);
+  }
+
+  private boolean isAdopted(LaneKey lane) {
+    Long drainedBelow = adopted.get(new SlotKey(lane.host(), lane.slot()));
+    return drainedBelow != null && lane.incarnation() < drainedBelow;
   }
 
   private void addCommitted(String host, TaskReport.Part part) {

@@ -63,6 +63,16 @@ class DriverLedgerTest {
     assertEquals(0, ledger.undeliveredRows());
   }
 
+  /** A task's report waits for its batch, and an idle executor does not repeat its own. */
+  @Test
+  void anAdoptionThatIsReportedBeforeTheCommitCounts() {
+    new Reports("1").adopted(new LaneReport("/sf/a", 6, 9, 9)).to(ledger);
+    new Reports("1").wrote(100, new TaskReport.Part("/sf/a", 5, 9, 100)).to(ledger);
+    assertEquals(0, ledger.undeliveredRows());
+    new Reports("1").wrote(30, new TaskReport.Part("/sf/a", 7, 2, 30)).to(ledger);
+    assertEquals(30, ledger.undeliveredRows(), "a later lane on the slot");
+  }
+
   @Test
   void aSlotThatTwoExecutorsOfAHostSeeCountsOnce() {
     for (SfMetric metric : List.of(SfMetric.FAILED_SLOTS, SfMetric.STRANDED_SLOTS)) {
