@@ -8,6 +8,7 @@ Only local directories work; for others see the Spark recipe in docs/operating.m
 
 from __future__ import annotations
 
+import codecs
 import json
 import os
 import re
@@ -115,7 +116,7 @@ def _letter(file: Path) -> DeadLetter:
         return DeadLetter(file, FRAME, rows, names, _refusal_text(file), at)
     lines = list(_lines(file))
     names = sorted({line["table"] for line in lines if line["table"]})
-    reason = ": ".join(filter(None, (lines[0].get("code"), lines[0].get("reason"))))
+    reason = ": ".join(filter(None, map(lines[0].get, ("code", "reason")))) if lines else ""
     return DeadLetter(file, ROWS, len(lines), names, reason, at)
 
 
@@ -135,8 +136,22 @@ def _refusal_text(frame: Path) -> str:
         return "(reason unknown: no .txt file)"
 
 
+def _texts(file: Path) -> dict[int, str]:
+    """The lines by number, without blank ones. Users correct rows in editors, which may change the encoding."""
+    with file.open("rb") as raw:
+        wide = raw.read(2) in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+    try:
+        lines = file.read_text("utf-16" if wide else "utf-8-sig").split("\n")
+    except UnicodeDecodeError as error:
+        raise DataError(
+            ErrorCode.MESSAGE_MALFORMED,
+            f"{file} is not {error.encoding} at byte {error.start}; save it as UTF-8",
+        ) from error
+    return {number: text for number, text in enumerate(lines, 1) if text.strip()}
+
+
 def _lines(file: Path, number_type: type = float) -> Iterator[dict[str, Any]]:
-    for number, text in enumerate(file.read_text("utf-8").rstrip("\n").split("\n"), 1):
+    for number, text in _texts(file).items():
         try:
             line = json.loads(text, parse_float=number_type)
             line["row"].items()
@@ -226,8 +241,7 @@ def _replay_rows(
     outcome = Replay(str(file))
     unsent = []
     outage = ""
-    texts = file.read_text("utf-8").rstrip("\n").split("\n")
-    for text, line in zip(texts, _lines(file, _insert.Number), strict=True):
+    for text, line in zip(_texts(file).values(), _lines(file, _insert.Number), strict=True):
         why = outage or _send(line, defaults, tables, sql)
         if why is None:
             outcome.sent += 1

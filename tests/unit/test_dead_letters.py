@@ -1,0 +1,31 @@
+"""Files of dead letters stay readable after a user has corrected them in an editor."""
+
+import json
+
+import pytest
+
+from questdb_sf import dead_letters
+from questdb_sf.errors import DataError, ErrorCode
+
+ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
+LINES = [json.dumps({"table": "t", "row": row}, ensure_ascii=False) for row in ROWS]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("between", ["\n", "\r\n", "\n\n", "\n  \n"])
+def test_encodings_and_blank_lines(tmp_path, encoding, between):
+    (tmp_path / "rows.jsonl").write_bytes(between.join(LINES).encode(encoding))
+    (letter,) = dead_letters.find(tmp_path)
+    assert [line["row"] for line in dead_letters.show(letter)] == ROWS
+
+
+def test_a_file_whose_rows_were_all_deleted(tmp_path):
+    (tmp_path / "rows.jsonl").write_text("\n")
+    assert [letter.rows for letter in dead_letters.find(tmp_path)] == [0]
+
+
+def test_an_encoding_that_cannot_be_known_is_refused_by_name(tmp_path):
+    (tmp_path / "rows.jsonl").write_bytes(LINES[0].encode("cp1252"))
+    with pytest.raises(DataError, match=r"rows\.jsonl") as refused:
+        dead_letters.find(tmp_path)
+    assert refused.value.code is ErrorCode.MESSAGE_MALFORMED
