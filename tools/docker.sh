@@ -11,11 +11,12 @@ set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
 
-TEST_IMAGE=questdb-sf/testserver:0.2.0
+VERSION=$(sed -n 's/^version=//p' gradle.properties)
+TEST_IMAGE=questdb-sf/testserver:$VERSION
 REAL_IMAGE=questdb-sf/questdb:real
 LABEL=questdb-sf-made-from
 STATE=build/docker
-TEST_JAR=jvm/testserver/build/libs/questdb-sf-testserver-0.2.0-all.jar
+TEST_JAR=jvm/testserver/build/libs/questdb-sf-testserver-$VERSION-all.jar
 mkdir -p "$STATE"
 
 install() { # PACKAGE...

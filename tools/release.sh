@@ -32,10 +32,13 @@ check_sources() {
   [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]] || wrong "version '$version' in gradle.properties is not X.Y.Z"
   grep -q '^dynamic = \["version"\]$' python/pyproject.toml ||
     wrong "python/pyproject.toml sets its own version: set it only in gradle.properties"
-  grep -qE "^## \[${version//./\\.}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md ||
-    wrong "CHANGELOG.md has no section '## [$version] - YYYY-MM-DD'"
-  [ -z "$(sed -n '/^## \[Unreleased\]/,/^## \[[0-9]/p' CHANGELOG.md | grep -v '^## ' | tr -d '[:space:]')" ] ||
-    todo "move the entries under Unreleased in CHANGELOG.md into the section of $version"
+  if grep -qxF "## [$version] - Unreleased" CHANGELOG.md; then
+    todo "replace Unreleased in CHANGELOG.md with the date"
+  elif ! grep -qE "^## \[${version//./\\.}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md; then
+    wrong "CHANGELOG.md has no section '## [$version] - YYYY-MM-DD' or '## [$version] - Unreleased'"
+  fi
+  [ -d "tests/compat/baselines/${version//./_}" ] && [ -f "tests/compat/java/${version//./_}.txt" ] ||
+    todo "record what $version offers: see CONTRIBUTING.md, A release"
   [ -z "$(git status --porcelain --untracked-files=no)" ] ||
     todo "commit your changes: the release builds HEAD, and these files differ from it: $(git diff --name-only HEAD | xargs)"
   ! git rev-parse -q --verify "refs/tags/v$version" >/dev/null ||

@@ -19,12 +19,13 @@ import requests
 from testcontainers.core.config import testcontainers_config
 from testcontainers.core.container import DockerContainer
 
+from questdb_sf import __version__
 from tests.harness import servers
 from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
 from tests.harness.waiting import eventually
 
-IMAGES = {"testserver": "questdb-sf/testserver:0.2.0", "real": "questdb-sf/questdb:real"}
+IMAGES = {"testserver": f"questdb-sf/testserver:{__version__}", "real": "questdb-sf/questdb:real"}
 IMAGE = os.environ.get("QUESTDB_IMAGE") or IMAGES[servers.kind()]
 ROOT = "/var/lib/questdb"
 LABELS = {"questdb-sf-tests": str(Path(__file__).resolve().parents[2])}

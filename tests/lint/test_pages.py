@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from questdb_sf import __version__
 from tests.harness.pages import ANY_BLOCK, PAGES, README
 from tests.harness.server import REPOSITORY as REPO
 
@@ -70,3 +71,15 @@ def test_the_classes_that_a_decision_names_exist(page: Path) -> None:
 def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
     for _, text in ANY_BLOCK.findall(page.read_text()):
         assert [line for line in text.splitlines() if len(line) > 76] == []
+
+
+def test_pages_and_examples_name_the_artifacts_of_this_version() -> None:
+    named = {
+        (file.name, version)
+        for file in (*PAGES, REPO / "examples/README.md", REPO / "examples/monitoring/compose.yaml")
+        for version in re.findall(
+            r"(?:bundle|questdb_sf|testserver)[-:/](\d+\.\d+\.\d+)", file.read_text()
+        )
+    }
+    assert len(named) > 3
+    assert [one for one in named if one[1] != __version__] == []
