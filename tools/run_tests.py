@@ -246,6 +246,12 @@ def main(names: Sequence[str]) -> int:
     if unknown or not names:
         say(f"unknown parts {unknown}: name any of {', '.join([*TIERS, *PARTS])}")
         return 2
+    for name in (
+        "MAKEFLAGS",
+        "MAKELEVEL",
+        "ARGS",
+    ):  # Tests call make too, with arguments of their own.
+        os.environ.pop(name, None)
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # Its threads spin at each import of NumPy.
     if sys.platform == "linux":
         # Children inherit this. A thread that wakes up then does not preempt another, which keeps CPU caches warm.
