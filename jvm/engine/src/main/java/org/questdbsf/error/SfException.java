@@ -5,15 +5,15 @@ import org.questdbsf.Stable;
 /**
  * The project's exception type: a stable {@link ErrorCode}, and a message that says what went
  * wrong, the value, where (table, column, slot, segment, offset, FSN) and what to do next. Messages
- * never hold a secret. Code that rethrows the error with a longer message uses {@link #detail} or
- * {@link #fault} instead of parsing the message.
+ * never hold a secret, and are one line of bounded length in which control characters are escaped.
+ * Code that rethrows the error with a longer message uses {@link #detail} or {@link #fault} instead
+ * of parsing the message.
  */
 @Stable
 public class SfException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final ErrorCode code;
-  private final String place;
   private final String fault;
 
   public SfException(ErrorCode code, String message) {
@@ -25,10 +25,9 @@ public class SfException extends RuntimeException {
   }
 
   private SfException(ErrorCode code, String place, String fault, Throwable cause) {
-    super(code + ": " + (place == null ? fault : place + ": " + fault), cause);
+    super(code + ": " + Shown.message(place == null ? fault : place + ": " + fault), cause);
     this.code = code;
-    this.place = place;
-    this.fault = fault;
+    this.fault = Shown.message(fault);
   }
 
   /** Creates an error with a location that a caller can replace; see {@link #fault}. */
@@ -43,7 +42,7 @@ public class SfException extends RuntimeException {
 
   /** The message without the code. */
   public String detail() {
-    return place == null ? fault : place + ": " + fault;
+    return super.getMessage().substring((code + ": ").length());
   }
 
   /** The message without the code and without any location passed to {@link #at}. */
