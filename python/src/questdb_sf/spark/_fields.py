@@ -49,16 +49,25 @@ class OptionFields:
 
     timestamp: str | None = None
     """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with
-    timestamp_unit. Required for streams unless server_timestamp is on.
+    timestamp_unit. It may be a field of a struct, such as window.start. Required for streams
+    unless server_timestamp is on. Default for a batch write: the column that is named like the
+    table's designated timestamp.
     """
 
     server_timestamp: bool | None = None
-    """Let the server assign the designated timestamp. Resent rows then cannot be deduplicated.
-    Default: off.
+    """Let the server assign the designated timestamp. Resent rows then cannot be deduplicated,
+    so it is refused with dedup_keys and update_keys. A batch write that has no timestamp column
+    gets the server's time with a warning, unless this is set to off. Default: off.
     """
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
     """Unit of Long columns written as timestamps. Default: us."""
+
+    column_names: Literal["error", "clean"] | None = None
+    """How to handle column names that QuestDB refuses. error: fail the query. clean: replace the
+    refused characters, so that avg(v) becomes avg_v. Other options may use either name. Default:
+    error.
+    """
 
     symbols: str | Sequence[str] | None = None
     """String columns to write as SYMBOL instead of VARCHAR."""
@@ -94,9 +103,10 @@ class OptionFields:
     address 0.0.0.0 and the CHAR U+0000. error: refuse the row. null: write null. Default: error.
     """
 
-    unsupported: Literal["error", "skip", "json"] | None = None
+    unsupported: Literal["error", "skip", "json", "flatten"] | None = None
     """How to handle columns that have no QuestDB type (struct, map, variant, interval, some
-    arrays). error: fail the query. skip: omit them. json: write them as JSON text. Default:
+    arrays). error: fail the query. skip: omit them. json: write them as JSON text. flatten:
+    write each field of a struct as a column, a.b as a_b, and fail for the other types. Default:
     error.
     """
 
@@ -125,7 +135,7 @@ class OptionFields:
 
     dedup_keys: str | Sequence[str] | None = None
     """DEDUP UPSERT KEYS of a table that the sink creates, in addition to the designated
-    timestamp. Only with create_table or on_missing_table=create.
+    timestamp. Default: update_keys. Only with create_table or on_missing_table=create.
     """
 
     on_missing_table: Literal["fail", "create"] | None = None
@@ -144,7 +154,10 @@ class OptionFields:
     """
 
     update_keys: str | Sequence[str] | None = None
-    """Required for outputMode("update"). Must match the table's DEDUP UPSERT KEYS. Streams only."""
+    """The columns by which outputMode("update") replaces rows, in addition to the designated
+    timestamp. Must match the table's DEDUP UPSERT KEYS. Required in that mode, where the default
+    is dedup_keys. Streams only.
+    """
 
     commit_on: Literal["ack", "store", "durable"] | None = None
     """When a task commits. ack: once the server has acknowledged its rows. store: once they are

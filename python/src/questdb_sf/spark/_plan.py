@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 class PlannedColumn:
     """A column that is written.
 
-    :param name: its name
+    :param name: its name in QuestDB
     :param spark_type: its type in the DataFrame
     :param questdb_type: its type in the table
     """
@@ -51,6 +51,8 @@ class WritePlan:
     """In the order of the rows, and of a created table."""
     skipped: tuple[str, ...]
     """Columns that are not written, with their types (``unsupported=skip``)."""
+    warnings: tuple[str, ...] = ()
+    """What the write would warn of, such as rows that get the server's time."""
 
     @property
     def summary(self) -> str:
@@ -72,18 +74,21 @@ class WritePlan:
 
     def __str__(self) -> str:
         lines = aligned([("column", "Spark", "QuestDB"), *self._rows()])
-        return "\n".join([self.summary, *lines, *([self.create] if self.create else [])])
+        create = [self.create] if self.create else []
+        return "\n".join([self.summary, *lines, *create, *self.warnings])
 
     def _repr_html_(self) -> str:
         return (
             f"<table><caption>{html.escape(self.summary)}</caption><thead><tr><th>column</th><th>Spark</th>"
             f"<th>QuestDB</th></tr></thead><tbody>{html_rows(self._rows())}</tbody></table>"
+            + "".join(f"<p>{html.escape(warning)}</p>" for warning in self.warnings)
         )
 
 
 def plan(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -> WritePlan:
     """Shows which column becomes which type, checked against the live table if it exists. Changes nothing.
 
+    It runs the checks of a write's start, and takes a stream with ``update_keys`` to be in update mode.
     It asks one server, for at most 5 seconds. It needs the driver's process, so it does not work through Spark
     Connect.
 
@@ -113,4 +118,5 @@ def plan(frame: DataFrame, options: SinkOptions | Mapping[str, Any]) -> WritePla
             for name, one in raw["columns"].items()
         ),
         skipped=tuple(raw["skipped"]),
+        warnings=tuple(raw["warnings"]),
     )

@@ -28,7 +28,7 @@ public enum ErrorCode {
   // Rows
   NAME_INVALID(
       "A table or column name is not valid in QuestDB.",
-      "Rename the column (`withColumnRenamed`) or the table."),
+      "Rename the column or the table. In the sink, `column_names=clean` renames columns."),
   VALUE_INVALID(
       "The column cannot store a value unchanged.",
       "Fix the value, or set `on_row_error`, `nulls_*` or `sentinel_values`; see `types.md`."),

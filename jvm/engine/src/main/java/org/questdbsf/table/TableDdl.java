@@ -53,6 +53,7 @@ final class TableDdl {
           "does not exist; create it, or set create_table=on (on_missing_table=create)";
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
     }
+    NewTable.verify(endpoint, spec);
     String ddl = abbreviate(spec.createDdl());
     SqlFailure refused = null;
     try {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -70,13 +71,38 @@ class NamesTest {
   }
 
   @Test
+  void cleanNames() {
+    Map.of(
+            "avg(v)",
+            "avg_v",
+            "round(a b, -1)",
+            "round_a_b_1",
+            "load %",
+            "load",
+            "-a\n\ud800b",
+            "a_b",
+            "%",
+            "_",
+            "",
+            "_",
+            " valid as it is ",
+            " valid as it is ",
+            "é".repeat(64),
+            "é".repeat(63))
+        .forEach((name, clean) -> assertEquals(clean, Names.cleanColumn(name, 127)));
+    for (char c = 0; c < 0xFFFF; c++) {
+      assertTrue(column(Names.cleanColumn("(a" + c + "b" + c, 4), 4), Integer.toHexString(c));
+    }
+  }
+
+  @Test
   void theMessageNamesTableColumnAndCharacter() {
     SfException e =
         assertThrows(
             SfException.class,
             () -> new TableBlock("trades", dictionary, 127).column("a?b", QwpType.LONG));
     assertEquals(
-        "NAME_INVALID: table 'trades': column name 'a?b' has the character U+003F, which QuestDB"
+        "NAME_INVALID: table 'trades': column name 'a?b' has '?', which QuestDB"
             + " refuses; rename it",
         e.getMessage());
   }

@@ -3,6 +3,7 @@ package org.questdbsf.spark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -22,6 +23,7 @@ import org.questdbsf.spark.lane.TaskLanes;
 import org.questdbsf.spark.lane.TaskMetrics;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.TaskRef;
@@ -42,6 +44,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final TaskContext context;
   private final Clock clock;
   private final TaskLanes lanes;
+  private final UnaryOperator<InternalRow> flatten;
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private TaskRows rows;
@@ -67,7 +70,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
     this.clock = pools.clock();
     this.lanes = new TaskLanes(pools, settings);
-    this.deadLetters = deadLetters(schema, taskId);
+    FlatSchema flat = new FlatSchema(settings.options(), schema);
+    this.flatten = flat.rows();
+    this.deadLetters = deadLetters(flat.schema(), taskId);
     if (context != null) { // Spark calls this however the task ends
       TaskCompletionListener release = ended -> lanes.release(false);
       context.addTaskCompletionListener(release);
@@ -83,7 +88,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   }
 
   @Override
-  public void write(InternalRow row) throws IOException {
+  public void write(InternalRow given) throws IOException {
+    InternalRow row = flatten.apply(given);
     seen++;
     boolean appended = false;
     try {

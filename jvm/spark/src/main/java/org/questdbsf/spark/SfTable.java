@@ -14,6 +14,7 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SchemaCheck;
 
 /**
@@ -38,7 +39,8 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
     this.session = SparkSession.active();
     SparkRules.checkJar(session);
     this.options = SfOptions.of(properties);
-    SchemaCheck.plan(options, schema, null);
+    FlatSchema flat = new FlatSchema(options, schema);
+    SchemaCheck.precheck(flat.options(), flat.schema());
   }
 
   @Override

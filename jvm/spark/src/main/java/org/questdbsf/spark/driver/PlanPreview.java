@@ -1,6 +1,7 @@
 package org.questdbsf.spark.driver;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
 import java.util.Map;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
@@ -15,21 +16,23 @@ import org.questdbsf.spark.report.Json;
  * @param table {@link #EXISTS}, {@link #MISSING} or {@link #UNKNOWN}
  * @param note the server that was asked, or why the table was not checked
  * @param ddl the statement that would create the table, or null
+ * @param warnings what the write would warn of
  */
-public record PlanPreview(SfOptions options, RowPlan plan, String table, String note, String ddl) {
+public record PlanPreview(
+    SfOptions options, RowPlan plan, String table, String note, String ddl, List<String> warnings) {
   static final String EXISTS = "there";
   static final String MISSING = "missing";
   static final String UNKNOWN = "unknown";
 
   /**
    * For Python: one JSON object with {@code target}, {@code table}, {@code note}, {@code create},
-   * and {@code columns} and {@code skipped} in the rows' order.
+   * {@code warnings}, and {@code columns} and {@code skipped} in the rows' order.
    *
    * @throws SfException if the options, the schema or the live table are invalid
    */
   public static String of(StructType schema, Map<String, String> options, boolean streaming)
       throws InterruptedException {
-    return new StartCheck(SfOptions.of(options), schema, streaming, "preview").preview().json();
+    return new StartCheck(SfOptions.of(options), schema, streaming, "preview").preview(true).json();
   }
 
   private String json() {
@@ -45,6 +48,7 @@ public record PlanPreview(SfOptions options, RowPlan plan, String table, String 
     }
     ObjectNode skipped = json.putObject("skipped");
     plan.skipped().forEach(text -> skipped.put(text, 1));
+    warnings.forEach(json.putArray("warnings")::add);
     return Json.text(json);
   }
 }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.spark.sql.types.DataType;
@@ -17,16 +17,11 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.spark.plan.SenderSettings;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
  * {@code questdb-sf check --schema}: runs {@link org.questdbsf.check.CheckCommand} and shows the
@@ -40,7 +35,7 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
 public final class SchemaCommand {
   private final CheckReport report = new CheckReport();
   private final StructType schema;
-  private SfOptions options;
+  private final SfOptions options;
 
   private SchemaCommand(StructType schema, SfOptions options) {
     this.schema = schema;
@@ -64,7 +59,7 @@ public final class SchemaCommand {
         given.put(args[i].substring(0, end), args[i].substring(end + 1));
       }
       command = new SchemaCommand(read(Path.of(args[1])), SfOptions.of(given));
-      command.check(SenderConfig.of(ConnectString.parse(connectString)), given);
+      command.check(SenderConfig.of(ConnectString.parse(connectString)));
     } catch (SfException e) {
       CheckReport wrong = new CheckReport();
       wrong.error("settings", e.getMessage(), "");
@@ -87,77 +82,75 @@ public final class SchemaCommand {
     }
   }
 
-  private void check(SenderConfig config, Map<String, String> given) throws InterruptedException {
+  private void check(SenderConfig config) throws InterruptedException {
     ServerCheck check = new ServerCheck(config, report);
     Optional<Endpoint> server = check.servers();
     TableFacts live = null;
     if (server.isPresent()) {
-      live = check.table(server.get(), given.get("table"), options.createsTable()).orElse(null);
+      live =
+          check
+              .table(server.get(), options.get(SfOption.TABLE), options.createsTable())
+              .orElse(null);
     }
-    if (live != null) {
-      defaultTimestamp(live, given);
-    }
-    boolean fits = columns(live);
-    if (fits && live != null) {
-      checkTable(config, server.get(), live);
-    }
-  }
-
-  /** If {@code timestamp} is unset, uses the column named like the designated timestamp. */
-  private void defaultTimestamp(TableFacts live, Map<String, String> given) {
-    String time = live.designated().orElse(null);
-    if (time == null
-        || options.text(SfOption.TIMESTAMP).isPresent()
-        || !Arrays.asList(schema.fieldNames()).contains(time)) {
+    StartCheck start;
+    try {
+      start = new StartCheck(options, schema, OptionRules.needStream(options), "check");
+    } catch (SfException e) {
+      report.error("schema", e.detail(), "");
       return;
     }
-    given.put(SfOption.TIMESTAMP.key(), time);
-    options = SfOptions.of(given);
-    report.warning(
-        "option timestamp",
-        "is not set; this check assumes " + time + ", the table's designated timestamp",
-        "set timestamp=" + time);
-  }
-
-  private boolean columns(TableFacts live) {
-    boolean fits = true;
-    for (SchemaCheck.Fit fit : SchemaCheck.columns(options, schema, live)) {
-      String name = fit.column().name();
-      String source = fit.column().dataType().sql();
-      if (fit.fault() != null) {
-        report.error("column " + name, fit.fault().detail(), "");
-        fits = false;
-      } else if (fit.target() == null) {
-        report.warning("column " + name, source + " is not written", "cast it, or drop it");
-      } else {
-        report.ok("column " + name, source + " becomes " + fit.target().ddl() + remark(name, live));
-      }
+    List<SchemaCheck.Fit> fits = start.columns(live);
+    PlanPreview preview = null;
+    String refusal = null;
+    try {
+      preview = start.preview(server.isPresent());
+    } catch (SfException e) {
+      refusal = e.detail();
     }
-    return fits;
+    String time = start.options().text(SfOption.TIMESTAMP).orElse(null);
+    if (time != null && !options.isSet(SfOption.TIMESTAMP)) {
+      report.warning(
+          "option timestamp",
+          "is not set; a batch write uses " + time + ", the table's designated timestamp",
+          "for a stream, set timestamp=" + time);
+    }
+    for (SchemaCheck.Fit fit : fits) {
+      column(fit, time, live);
+    }
+    if (preview != null) {
+      preview.warnings().forEach(warning -> report.warning("schema", warning, ""));
+      if (live != null || preview.ddl() != null) {
+        report.ok("schema", "all columns fit the table");
+      }
+    } else if (!isShown(refusal, fits)) {
+      report.error("schema", refusal, "");
+    }
   }
 
-  private String remark(String column, TableFacts live) {
-    if (options.text(SfOption.TIMESTAMP).filter(column::equals).isPresent()) {
+  private static boolean isShown(String refusal, List<SchemaCheck.Fit> fits) {
+    return fits.stream()
+        .anyMatch(fit -> fit.fault() != null && fit.fault().detail().equals(refusal));
+  }
+
+  private void column(SchemaCheck.Fit fit, String time, TableFacts live) {
+    String name = fit.column().name();
+    String source = fit.column().dataType().sql();
+    if (fit.fault() != null) {
+      report.error("column " + name, fit.fault().detail(), "");
+    } else if (fit.target() == null) {
+      report.warning("column " + name, source + " is not written", "cast it, or drop it");
+    } else {
+      report.ok(
+          "column " + name, source + " becomes " + fit.target().ddl() + remark(name, time, live));
+    }
+  }
+
+  private static String remark(String column, String time, TableFacts live) {
+    if (column.equalsIgnoreCase(time)) {
       return ", the designated timestamp";
     }
     boolean exists =
         live == null || live.columns().keySet().stream().anyMatch(column::equalsIgnoreCase);
     return exists ? "" : ", a column that the server adds to the table";
-  }
-
-  /** Runs the checks that need all columns together. */
-  private void checkTable(SenderConfig config, Endpoint server, TableFacts live)
-      throws InterruptedException {
-    try {
-      RowPlan plan = SchemaCheck.plan(options, schema, live);
-      TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings()));
-      check.require(SenderSettings.table(options, plan, plan.table(), OnMissingTable.FAIL));
-      check.admit(server);
-      report.ok("schema", "all columns fit the table");
-    } catch (AdmissionDenied denied) {
-      report.error("schema", denied.error().detail(), "");
-    } catch (SfException e) {
-      report.error("schema", e.detail(), "");
-    }
   }
 }

@@ -10,6 +10,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.slf4j.Logger;
@@ -22,7 +23,16 @@ public final class SparkRules {
   private SparkRules() {}
 
   /** Spark's description of a running query; unknown values are null. */
-  record Running(String outputMode, String trigger) {}
+  record Running(String outputMode, String trigger) {
+    /** The query that the options imply, for checks that run without one. */
+    static Running impliedBy(SfOptions options) {
+      return new Running(options.isSet(SfOption.UPDATE_KEYS) ? "Update" : null, null);
+    }
+
+    boolean updates() {
+      return "Update".equalsIgnoreCase(outputMode);
+    }
+  }
 
   /** Returns the error for a continuous trigger. */
   public static SfException continuous() {
@@ -69,7 +79,7 @@ public final class SparkRules {
       throw continuous();
     }
     boolean keys = options.isSet(SfOption.UPDATE_KEYS);
-    if (!"Update".equalsIgnoreCase(running.outputMode())) {
+    if (!running.updates()) {
       if (keys && running.outputMode() != null) {
         throw OptionRules.conflict(
             "update_keys is set, but the stream's output mode is "
@@ -78,17 +88,21 @@ public final class SparkRules {
       }
       return;
     }
-    if (!keys) {
-      throw OptionRules.missing(
-          "outputMode(\"update\") needs update_keys, equal to the table's DEDUP UPSERT KEYS:"
-              + " without them, each update adds a row. Set it, or use"
-              + " outputMode(\"append\").");
+    Refusals refusals = new Refusals();
+    if (!keys && !options.isSet(SfOption.DEDUP_KEYS)) {
+      refusals.add(
+          OptionRules.missing(
+              "outputMode(\"update\") needs update_keys, equal to the table's DEDUP UPSERT KEYS:"
+                  + " without them, each update adds a row. Set it, or use"
+                  + " outputMode(\"append\")."));
     }
     if (options.commitOn() == CommitOn.STORE) {
-      throw OptionRules.conflict(
-          "outputMode(\"update\") with commit_on=store is refused: an older value that waits in a"
-              + " slot could arrive after a newer one and replace it. Use commit_on=ack.");
+      refusals.add(
+          OptionRules.conflict(
+              "outputMode(\"update\") with commit_on=store is refused: an older value that waits in"
+                  + " a slot could arrive after a newer one and replace it. Use commit_on=ack."));
     }
+    refusals.throwIfAny("");
   }
 
   /**

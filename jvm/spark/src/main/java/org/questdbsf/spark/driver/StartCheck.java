@@ -1,5 +1,6 @@
 package org.questdbsf.spark.driver;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -10,20 +11,24 @@ import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.driver.SparkRules.Running;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.ImpliedOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.NewTable;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
@@ -35,22 +40,40 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs on the driver before the first row of a query run: checks the options and the schema, and
  * makes one bounded attempt to reach a server. Fails if a server refuses the query or the settings
- * fit no server. If no server answers, it logs one warning and the query continues.
+ * fit no server. If no server answers, it logs one warning and the query continues. {@link
+ * #preview} takes the same steps, but creates nothing. An instance serves one call.
  */
 public final class StartCheck {
   private static final Logger LOG = LoggerFactory.getLogger(StartCheck.class);
 
-  private final SfOptions options;
+  private final FlatSchema flat;
   private final StructType schema;
   private final boolean streaming;
   private final String queryId;
+  private final List<String> warnings = new ArrayList<>();
 
+  private SfOptions options;
+  private SenderConfig config;
+  private FirstConnect connect;
+  private Endpoint server; // null if none was reached
   private String connectFailure;
+  private String tableState = PlanPreview.UNKNOWN;
+  private String note = "no server was asked";
+  private TableFacts live;
+  private RowPlan plan;
+  private TableSpec spec; // null if the rows name the tables
   private long ttlFloorMicros = RetentionFloor.NONE;
 
-  public StartCheck(SfOptions options, StructType schema, boolean streaming, String queryId) {
-    this.options = options;
-    this.schema = schema;
+  /**
+   * Prepares the checks.
+   *
+   * @param frame the schema of the rows as Spark has them
+   * @throws SfException NAME_INVALID if two columns would have the same name
+   */
+  public StartCheck(SfOptions given, StructType frame, boolean streaming, String queryId) {
+    this.flat = new FlatSchema(given, frame);
+    this.options = flat.options();
+    this.schema = flat.schema();
     this.streaming = streaming;
     this.queryId = queryId;
   }
@@ -62,24 +85,118 @@ public final class StartCheck {
    * @throws SfException if a check fails; the message includes the remedy
    */
   public LaneSettings run(long number) throws InterruptedException {
-    checkOptions();
+    check(streaming ? SparkRules.running(queryId) : Running.impliedBy(options), Reach.CREATE);
+    log();
+    boolean mustStay =
+        server != null && spec != null && options.is(SfOption.ON_MISSING_TABLE, "fail");
+    return new LaneSettings(
+        options,
+        config,
+        plan,
+        streaming,
+        queryId,
+        number,
+        senderId(),
+        mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
+        ttlFloorMicros,
+        false);
+  }
+
+  /**
+   * Previews the result of {@link #run} without changing anything on a server. A missing table that
+   * may not be created is a result, not an error.
+   *
+   * @param connects false if it is known that no server answers
+   * @throws SfException if a check fails
+   */
+  PlanPreview preview(boolean connects) throws InterruptedException {
+    check(Running.impliedBy(options), connects ? Reach.READ : Reach.NONE);
+    String ddl = tableState.equals(PlanPreview.MISSING) ? spec.createDdl() : null;
+    return new PlanPreview(options, plan, tableState, note, ddl, warnings);
+  }
+
+  /** How each column fits a table, also after a check has failed. */
+  List<SchemaCheck.Fit> columns(TableFacts table) {
+    return SchemaCheck.columns(ImpliedOptions.of(options, schema, table, false), schema, table);
+  }
+
+  /** The options with the defaults that the checks have filled in so far. */
+  SfOptions options() {
+    return options;
+  }
+
+  /** What the checks may do on a server. */
+  private enum Reach {
+    NONE,
+    READ,
+    CREATE
+  }
+
+  private void check(Running running, Reach reach) throws InterruptedException {
+    checkOptions(running);
+    config = SenderSettings.of(options, streaming, senderId(), TaskSlots.lanes(options));
+    if (reach != Reach.NONE) {
+      ClearCredentials.warn(config, EngineContext.shared().warnOnce());
+      connect();
+    }
+    String table = options.text(SfOption.TABLE).orElse(null);
+    boolean answers = table != null && server != null && readTable(table);
+    options = ImpliedOptions.of(options, schema, live, running.updates());
+    plan = SchemaCheck.plan(options, schema, live);
+    if (plan.designated() == null) {
+      OptionRules.checkServerTime(options);
+    }
+    collectWarnings();
+    if (table == null) {
+      note = "rows name the tables";
+      SenderSettings.table(
+          options, plan, "<table_column>", onMissing()); // validates the DDL options
+      return;
+    }
+    spec = SenderSettings.table(options, plan, table, onMissing());
+    if (answers) {
+      admit(reach);
+    }
+  }
+
+  private void checkOptions(Running running) {
+    Refusals refusals = new Refusals();
     if (streaming) {
-      SparkRules.check(options, SparkRules.running(queryId));
+      refusals.check(() -> OptionRules.checkStream(options));
+      refusals.check(() -> SparkRules.check(options, running));
+    } else {
+      refusals.check(() -> OptionRules.checkBatch(options));
     }
     SparkConf conf = SparkEnv.get() == null ? new SparkConf() : SparkEnv.get().conf();
-    SparkRules.checkDisks(options, conf);
-    String senderId = options.text(SfOption.SENDER_ID).orElse("spark-" + queryId);
-    int lanes = TaskSlots.lanes(options);
-    SenderConfig config = SenderSettings.of(options, streaming, senderId, lanes);
-    RowPlan plan = SchemaCheck.plan(options, schema, null);
-    OnMissingTable onMissing = options.createsTable() ? OnMissingTable.CREATE : OnMissingTable.FAIL;
-    if (plan.table() != null) {
-      SenderSettings.table(options, plan, plan.table(), onMissing); // validate before any request
+    refusals.check(() -> SparkRules.checkDisks(options, conf));
+    refusals.throwIfAny("");
+  }
+
+  private String senderId() {
+    return options.text(SfOption.SENDER_ID).orElse("spark-" + queryId);
+  }
+
+  private OnMissingTable onMissing() {
+    return options.createsTable() ? OnMissingTable.CREATE : OnMissingTable.FAIL;
+  }
+
+  private void collectWarnings() {
+    if (plan.designated() == null && !options.on(SfOption.SERVER_TIMESTAMP)) {
+      warnings.add(
+          "timestamp is not set, so rows get the server's time and a rerun adds them again. Set"
+              + " timestamp to a column, or server_timestamp=on to confirm this.");
     }
-    ClearCredentials.warn(config, EngineContext.shared().warnOnce());
-    FirstConnect connect = new FirstConnect(config.connectSettings());
-    Optional<Endpoint> reached = reach(connect);
-    if (reached.isEmpty()) {
+    if (!options.isSet(SfOption.TIMESTAMP_UNIT) && !plan.numbersAsTimes().isEmpty()) {
+      warnings.add(
+          "Long columns are written as times and read as microseconds, because timestamp_unit is"
+              + " not set: "
+              + plan.numbersAsTimes()
+              + ".");
+    }
+  }
+
+  private void log() {
+    if (connectFailure != null) {
       LOG.warn(
           "No server was reached at the start: {}. The {} continues and {}.",
           connectFailure,
@@ -87,11 +204,6 @@ public final class StartCheck {
           options.commitOn().onDisk()
               ? "its rows wait in " + options.get(SfOption.SF_DIR)
               : "waits for the server");
-    } else if (plan.table() != null) {
-      plan = checkTable(connect.bounded(1), reached.get(), plan, onMissing);
-      if (options.is(SfOption.ON_MISSING_TABLE, "fail")) {
-        onMissing = OnMissingTable.FAIL; // the table exists now; losing it is an error
-      }
     }
     LOG.info(
         "{} {} to {} at {}. {}",
@@ -102,74 +214,13 @@ public final class StartCheck {
         options.commitOn().describe());
     warnOfOtherJars();
     LOG.info("Columns: {}", plan.describe());
+    if (!flat.renamed().isEmpty()) {
+      LOG.info("Renamed columns: {}", flat.renamed());
+    }
     if (!plan.skipped().isEmpty()) {
       LOG.warn("Columns that are not written to {}: {}.", options.target(), plan.skipped());
     }
-    if (!options.isSet(SfOption.TIMESTAMP_UNIT) && !plan.numbersAsTimes().isEmpty()) {
-      LOG.warn(
-          "Long columns are written as times and read as microseconds, because timestamp_unit is"
-              + " not set: {}.",
-          plan.numbersAsTimes());
-    }
-    return new LaneSettings(
-        options,
-        config,
-        plan,
-        streaming,
-        queryId,
-        number,
-        senderId,
-        onMissing,
-        ttlFloorMicros,
-        false);
-  }
-
-  /**
-   * Previews the result of {@link #run} without changing anything on a server.
-   *
-   * @throws SfException if the options, the schema or the live table are invalid
-   */
-  public PlanPreview preview() throws InterruptedException {
-    checkOptions();
-    String senderId = options.text(SfOption.SENDER_ID).orElse("preview");
-    SenderConfig config = SenderSettings.of(options, streaming, senderId, TaskSlots.lanes(options));
-    RowPlan plan = SchemaCheck.plan(options, schema, null);
-    if (plan.table() == null) {
-      return new PlanPreview(options, plan, PlanPreview.UNKNOWN, "rows name the tables", null);
-    }
-    FirstConnect connect = new FirstConnect(config.connectSettings());
-    Optional<Endpoint> reached = reach(connect);
-    if (reached.isEmpty()) {
-      return new PlanPreview(options, plan, PlanPreview.UNKNOWN, connectFailure, null);
-    }
-    TableCheck check = new TableCheck(new SqlOverHttp(connect.bounded(1)));
-    try {
-      Optional<TableFacts> live = readTable(check, reached.get(), plan.table());
-      if (live.isPresent()) {
-        plan = SchemaCheck.plan(options, schema, live.get());
-        check.require(SenderSettings.table(options, plan, plan.table(), OnMissingTable.FAIL));
-        check.admit(reached.get());
-        return new PlanPreview(options, plan, PlanPreview.EXISTS, reached.get().toString(), null);
-      }
-    } catch (AdmissionDenied e) {
-      if (e.terminal()) {
-        throw e.error();
-      }
-      return new PlanPreview(options, plan, PlanPreview.UNKNOWN, e.getMessage(), null);
-    }
-    String ddl =
-        options.createsTable()
-            ? SenderSettings.table(options, plan, plan.table(), OnMissingTable.CREATE).createDdl()
-            : null;
-    return new PlanPreview(options, plan, PlanPreview.MISSING, reached.get().toString(), ddl);
-  }
-
-  private void checkOptions() {
-    if (streaming) {
-      OptionRules.checkStream(options);
-    } else {
-      OptionRules.checkBatch(options);
-    }
+    warnings.forEach(warning -> LOG.warn("{}", warning));
   }
 
   /** Warns about mixed versions: the class path order picks the jar, and may differ by host. */
@@ -183,14 +234,15 @@ public final class StartCheck {
     }
   }
 
-  /** Returns the first host that accepts a connection; empty if none answered. */
-  private Optional<Endpoint> reach(FirstConnect connect) throws InterruptedException {
-    Optional<Endpoint> reached = connect.reach();
-    if (reached.isEmpty()) {
+  /** Finds the first host that accepts a connection, if any. */
+  private void connect() throws InterruptedException {
+    connect = new FirstConnect(config.connectSettings());
+    server = connect.reach().orElse(null);
+    if (server == null) {
       connect.throwIfPermanent(options.is(SfOption.INITIAL_CONNECT, "wait"));
       connectFailure = connect.failures();
     }
-    return reached;
+    note = server == null ? connectFailure : server.toString();
   }
 
   /** Why no server was reached, after {@link #run}; empty if one was. */
@@ -198,42 +250,60 @@ public final class StartCheck {
     return Optional.ofNullable(connectFailure);
   }
 
-  private RowPlan checkTable(
-      ConnectSettings settings, Endpoint endpoint, RowPlan plan, OnMissingTable onMissing)
-      throws InterruptedException {
-    TableCheck check = new TableCheck(new SqlOverHttp(settings));
-    RowPlan fitted = plan;
-    try {
-      Optional<TableFacts> live = readTable(check, endpoint, plan.table());
-      if (live.isPresent()) {
-        fitted = SchemaCheck.plan(options, schema, live.get());
-      }
-      check.require(SenderSettings.table(options, fitted, fitted.table(), onMissing));
-      check.admit(endpoint);
-      long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
-      ttlFloorMicros = check.retentionFloor(fitted.table()).micros(nowMicros);
-    } catch (AdmissionDenied e) {
-      if (e.terminal()) {
-        throw e.error();
-      }
-      LOG.warn("{} The check is repeated before rows are sent.", e.getMessage());
-    }
-    return fitted;
+  private TableCheck tableCheck(TableSpec required) {
+    TableCheck check = new TableCheck(new SqlOverHttp(connect.bounded(1)));
+    check.require(required);
+    return check;
   }
 
-  /** Reads the live table without checking requirements; empty if it does not exist. */
-  private static Optional<TableFacts> readTable(TableCheck check, Endpoint endpoint, String table)
-      throws AdmissionDenied, InterruptedException {
-    TableSpec anyColumns = TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build();
-    check.require(anyColumns);
+  /** Reads the live table without checking requirements. Returns whether the server answered. */
+  private boolean readTable(String table) throws InterruptedException {
+    TableCheck check = tableCheck(TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build());
     try {
-      check.admit(endpoint);
+      check.admit(server);
     } catch (AdmissionDenied e) {
       if (e.error().code() == ErrorCode.TABLE_MISSING) {
-        return Optional.empty();
+        tableState = PlanPreview.MISSING;
+        return true;
       }
-      throw e;
+      postpone(e);
+      return false;
     }
-    return check.facts(table);
+    live = check.facts(table).orElse(null);
+    if (live == null) {
+      note = server + " does not let this user run SQL";
+    } else {
+      tableState = PlanPreview.EXISTS;
+    }
+    return true;
+  }
+
+  /** Checks the table against the plan, as each connection does before it sends rows. */
+  private void admit(Reach reach) throws InterruptedException {
+    try {
+      if (reach == Reach.READ && tableState.equals(PlanPreview.MISSING)) {
+        if (options.createsTable()) {
+          NewTable.verify(server, spec);
+        }
+        return;
+      }
+      OnMissingTable onMissing = reach == Reach.CREATE ? onMissing() : OnMissingTable.FAIL;
+      TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));
+      check.admit(server);
+      long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
+      ttlFloorMicros = check.retentionFloor(spec.table()).micros(nowMicros);
+    } catch (AdmissionDenied e) {
+      postpone(e);
+    }
+  }
+
+  /** Throws a refusal that will last, and leaves any other to the lanes. */
+  private void postpone(AdmissionDenied denied) {
+    if (denied.terminal()) {
+      throw denied.error();
+    }
+    tableState = PlanPreview.UNKNOWN;
+    note = denied.getMessage();
+    warnings.add(note + " The check is repeated before rows are sent.");
   }
 }

@@ -1,12 +1,14 @@
 package org.questdbsf.spark.lane;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
@@ -167,6 +169,7 @@ public final class TaskRows {
     if (known != null) {
       return known;
     }
+    String table = tableName(name.getBytes());
     if (byTable.size() >= Lane.TASK_TABLES) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
@@ -175,10 +178,26 @@ public final class TaskRows {
               .formatted(Lane.TASK_TABLES, Lane.CONNECTION_TABLES));
     }
     UTF8String copy = UTF8String.fromBytes(name.getBytes());
-    String table = new String(name.getBytes(), StandardCharsets.UTF_8);
     TableBuffer fresh = new TableBuffer(lane.binding(table, encoder));
     byTable.put(copy, fresh);
     return fresh;
+  }
+
+  /** Refuses a bad name here: once the lane requires the table, it would stop every row. */
+  private String tableName(byte[] utf8) {
+    String table = new String(utf8, StandardCharsets.UTF_8);
+    try {
+      if (!Arrays.equals(utf8, table.getBytes(StandardCharsets.UTF_8))) {
+        throw new SfException(
+            ErrorCode.NAME_INVALID, "table name '" + table + "' is not valid UTF-8; rename it");
+      }
+      Names.table(table, settings.options().number(SfOption.MAX_NAME_LEN).orElseThrow().intValue());
+      return table;
+    } catch (SfException e) {
+      String column = settings.options().get(SfOption.TABLE_COLUMN);
+      throw new RowFault(
+          e.code(), null, column, "column '" + column + "' (table_column): " + e.detail(), e);
+    }
   }
 
   /** Publishes all buffered rows. */

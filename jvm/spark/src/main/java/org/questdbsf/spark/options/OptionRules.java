@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.util.EnumSet;
+import java.util.List;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
@@ -39,13 +40,46 @@ public final class OptionRules {
   /** Checks the additional rules for a batch write. */
   public static void checkBatch(SfOptions options) {
     refuseScope(options, SfOption.Where.STREAM, "streams");
-    boolean slots =
-        options.commitOn() == CommitOn.STORE
-            || options.isSet(SfOption.SF_DIR) && !options.is(SfOption.DRAIN_ORPHANS, "off");
-    if (slots && !options.isSet(SfOption.SENDER_ID)) {
+    if (lacksSenderId(options)) {
       throw missing(
           "sender_id is not set; a batch write with sf_dir needs it to find the slots of earlier"
               + " runs. Use the same name for every run, for example sender_id=nightly_load.");
+    }
+  }
+
+  private static boolean lacksSenderId(SfOptions options) {
+    boolean slots =
+        options.commitOn() == CommitOn.STORE
+            || options.isSet(SfOption.SF_DIR) && !options.is(SfOption.DRAIN_ORPHANS, "off");
+    return slots && !options.isSet(SfOption.SENDER_ID);
+  }
+
+  /** Whether only a stream can have these options. */
+  public static boolean needStream(SfOptions options) {
+    return options.isSet(SfOption.UPDATE_KEYS) || lacksSenderId(options);
+  }
+
+  /** Checks the additional rules for rows that get their time from the server. */
+  public static void checkServerTime(SfOptions options) {
+    boolean asked = options.on(SfOption.SERVER_TIMESTAMP);
+    for (SfOption keys : List.of(SfOption.DEDUP_KEYS, SfOption.UPDATE_KEYS)) {
+      if (options.isSet(keys)) {
+        String why =
+            " The designated timestamp is always a key. With the server's time, different rows"
+                + " would be merged and resent rows would not.";
+        throw asked
+            ? conflict(
+                keys
+                    + " and server_timestamp=on are both set; set timestamp instead of"
+                    + " server_timestamp."
+                    + why)
+            : missing(keys + " needs timestamp; set it to the designated timestamp column." + why);
+      }
+    }
+    if (!asked && options.isSet(SfOption.SERVER_TIMESTAMP)) {
+      throw missing(
+          "timestamp is not set, and server_timestamp=off forbids the server's time; set timestamp"
+              + " to the designated timestamp column.");
     }
   }
 

@@ -47,12 +47,22 @@ public enum SfOption {
       of(STRING),
       null,
       "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with"
-          + " timestamp_unit. Required for streams unless server_timestamp is on."),
+          + " timestamp_unit. It may be a field of a struct, such as window.start. Required for"
+          + " streams unless server_timestamp is on. Default for a batch write: the column that is"
+          + " named like the table's designated timestamp."),
   SERVER_TIMESTAMP(
       bool(),
       "off",
-      "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated."),
+      "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated, so"
+          + " it is refused with dedup_keys and update_keys. A batch write that has no timestamp"
+          + " column gets the server's time with a warning, unless this is set to off."),
   TIMESTAMP_UNIT(oneOf("s", "ms", "us", "ns"), "us", "Unit of Long columns written as timestamps."),
+  COLUMN_NAMES(
+      oneOf("error", "clean"),
+      "error",
+      "How to handle column names that QuestDB refuses. error: fail the query. clean: replace the"
+          + " refused characters, so that avg(v) becomes avg_v. Other options may use either"
+          + " name."),
   SYMBOLS(of(LIST), null, "String columns to write as SYMBOL instead of VARCHAR."),
   COLUMN_TYPES(
       of(STRING),
@@ -70,10 +80,12 @@ public enum SfOption {
       "How to handle values that QuestDB reads as null: the minimum Int and Long, infinities, the"
           + " address 0.0.0.0 and the CHAR U+0000. error: refuse the row. null: write null."),
   UNSUPPORTED(
-      oneOf("error", "skip", "json"),
+      oneOf("error", "skip", "json", "flatten"),
       "error",
       "How to handle columns that have no QuestDB type (struct, map, variant, interval, some"
-          + " arrays). error: fail the query. skip: omit them. json: write them as JSON text."),
+          + " arrays). error: fail the query. skip: omit them. json: write them as JSON text."
+          + " flatten: write each field of a struct as a column, a.b as a_b, and fail for the other"
+          + " types."),
   NTZ_ZONE(
       of(STRING),
       "UTC",
@@ -101,7 +113,7 @@ public enum SfOption {
       null,
       Where.CREATE_TABLE,
       "DEDUP UPSERT KEYS of a table that the sink creates, in addition to the designated"
-          + " timestamp."),
+          + " timestamp. Default: update_keys."),
   ON_MISSING_TABLE(
       oneOf("fail", "create"),
       null,
@@ -120,7 +132,9 @@ public enum SfOption {
       of(LIST),
       null,
       Where.STREAM,
-      "Required for outputMode(\"update\"). Must match the table's DEDUP UPSERT KEYS."),
+      "The columns by which outputMode(\"update\") replaces rows, in addition to the designated"
+          + " timestamp. Must match the table's DEDUP UPSERT KEYS. Required in that mode, where the"
+          + " default is dedup_keys."),
 
   // Delivery
   COMMIT_ON(

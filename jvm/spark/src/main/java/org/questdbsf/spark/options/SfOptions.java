@@ -144,6 +144,15 @@ public final class SfOptions implements Serializable {
         .collect(Collectors.toSet());
   }
 
+  /** Returns a copy with one option set. Combinations are not checked again. */
+  public SfOptions with(SfOption option, String value) {
+    SfOptions copy = new SfOptions();
+    copy.values.putAll(values);
+    copy.engineOnly.putAll(engineOnly);
+    copy.put(option, value);
+    return copy;
+  }
+
   private Optional<Setting> setting(SfOption option) {
     return Optional.ofNullable(values.getOrDefault(option, option.byDefault()));
   }

@@ -16,9 +16,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.qwp.encode.SymbolDictionary;
-import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -26,7 +25,8 @@ import org.questdbsf.table.TableFacts;
 
 /**
  * Builds a {@link RowPlan} from the schema, the options and, if available, the live table. Refuses
- * at the start anything that is known to fail. Runs on the driver.
+ * at the start anything that is known to fail. Takes the schema and the options of a {@link
+ * FlatSchema}. Runs on the driver.
  */
 public final class SchemaCheck {
   private final SfOptions options;
@@ -39,13 +39,7 @@ public final class SchemaCheck {
     this.options = options;
     this.fields = schema.fields();
     for (int i = 0; i < fields.length; i++) {
-      Integer before = ordinals.put(Names.fold(fields[i].name()), i);
-      if (before != null) {
-        throw new SfException(
-            ErrorCode.NAME_INVALID,
-            "columns '%s' and '%s' have the same name in QuestDB, which ignores case; rename one."
-                .formatted(fields[before].name(), fields[i].name()));
-      }
+      ordinals.put(Names.fold(fields[i].name()), i);
     }
     this.types = new ColumnTypes(options, requestedTypes(), live);
   }
@@ -57,7 +51,12 @@ public final class SchemaCheck {
    * @throws SfException CONFIG_*, NAME_INVALID, TYPE_UNSUPPORTED, TABLE_MISMATCH, LIMIT_EXCEEDED
    */
   public static RowPlan plan(SfOptions options, StructType schema, TableFacts live) {
-    return new SchemaCheck(options, schema, live).plan();
+    return new SchemaCheck(options, schema, live).plan(live == null && options.createsTable());
+  }
+
+  /** Refuses what fails with any table, before a server is asked. */
+  public static void precheck(SfOptions options, StructType schema) {
+    new SchemaCheck(options, schema, null).plan(false);
   }
 
   /**
@@ -74,12 +73,15 @@ public final class SchemaCheck {
    * @throws SfException if the options are invalid
    */
   public static List<Fit> columns(SfOptions options, StructType schema, TableFacts live) {
-    SchemaCheck check = new SchemaCheck(options, schema, live);
-    int table = check.ordinalOf(SfOption.TABLE_COLUMN);
-    int timestamp = check.ordinalOf(SfOption.TIMESTAMP);
-    return IntStream.range(0, check.fields.length)
+    return new SchemaCheck(options, schema, live).fits();
+  }
+
+  private List<Fit> fits() {
+    int table = ordinalOf(SfOption.TABLE_COLUMN);
+    int timestamp = ordinalOf(SfOption.TIMESTAMP);
+    return IntStream.range(0, fields.length)
         .filter(i -> i != table)
-        .mapToObj(i -> check.column(i, i == timestamp))
+        .mapToObj(i -> column(i, i == timestamp))
         .toList();
   }
 
@@ -96,7 +98,7 @@ public final class SchemaCheck {
     }
   }
 
-  private RowPlan plan() {
+  private RowPlan plan(boolean mayCreate) {
     int table = ordinalOf(SfOption.TABLE_COLUMN);
     int timestamp = ordinalOf(SfOption.TIMESTAMP);
     if (table >= 0 && SparkType.of(fields[table].dataType()) != SparkType.STRING) {
@@ -108,6 +110,7 @@ public final class SchemaCheck {
     }
     checkSymbols(table, timestamp);
     checkDecimals();
+    checkColumns(timestamp < 0 ? null : fields[timestamp], mayCreate);
     List<ColumnPlan> columns = new ArrayList<>();
     for (int i = 0; i < fields.length; i++) {
       if (i != table && i != timestamp) {
@@ -124,6 +127,62 @@ public final class SchemaCheck {
         new RowPlan(options.text(SfOption.TABLE).orElse(null), table, designated, columns, skipped);
     checkLimits(plan);
     return plan;
+  }
+
+  /**
+   * Refuses all bad names and types in one error. The designated timestamp's name is never sent, so
+   * on its own it is refused only if it may go into a CREATE statement.
+   */
+  private void checkColumns(StructField designated, boolean mayCreate) {
+    List<Fit> fits = fits();
+    int maxBytes = FlatSchema.maxNameBytes(options);
+    List<String> names = new ArrayList<>();
+    boolean refused = false;
+    for (Fit fit : fits) {
+      String name = fit.column().name();
+      Optional<String> fault = Names.columnFault(name, maxBytes);
+      refused |= fit.fault() != null;
+      if (fault.isPresent() && (fit.target() != null || fit.fault() != null)) {
+        names.add(
+            "'%s' %s (clean: '%s')"
+                .formatted(name, fault.get(), Names.cleanColumn(name, maxBytes)));
+        refused |= mayCreate || fit.column() != designated;
+      }
+    }
+    if (!refused) {
+      return;
+    }
+    Refusals refusals = new Refusals();
+    if (!names.isEmpty()) {
+      refusals.add(
+          new SfException(
+              ErrorCode.NAME_INVALID,
+              "column names are not valid; rename them, or set column_names=clean: %s."
+                  .formatted(String.join("; ", names))));
+    }
+    List<Fit> misfits = fits.stream().filter(fit -> fit.fault() != null).toList();
+    misfits.forEach(fit -> refusals.add(fit.fault()));
+    refusals.throwIfAny(structAdvice(misfits, designated));
+  }
+
+  /** Names the options that refused structs need, and those of a windowed aggregation. */
+  private String structAdvice(List<Fit> misfits, StructField designated) {
+    String flatten = "";
+    String window = "";
+    for (Fit fit : misfits) {
+      if (fit.column().dataType() instanceof StructType struct && struct.fields().length > 0) {
+        flatten = " To write the fields of a struct as columns, set unsupported=flatten.";
+        boolean isWindow = List.of(struct.fieldNames()).equals(List.of("start", "end"));
+        if (isWindow && (designated == null || designated == fit.column())) {
+          window =
+              (" For a windowed aggregation, set timestamp=%s.start, and with"
+                   + " outputMode(\"update\") set update_keys to the other columns that it groups"
+                   + " by.")
+                  .formatted(fit.column().name());
+        }
+      }
+    }
+    return flatten + window;
   }
 
   private void add(int ordinal, List<ColumnPlan> columns) {
@@ -202,7 +261,7 @@ public final class SchemaCheck {
             .formatted(option, name, hint, String.join(", ", names.subList(0, listed)), more));
   }
 
-  /** Checks the column count and, with a trial block, the names. Tasks check per-row tables. */
+  /** Checks the column count and the table's name. Tasks check per-row tables. */
   private void checkLimits(RowPlan plan) {
     int count = plan.columns().size() + (plan.designated() == null ? 0 : 1);
     if (count > QwpLimits.MAX_COLUMNS) {
@@ -211,11 +270,8 @@ public final class SchemaCheck {
           "the rows have %s columns, but a table can have at most %s; select fewer."
               .formatted(count, QwpLimits.MAX_COLUMNS));
     }
-    int maxName = options.number(SfOption.MAX_NAME_LEN).orElseThrow().intValue();
-    String table = plan.table() == null ? "t" : plan.table();
-    TableBlock trial = new TableBlock(table, new SymbolDictionary(), maxName);
-    for (ColumnPlan column : plan.columns()) {
-      trial.column(column.name(), column.target().type());
+    if (plan.table() != null) {
+      Names.table(plan.table(), FlatSchema.maxNameBytes(options));
     }
   }
 }

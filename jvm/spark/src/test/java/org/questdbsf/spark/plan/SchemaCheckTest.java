@@ -36,7 +36,8 @@ class SchemaCheckTest {
     if (map.containsKey("table_column")) {
       map.remove("table");
     }
-    return SchemaCheck.plan(SfOptions.of(map), StructType.fromDDL(schema), live);
+    FlatSchema flat = new FlatSchema(SfOptions.of(map), StructType.fromDDL(schema));
+    return SchemaCheck.plan(flat.options(), flat.schema(), live);
   }
 
   private static void refused(ErrorCode code, String schema, String[] options, String... words) {
@@ -302,6 +303,107 @@ class SchemaCheckTest {
         set("column_types", "a LONG[][]"),
         "LONG[][]",
         "use DOUBLE[][]");
+  }
+
+  @Test
+  void oneErrorHasAllBadNamesAndTheOptionsThatAreNeeded() {
+    refused(
+        ErrorCode.NAME_INVALID,
+        "`event-time` timestamp, `km/h` int, `a\nb` int",
+        set("timestamp", "event-time"),
+        "'event-time'",
+        "'-'",
+        "'km/h'",
+        "'/'",
+        "'km_h'",
+        "U+000A",
+        "column_names=clean");
+    refused(
+        ErrorCode.NAME_INVALID,
+        "window struct<start:timestamp,end:timestamp>, `avg(v)` double",
+        set(),
+        "column_names=clean",
+        "unsupported=flatten",
+        "timestamp=window.start",
+        "update_keys");
+  }
+
+  @Test
+  void namesThatReachNoServerMayBeBad() {
+    plan(
+        "`a-b` map<int,int>, `c-d` string, v int",
+        null,
+        "unsupported",
+        "skip",
+        "table_column",
+        "c-d");
+    String[] creating = set("timestamp", "event-time", "create_table", "on");
+    plan("`event-time` timestamp", live("ts", "TIMESTAMP"), creating);
+    refused(ErrorCode.NAME_INVALID, "`event-time` timestamp", creating, "'event-time'");
+  }
+
+  @Test
+  void optionsTakeEitherName() {
+    assertEquals(
+        "event_time TIMESTAMP (designated), a_b SYMBOL, a_b_c UUID, s_x_y SYMBOL, s_t_n DOUBLE,"
+            + " round_v_2 FLOAT",
+        plan(
+                "`event-time` timestamp, `a-b` string, `a-b c` string,"
+                    + " s struct<`x/y`:string,t:struct<n:decimal(9,2)>>, `round(v, 2)` double",
+                null,
+                "column_names",
+                "clean",
+                "unsupported",
+                "flatten",
+                "timestamp",
+                "Event-Time",
+                "symbols",
+                "a_b, s.x/y",
+                "decimals_double",
+                "s.t.n",
+                "column_types",
+                "`a-b c` UUID, round(v, 2) FLOAT")
+            .describe());
+  }
+
+  @Test
+  void collisionsAreRefused() {
+    refused(
+        ErrorCode.NAME_INVALID,
+        "`a-b` int, `A.b` int",
+        set("column_names", "clean"),
+        "'a-b'",
+        "'A.b'");
+    refused(
+        ErrorCode.NAME_INVALID,
+        "a struct<b:int>, a_b int",
+        set("unsupported", "flatten"),
+        "'a.b'",
+        "'a_b'");
+    refused(
+        ErrorCode.NAME_INVALID,
+        "a struct<b_c:timestamp>, a_b struct<c:timestamp>",
+        set("unsupported", "skip", "timestamp", "a_b.c"),
+        "'a.b_c'",
+        "'a_b.c'");
+  }
+
+  @Test
+  void theRestOfTheTimestampsStructFollowsUnsupported() {
+    String time = "w_start TIMESTAMP (designated)";
+    Map.of("error", time + ", w_end TIMESTAMP", "skip", time, "json", "w VARCHAR, " + time)
+        .forEach(
+            (unsupported, columns) ->
+                assertEquals(
+                    columns,
+                    plan(
+                            "w struct<start:timestamp,end:timestamp>",
+                            null,
+                            "timestamp",
+                            "w.start",
+                            "unsupported",
+                            unsupported)
+                        .describe()));
   }
 
   @Test

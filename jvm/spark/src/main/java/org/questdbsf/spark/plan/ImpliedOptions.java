@@ -1,0 +1,56 @@
+package org.questdbsf.spark.plan;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.table.TableFacts;
+
+/** Fills in the options whose defaults depend on the rows, the table or the output mode. */
+public final class ImpliedOptions {
+  private ImpliedOptions() {}
+
+  /**
+   * Returns the options with {@code timestamp}, {@code update_keys} and {@code dedup_keys}
+   * completed.
+   *
+   * @param live the table as the server has it, or null if that is not known
+   * @param updates whether the output mode is update
+   */
+  public static SfOptions of(SfOptions given, StructType schema, TableFacts live, boolean updates) {
+    Optional<String> designated = live == null ? Optional.empty() : live.designated();
+    SfOptions options = given;
+    if (!given.isSet(SfOption.TIMESTAMP) && !given.on(SfOption.SERVER_TIMESTAMP)) {
+      options =
+          designated
+              .flatMap(name -> column(schema, name))
+              .map(name -> given.with(SfOption.TIMESTAMP, name))
+              .orElse(given);
+    }
+    if (updates && !options.isSet(SfOption.UPDATE_KEYS) && options.isSet(SfOption.DEDUP_KEYS)) {
+      options = options.with(SfOption.UPDATE_KEYS, options.get(SfOption.DEDUP_KEYS));
+    }
+    List<String> keys = new ArrayList<>(options.list(SfOption.UPDATE_KEYS));
+    boolean ofRows = keys.stream().allMatch(key -> column(schema, key).isPresent());
+    if (keys.isEmpty() || !ofRows || !options.isSet(SfOption.TIMESTAMP)) {
+      return options; // keys may also go by the table's name for its designated timestamp
+    }
+    if (options.createsTable() && !options.isSet(SfOption.DEDUP_KEYS)) {
+      options = options.with(SfOption.DEDUP_KEYS, options.get(SfOption.UPDATE_KEYS));
+    }
+    String time = options.get(SfOption.TIMESTAMP);
+    keys.removeIf(key -> Names.fold(key).equals(Names.fold(time)));
+    keys.add(0, designated.orElse(time));
+    return options.with(SfOption.UPDATE_KEYS, String.join(",", keys));
+  }
+
+  private static Optional<String> column(StructType schema, String name) {
+    return Stream.of(schema.fieldNames())
+        .filter(own -> Names.fold(own).equals(Names.fold(name)))
+        .findFirst();
+  }
+}
