@@ -27,6 +27,8 @@ class PackagesTest {
       error
       qwp            error
       qwp.encode     error qwp
+      qwp.frame      qwp
+      fit            error qwp qwp.encode qwp.frame
       slot.io
       runtime        slot.io
       slot.log       error runtime slot.io
@@ -37,16 +39,16 @@ class PackagesTest {
       net.sql        net runtime
       net.ws         net runtime
       config         error net qwp runtime slot.log
-      table          error net net.sql qwp qwp.encode runtime
+      table          error fit net net.sql qwp qwp.encode qwp.frame runtime
       check          config error net net.sql net.ws runtime table
-      target         config error net qwp slot.dir slot.io table
+      target         config error fit net qwp slot.dir slot.io table
       reject         config net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode slot.log
       ack            net.ws qwp replay
-      deliver        ack config error net net.ws qwp qwp.encode reject replay runtime slot.dir slot.log slot.recovery status table target
-      orphan         config deliver error net net.sql reject runtime slot.dir slot.io slot.log status table target
-      sender         config deliver error net.sql orphan qwp qwp.encode reject replay runtime status table target
+      deliver        ack config error fit net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
+      orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log status table target
+      sender         config deliver error fit net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
       arrow          qwp qwp.encode sender status
       """;
 

@@ -10,6 +10,8 @@ public final class InFlight {
   private long nextSequence;
   private long dictionaryMessages;
   private long okFsn;
+  private long partsFrom = -1;
+  private long partsTo = -1;
 
   /** Sizes in bytes of the frames from FSN {@link #firstSize} to the last one sent. */
   private final IntQueue sizes = new IntQueue();
@@ -20,6 +22,8 @@ public final class InFlight {
   public void begin(long fsn) {
     nextSequence = 0;
     dictionaryMessages = 0;
+    partsFrom = -1;
+    partsTo = -1;
     skipTo(fsn);
   }
 
@@ -27,6 +31,21 @@ public final class InFlight {
   public void sentDictionary() {
     nextSequence++;
     dictionaryMessages++;
+  }
+
+  /**
+   * Records that the next frame takes this many messages before the one that {@link #sentFrame}
+   * counts. All earlier frames must be acknowledged.
+   */
+  public void sentParts(int parts) {
+    partsFrom = nextSequence;
+    nextSequence += parts;
+    partsTo = nextSequence;
+  }
+
+  /** Returns the FSN of the frame that a refused message belongs to. */
+  public long refusedFsn(long sequence) {
+    return fsnOf(sequence >= partsFrom && sequence < partsTo ? partsTo : sequence);
   }
 
   /** Records that the next frame was sent, and its size. */

@@ -96,9 +96,9 @@ final class Connector {
         hosts.recordRoleRefusal(host, Kind.ROLE_TOPOLOGY);
         batchLimits.tooSmall(host, clock.nanoTime());
       }
-      case FRAME, DICTIONARY -> {}
+      case FRAME, PLANNED -> {}
     }
-    planned = disconnect.kind == Disconnect.Kind.DICTIONARY;
+    planned = disconnect.kind == Disconnect.Kind.PLANNED;
     attempts = 0;
     hosts.beginRound(false);
     log("sender '{}': disconnected from {}: {}", context.name(), lastHost, cause);
@@ -240,7 +240,7 @@ final class Connector {
     log("sender '{}': connected to {} after {} attempts", context.name(), lastHost, attempts);
   }
 
-  /** Whether this reconnect only switches dictionaries and no attempt has failed yet. */
+  /** Whether this reconnect is planned and no attempt has failed yet. */
   private boolean isRoutine() {
     return planned && attempts <= 1;
   }

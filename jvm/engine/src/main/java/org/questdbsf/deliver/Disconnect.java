@@ -10,8 +10,8 @@ final class Disconnect extends Exception {
     TRANSPORT,
     /** A frame is at fault, not the host. */
     FRAME,
-    /** Not a failure: a connection has one dictionary, and the next frame needs an empty one. */
-    DICTIONARY,
+    /** Not a failure: the next frame needs an empty dictionary, or a table's new columns. */
+    PLANNED,
     /** The host refuses writes. Treated as a role refusal. */
     HOST_REFUSES,
     /** The head frame exceeds the host's cap. */

@@ -1,6 +1,7 @@
 package org.questdbsf.deliver;
 
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
@@ -52,6 +53,7 @@ final class FrameTransmitter {
   private final RefusalHandler refusals;
   private final OkAudit audit = new OkAudit();
   private final AckTracker acks;
+  private final FrameRefitter refitter;
   private final MessageEncoder catchUp; // null if each frame carries its symbols
   private final Connector connector;
   private final NoProgressLog noProgress;
@@ -66,6 +68,8 @@ final class FrameTransmitter {
   private long waitUntil;
   private long ackedBefore;
   private long okBefore;
+  private long alone; // a frame that waits until all earlier ones are acknowledged
+  private boolean altered; // a table has changed under this connection
 
   FrameTransmitter(
       SendLoopContext context,
@@ -84,6 +88,7 @@ final class FrameTransmitter {
     this.stopAndWait = new StopAndWait(context.plan());
     this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
     this.acks = new AckTracker(context, inFlight, audit, refusals, activity, this::progressed);
+    this.refitter = new FrameRefitter(context);
     this.symbols = context.symbols();
     this.catchUp = symbols.inEachFrame() ? null : new MessageEncoder();
     this.ackedBefore = ring.ackedFsn();
@@ -103,6 +108,8 @@ final class FrameTransmitter {
     acks.begin(next);
     mayWaitForOk = true;
     waitFor = -1;
+    alone = -1;
+    altered = false;
     okBefore = inFlight.okFsn();
     long pingMillis = context.config().durableAckKeepaliveIntervalMillis();
     keepalive =
@@ -189,8 +196,9 @@ final class FrameTransmitter {
   }
 
   private boolean waitsToBeHead(long fsn) {
-    boolean alone = admitted.tooLarge(ring.frameLength(fsn)) || symbols.begins(fsn);
-    return alone && fsn > ring.ackedFsn() + 1;
+    boolean waits =
+        altered || fsn == alone || admitted.tooLarge(ring.frameLength(fsn)) || symbols.begins(fsn);
+    return waits && fsn > ring.ackedFsn() + 1;
   }
 
   private void sendFrames() throws Disconnect, TerminalFailure, InterruptedException {
@@ -207,10 +215,17 @@ final class FrameTransmitter {
       }
       checkTablesIfDue();
       long fsn = inFlight.nextFsn();
+      if (waitsToBeHead(fsn)) {
+        return;
+      }
+      if (altered && !inFlight.fresh()) {
+        throw Disconnect.of(Disconnect.Kind.PLANNED, "a column was removed or has another type");
+      }
+      altered = false;
       if (symbols.begins(fsn)) {
         if (!inFlight.fresh()) {
           throw Disconnect.of(
-              Disconnect.Kind.DICTIONARY, "the next frames need a new symbol dictionary");
+              Disconnect.Kind.PLANNED, "the next frames need a new symbol dictionary");
         }
         symbols.enter(fsn);
       }
@@ -261,6 +276,10 @@ final class FrameTransmitter {
         }
         case UNKNOWN -> acks.lookupInconclusive(clock.nanoTime());
         case SAME -> onUnchanged.run();
+        case ALTERED -> {
+          altered = true;
+          onUnchanged.run();
+        }
       }
     } catch (AdmissionDenied denied) {
       if (denied.terminal()) {
@@ -270,7 +289,7 @@ final class FrameTransmitter {
     }
   }
 
-  private void send(long fsn, int length) throws Disconnect {
+  private void send(long fsn, int length) throws Disconnect, TerminalFailure {
     QwpConnection connection = admitted.connection();
     if (admitted.tooLarge(length)) {
       String cause = Connector.tooLarge(length, connection.maxBatchBytes());
@@ -281,6 +300,12 @@ final class FrameTransmitter {
     try {
       int offset = message.arrayOffset() + message.writerIndex();
       ring.copyFrame(fsn, message.array(), offset);
+      FrameRefitter.Replacement replacement =
+          refitter.refit(fsn, message.array(), offset, length, admitted);
+      if (replacement != null && replacement.goesAlone() && fsn > context.head()) {
+        alone = fsn;
+        return;
+      }
       audit.next(message.array(), offset, length);
       if (mayWaitForOk
           && audit.shouldWait()
@@ -289,14 +314,21 @@ final class FrameTransmitter {
         waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
         return;
       }
+      if (replacement != null) {
+        refitter.settleRefused(replacement, admitted.host());
+      }
       if (catchUp != null && inFlight.fresh()) {
         int known = FramePeek.at(message.array(), offset, length).deltaStart();
         sendDictionary(symbols.shipping(), known);
       }
-      message.writerIndex(message.writerIndex() + length);
-      audit.sent(clock.nanoTime());
-      connection.send(message);
-      sent = true;
+      if (replacement == null) {
+        message.writerIndex(message.writerIndex() + length);
+        audit.sent(clock.nanoTime());
+        connection.send(message);
+        sent = true;
+      } else {
+        sendInstead(replacement.messages());
+      }
     } finally {
       if (!sent) {
         message.release();
@@ -313,6 +345,17 @@ final class FrameTransmitter {
     keepalive.sent(now);
     if (audit.isInGroup()) {
       keepalive.progressed(now); // the server acknowledges a group only at its end
+    }
+  }
+
+  private void sendInstead(List<byte[]> messages) {
+    for (byte[] bytes : messages) {
+      audit.next(bytes, 0, bytes.length);
+      audit.sent(clock.nanoTime());
+      admitted.connection().send(admitted.connection().allocate(bytes.length).writeBytes(bytes));
+    }
+    if (messages.size() > 1) {
+      inFlight.sentParts(messages.size() - 1);
     }
   }
 

@@ -80,7 +80,7 @@ final class RefusalHandler {
     long head = context.head();
     boolean ofDictionary = inFlight.isDictionary(nack.sequence());
     // A refused dictionary message stops the oldest frame, which needs its symbols.
-    long fsn = ofDictionary ? head : inFlight.fsnOf(nack.sequence());
+    long fsn = ofDictionary ? head : inFlight.refusedFsn(nack.sequence());
     if (fsn < head) {
       return Disconnect.transport(
           "the server refused frame " + fsn + ", which it had acknowledged");

@@ -3,6 +3,7 @@ package org.questdbsf.orphan;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +16,7 @@ import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.orphan.OrphanScanner.Orphan;
 import org.questdbsf.reject.LocalDeadLetters;
@@ -24,6 +26,7 @@ import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
+import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 
 /**
@@ -43,7 +46,9 @@ public final class DrainCommand {
   public static final int REFUSED = 1;
   static final int FAILED = 2;
 
-  private static final String USAGE = "usage: drain SLOT [--any-target]";
+  private static final String USAGE =
+      "usage: drain SLOT [--any-target] [--timestamp-unit s|ms|us|ns]";
+  private static final String UNIT = "--timestamp-unit";
   private static final String ANY_TARGET = "--any-target";
   private static final String OUTAGE_MILLIS = "300000";
   private static final long POLL_MILLIS = 50;
@@ -61,12 +66,15 @@ public final class DrainCommand {
   private final EngineContext context = EngineContext.shared();
   private final Path slot;
   private final boolean anyTarget;
+  private final FitRules rules;
   private final String connectString;
   private final PrintStream progress;
   private long acked = -1;
   private long published = -1;
 
-  private DrainCommand(Path slot, boolean anyTarget, String connectString, PrintStream progress) {
+  private DrainCommand(
+      Path slot, boolean anyTarget, String unit, String connectString, PrintStream progress) {
+    this.rules = FitRules.STRICT.withUnit(unit);
     this.slot = slot.toAbsolutePath().normalize();
     this.anyTarget = anyTarget;
     this.connectString = connectString;
@@ -83,12 +91,16 @@ public final class DrainCommand {
   public static int run(
       String[] args, String connectString, PrintStream result, PrintStream progress)
       throws InterruptedException {
-    boolean any = args.length == 3 && args[2].equals(ANY_TARGET);
-    if (!(args.length == 2 || any) || !args[0].equals("drain")) {
+    List<String> words = new ArrayList<>(List.of(args));
+    boolean any = words.remove(ANY_TARGET);
+    boolean hasUnit =
+        words.size() == 4 && words.get(2).equals(UNIT) && FitRules.UNITS.contains(words.get(3));
+    if (!(words.size() == 2 || hasUnit) || !words.get(0).equals("drain")) {
       progress.println(USAGE + ", with a connect string in " + SenderConfig.ENVIRONMENT_VARIABLE);
       return FAILED;
     }
-    return new DrainCommand(Path.of(args[1]), any, connectString, progress).run(result);
+    String unit = hasUnit ? words.get(3) : FitRules.UNSET;
+    return new DrainCommand(Path.of(words.get(1)), any, unit, connectString, progress).run(result);
   }
 
   private int run(PrintStream result) throws InterruptedException {
@@ -123,7 +135,8 @@ public final class DrainCommand {
     progress.println("sending slot " + slot + " to " + config.endpoints());
     var deadLetters = new LocalDeadLetters(slot.getParent());
     SegmentKeeper keeper = SegmentKeeper.of(context);
-    var setup = new Drainer.Setup(config, deadLetters, new SuspendedTables(), keeper, context);
+    var setup =
+        new Drainer.Setup(config, deadLetters, new SuspendedTables(), keeper, context, this::amend);
     Drainer drainer = Drainer.open(orphan, setup, null);
     try {
       await(drainer);
@@ -132,6 +145,12 @@ public final class DrainCommand {
       drainer.close();
     }
     progress.println("drained up to frame " + published);
+  }
+
+  /** The unit applies where the slot records none. */
+  private TableSpec amend(TableSpec stored) {
+    FitRules own = stored.rules().withoutOptions();
+    return stored.with(own.withUnit(own.amendedBy(rules).unit()));
   }
 
   private SenderConfig config() {

@@ -2,6 +2,7 @@ package org.questdbsf.orphan;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.SfException;
@@ -14,6 +15,7 @@ import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,13 +27,18 @@ import org.slf4j.LoggerFactory;
 record Drainer(Slot slot, Delivery delivery, TableCheck check) {
   private static final Logger LOG = LoggerFactory.getLogger(Drainer.class);
 
-  /** The settings and services that the drainers of a pool share. */
+  /**
+   * The settings and services that the drainers of a pool share.
+   *
+   * @param amendment adds what the user has allowed since a slot was written
+   */
   record Setup(
       SenderConfig config,
       DeadLetterSink deadLetters,
       SuspendedTables suspended,
       SegmentKeeper keeper,
-      EngineContext context) {}
+      EngineContext context,
+      UnaryOperator<TableSpec> amendment) {}
 
   /**
    * Locks and recovers an orphan and begins to send it, to the servers of {@code setup}.
@@ -46,7 +53,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
     TableCheck check = null;
     if (orphan.target().isPresent()) { // first, so that a refused target locks nothing
       check = new TableCheck(new SqlOverHttp(config.connectSettings(), context), setup.suspended());
-      orphan.target().get().tables().forEach(check::require);
+      orphan.target().get().tables().stream().map(setup.amendment()).forEach(check::require);
       builder.target(orphan.target().get()).admission(check);
     }
     // An orphan's frames are already on disk, so it does not use the lanes' budget.

@@ -112,7 +112,13 @@ public final class DrainerPool implements AutoCloseable {
     this.listener = builder.listener;
     this.context = builder.context;
     this.setup =
-        new Drainer.Setup(config, builder.deadLetters, builder.suspended, builder.keeper, context);
+        new Drainer.Setup(
+            config,
+            builder.deadLetters,
+            builder.suspended,
+            builder.keeper,
+            context,
+            builder.own::amend);
     this.clock = context.clock();
     this.nextScan = clock.nanoTime();
     this.workers = builder.workers;

@@ -45,4 +45,9 @@ public final class MessageHeader {
   public static int tableCount(byte[] b, int off) {
     return b[off + 6] & 0xFF | (b[off + 7] & 0xFF) << 8;
   }
+
+  /** Makes the message at the start of the array defer its commit. */
+  public static void defer(byte[] message) {
+    message[5] |= FLAG_DEFER_COMMIT;
+  }
 }

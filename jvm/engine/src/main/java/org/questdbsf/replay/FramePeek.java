@@ -113,6 +113,11 @@ public final class FramePeek {
     return nameAt;
   }
 
+  /** Offset of the single table's column count, which the names and types follow. */
+  public int schemaAt() {
+    return at;
+  }
+
   /** Length of the table name in bytes. */
   public int nameLength() {
     return nameLength;

@@ -9,6 +9,7 @@ import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.RowSize;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.SymbolEpochs;
+import org.questdbsf.table.TableSpec;
 
 /**
  * Cuts blocks of rows into frames that fit, encodes them, and hands them to the outbox. Starts an
@@ -53,13 +54,20 @@ final class FramePublisher {
    * Publishes a block's completed, unpublished rows and clears the block; see {@link
    * Sender#publish}.
    *
+   * @param origin SPARSE for rows that {@link #judgeLastRow} has passed
    * @param firstNumber the number of the block's first row in error messages
    * @return FSN of the newest frame
    */
-  long publish(TableBlock block, long firstNumber, OnTooLarge onTooLarge)
+  long publish(TableBlock block, TableSpec.Origin origin, long firstNumber, OnTooLarge onTooLarge)
       throws InterruptedException {
+    if (tables != null && origin != TableSpec.Origin.SPARSE) {
+      for (int from = block.published(); from < block.rows(); from += config.frameRows()) {
+        tables.judge(
+            block, from, Math.min(block.rows(), from + config.frameRows()), origin, firstNumber);
+      }
+    }
     if (tables != null && block.hasNewColumns()) {
-      tables.register(block);
+      tables.register(block, origin);
     }
     outbox.awaitAppendable();
     while (block.published() < block.rows()) {
@@ -92,6 +100,13 @@ final class FramePublisher {
       if (!outbox.fits(bytes)) {
         throw tooLarge(block, block.rows(), "the row", bytes);
       }
+    }
+  }
+
+  /** Refuses the row that has just ended if its table is known not to take it. */
+  void judgeLastRow(TableBlock block) throws InterruptedException {
+    if (tables != null) {
+      tables.judge(block, block.rows() - 1, block.rows(), TableSpec.Origin.SPARSE, -1);
     }
   }
 

@@ -11,15 +11,15 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableTypes;
 import org.questdbsf.target.SlotTargetFile;
 
 /**
- * Registers a plain sender's tables for checking. The only requirement is that a table stores the
- * rows unchanged. Its spec grows as the rows bring new columns. Producer's thread only.
+ * Registers a plain sender's tables for checking. Its spec grows as the rows bring new columns.
+ * Producer's thread only.
  */
 final class PlainTables {
   private final TableCheck check;
+  private final RowJudge judge; // null if the user has asked for rows to be dropped instead
   private final SlotTargetFile targetFile; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
 
@@ -39,11 +39,20 @@ final class PlainTables {
    * @param targetFile the slot's target file, or null; the tables that an earlier process recorded
    *     there are also checked
    */
-  PlainTables(TableCheck check, SlotTargetFile targetFile) {
+  PlainTables(TableCheck check, SlotTargetFile targetFile, boolean refusesRows) {
+    this.judge = refusesRows ? new RowJudge(check.known()) : null;
     this.check = check;
     this.targetFile = targetFile;
     if (targetFile != null) {
       targetFile.tables().forEach(this::resume);
+    }
+  }
+
+  /** Refuses rows that their table is known not to take; see {@link RowJudge#check}. */
+  void judge(TableBlock block, int from, int to, TableSpec.Origin origin, long firstNumber)
+      throws InterruptedException {
+    if (judge != null) {
+      judge.check(block, from, to, origin, firstNumber);
     }
   }
 
@@ -66,11 +75,11 @@ final class PlainTables {
    *
    * @throws org.questdbsf.error.SfException DISK_FAILED if the slot cannot record the columns
    */
-  void register(TableBlock block) {
+  void register(TableBlock block, TableSpec.Origin origin) {
     Known known = known(block.table());
     boolean grown = false;
     for (ColumnBuffer column : block.columns()) {
-      grown |= known.columns.add(TableTypes.plain(column));
+      grown |= known.columns.add(TableSpec.Column.of(column.name(), column.type(), origin));
     }
     QwpType before = known.designated;
     if (block.designatedType() != null) {

@@ -70,14 +70,11 @@ public final class Row {
   }
 
   /**
-   * Sets an integer value. A new column gets type LONG. An existing column of another numeric type
-   * accepts values that fit. The table check or the server refuses values outside the range of
-   * BYTE, SHORT or INT, or beyond 2^53 for DOUBLE. Refuses {@code Long.MIN_VALUE}, which is
-   * QuestDB's null.
+   * Sets an integer value. A new column gets type LONG. An existing column of another type accepts
+   * the values that it holds exactly. Refuses {@code Long.MIN_VALUE}, which is QuestDB's null.
    */
   public Row longColumn(String column, long value) {
-    writer.column(column, QwpType.LONG).putWholeNumber(value);
-    return this;
+    return integer(column, QwpType.LONG, value);
   }
 
   /** Sets a DATE column, in milliseconds since 1970. */
@@ -202,7 +199,8 @@ public final class Row {
   /**
    * Ends the row with its designated timestamp, and auto-flushes if due. If the flush throws, the
    * row is kept: do not write it again. A time before 1970 or after 9999 (nanoseconds: after 2261)
-   * is refused, and the row then stays open.
+   * is refused, and the row then stays open. A row that its table is known not to take is refused
+   * and discarded.
    */
   public void at(long timestamp, ChronoUnit unit) throws InterruptedException {
     writer.designated(timestampType(unit)).putLong(scaled(timestamp, unit));

@@ -16,6 +16,7 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.table.TableSpec;
 
 /**
  * Collects individual rows into one block per table, and decides when to flush (the {@code
@@ -93,11 +94,19 @@ final class RowWriter {
   /**
    * Ends the open row.
    *
-   * @throws SfException FRAME_TOO_LARGE if the row is too large for a frame; it then stays open
+   * @throws SfException FRAME_TOO_LARGE if the row is too large for a frame; it then stays open.
+   *     VALUE_INVALID or TABLE_MISMATCH if its table does not take it; it is then discarded
    */
   void end() throws InterruptedException {
     publisher.checkRow(current());
     row.endRow();
+    try {
+      publisher.judgeLastRow(row);
+    } catch (SfException | InterruptedException e) {
+      row.reopenRow();
+      cancel();
+      throw e;
+    }
     row = null;
     if (rows++ == 0) {
       firstRowAt = clock.nanoTime();
@@ -166,7 +175,7 @@ final class RowWriter {
     for (TableBlock block : blocks.values()) {
       try {
         if (block.rows() > 0) {
-          publisher.publish(block, 0, this::dropOversized);
+          publisher.publish(block, TableSpec.Origin.SPARSE, 0, this::dropOversized);
         }
       } catch (SfException e) {
         if (e.code() != ErrorCode.FRAME_TOO_LARGE) {

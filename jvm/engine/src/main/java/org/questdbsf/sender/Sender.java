@@ -17,7 +17,6 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableTypes;
 
 /**
  * Sends rows to QuestDB through a store-and-forward ring. Write rows one by one ({@link #table}),
@@ -25,8 +24,9 @@ import org.questdbsf.table.TableTypes;
  * frames after each reconnect.
  *
  * <p>Unless the builder was given another admission check, tables are checked by SQL before rows go
- * to them. If a table would alter the values, the sender stops sending and fails with
- * TABLE_MISMATCH. See {@link TableTypes}.
+ * to them. Each value is stored exactly, converted if the column has another type, or its row is
+ * refused: at once if the table is known, else by the send loop, which drops it as a dead letter or
+ * fails with TABLE_MISMATCH.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
  * #discard} and {@link #close} may be called from any thread; the producer must have stopped before
@@ -170,9 +170,10 @@ public final class Sender implements AutoCloseable {
    * TableBlock#published() published}; publishing it again resumes with the remaining rows.
    *
    * @return FSN of the newest frame
-   * @throws SfException FRAME_TOO_LARGE for an oversized row that {@link #checkRow} would have
-   *     refused (earlier rows are published); BACKPRESSURE_TIMEOUT, or the terminal error of this
-   *     sender
+   * @throws SfException VALUE_INVALID or TABLE_MISMATCH for a row that its table does not take
+   *     (nothing is published); FRAME_TOO_LARGE for an oversized row that {@link #checkRow} would
+   *     have refused (earlier rows are published); BACKPRESSURE_TIMEOUT, or the terminal error of
+   *     this sender
    */
   public long publish(TableBlock block) throws InterruptedException {
     return publish(block, 0);
@@ -187,7 +188,7 @@ public final class Sender implements AutoCloseable {
     checkError();
     delivery.checkOpen();
     try {
-      return publisher.publish(block, firstNumber, Sender::refuse);
+      return publisher.publish(block, TableSpec.Origin.JUDGED, firstNumber, Sender::refuse);
     } catch (SfException e) {
       // If a terminal error ended the wait for space, throw it and mark it as reported.
       checkError();

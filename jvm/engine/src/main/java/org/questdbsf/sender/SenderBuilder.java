@@ -1,6 +1,8 @@
 package org.questdbsf.sender;
 
 import org.questdbsf.Stable;
+import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.SenderConfig.DrainOrphans;
 import org.questdbsf.config.SenderConfig.InitialConnect;
@@ -47,7 +49,14 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
             : null;
     Delivery delivery = open(check == null ? admission : check);
     try {
-      PlainTables tables = check == null ? null : new PlainTables(check, delivery.targetFile());
+      boolean drops =
+          config
+              .errorPolicy(ConnectKey.ON_SCHEMA_ERROR)
+              .or(() -> config.errorPolicy(ConnectKey.ON_SERVER_ERROR))
+              .filter(Policy.DROP::equals)
+              .isPresent();
+      PlainTables tables =
+          check == null ? null : new PlainTables(check, delivery.targetFile(), !drops);
       Sender sender = new Sender(config, context.clock(), delivery, tables);
       delivery.start();
       sender.adopt(adopter());

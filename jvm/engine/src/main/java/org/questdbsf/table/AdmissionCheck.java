@@ -24,11 +24,15 @@ public interface AdmissionCheck {
     /** All tables are unchanged. */
     SAME,
     /**
-     * At least one table was replaced or altered since this connection first wrote to it. Further
-     * frames need a new connection: the server loses rows sent through one that wrote to the old
-     * table.
+     * At least one table was replaced since this connection first wrote to it. Further frames need
+     * a new connection: the server loses rows sent through one that wrote to the old table.
      */
     REPLACED,
+    /**
+     * The tables are the same, but a column was removed or has another type. Sent frames are safe.
+     * Further frames need a new connection: the server applies the next one to the old columns.
+     */
+    ALTERED,
     /** The lookup was inconclusive. */
     UNKNOWN
   }
@@ -85,6 +89,11 @@ public interface AdmissionCheck {
   default LookupResult admitAgain(Endpoint endpoint, long since)
       throws AdmissionDenied, InterruptedException {
     return LookupResult.SAME;
+  }
+
+  /** How frames meet a table that has passed the check; null to send them as they are. */
+  default TableFit fit(Endpoint endpoint, String table) {
+    return null;
   }
 
   /** Sets the listener for notices. Called once, before the first {@link #admit}. */

@@ -19,21 +19,24 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  * Restores the dedup keys of a table that was dropped and that the server recreated from in-flight
  * rows. Without the keys, resent rows would be duplicated.
  *
- * <p>Applies only if the table spec requests creation with keys, this process has seen the table
- * with those keys, and its replacement has none. A table that never had keys, or has different
- * keys, is left alone. The state is shared by all lanes of a context, since a new lane may be the
- * first to meet the new table. Any thread.
+ * <p>Applies only if the table spec requests creation with keys, this run has seen the table with
+ * those keys, and its replacement has none. A table that never had keys, or has different keys, is
+ * left alone. The state is shared by all lanes of a context, since a new lane may be the first to
+ * meet the new table. Any thread.
  */
 final class DedupKeyRepair {
 
-  private static final PerContext<Map<TableKey, String>> HAD_KEYS =
+  /** A table that had the keys, and the run that saw it. */
+  private record Keyed(String identity, long run) {}
+
+  private static final PerContext<Map<TableKey, Keyed>> HAD_KEYS =
       PerContext.of(ConcurrentHashMap::new);
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long POLL_MILLIS = 20;
 
   private final SqlOverHttp sql;
   private final Clock clock;
-  private final Map<TableKey, String> hadKeys;
+  private final Map<TableKey, Keyed> hadKeys;
 
   DedupKeyRepair(SqlOverHttp sql) {
     this.sql = sql;
@@ -42,20 +45,21 @@ final class DedupKeyRepair {
   }
 
   /** Records the table's identity if it has the requested keys. */
-  void remember(Endpoint endpoint, TableSpec spec, TableFacts found) {
+  void remember(Endpoint endpoint, TableSpec spec, TableFacts found, long run) {
     if (requestsKeys(spec)
         && TableCompatibility.sameNames(requestedKeys(spec, found), found.dedupKeys())) {
-      hadKeys.put(new TableKey(endpoint, spec.table()), found.identity());
+      hadKeys.put(new TableKey(endpoint, spec.table()), new Keyed(found.identity(), run));
     }
   }
 
   /** Whether the table lost its keys when it was recreated. */
-  boolean isDue(Endpoint endpoint, TableSpec spec, TableFacts found) {
-    String keyed = hadKeys.get(new TableKey(endpoint, spec.table()));
+  boolean isDue(Endpoint endpoint, TableSpec spec, TableFacts found, long run) {
+    Keyed keyed = hadKeys.get(new TableKey(endpoint, spec.table()));
     return requestsKeys(spec)
         && found.dedupKeys().isEmpty()
         && keyed != null
-        && !keyed.equals(found.identity());
+        && keyed.run >= run
+        && !keyed.identity.equals(found.identity());
   }
 
   private static boolean requestsKeys(TableSpec spec) {

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.PerContext;
 
@@ -31,6 +32,7 @@ final class SharedTableLookup {
    * @param nanos its duration
    * @param names the requested table names, in lower case
    * @param existing the existing tables by lower-case name; null if the lookup failed
+   * @param columns the columns of some of them; see {@link #DESCRIBED}
    * @param failure why it failed, or null
    */
   record Result(
@@ -39,6 +41,7 @@ final class SharedTableLookup {
       long nanos,
       Set<String> names,
       Map<String, TableLookup.TableSummary> existing,
+      Map<String, TableLookup.Columns> columns,
       SqlFailure failure) {
     private boolean serves(Request request) {
       return began - request.since >= 0
@@ -95,11 +98,15 @@ final class SharedTableLookup {
   /** A table that is not requested for this long is left out of later lookups. */
   private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** Columns take a statement for each table, so beyond this many the tables take turns. */
+  private static final int DESCRIBED = 32;
+
   private static final PerContext<Map<Object, SharedTableLookup>> SERVERS =
       PerContext.of(ConcurrentHashMap::new);
 
   private final SqlOverHttp.Session sql; // used by the thread that runs the lookup
   private final Clock clock;
+  private int nextDescribed; // used by the thread that runs the lookup
 
   // Guarded by this.
   private final Map<String, Long> requested = new HashMap<>(); // last request time by table name
@@ -202,14 +209,38 @@ final class SharedTableLookup {
 
   private Result query(Batch batch) throws InterruptedException {
     Map<String, TableLookup.TableSummary> existing = null;
+    Map<String, TableLookup.Columns> columns = Map.of();
     SqlFailure failure = null;
     try {
       existing = Map.copyOf(TableLookup.summaries(sql, batch.names, batch.dialedSince));
+      columns = describe(existing, batch.dialedSince);
     } catch (SqlFailure e) {
       failure = e;
     }
     long nanos = clock.nanoTime() - batch.began;
-    return new Result(batch.began, sql.dialed(), nanos, Set.copyOf(batch.names), existing, failure);
+    return new Result(
+        batch.began, sql.dialed(), nanos, Set.copyOf(batch.names), existing, columns, failure);
+  }
+
+  private Map<String, TableLookup.Columns> describe(
+      Map<String, TableLookup.TableSummary> existing, long dialedSince)
+      throws SqlFailure, InterruptedException {
+    List<String> names = existing.keySet().stream().sorted().toList();
+    Map<String, TableLookup.Columns> columns = new HashMap<>();
+    for (int i = 0; i < Math.min(DESCRIBED, names.size()); i++) {
+      nextDescribed = (nextDescribed + 1) % names.size();
+      String name = names.get(nextDescribed);
+      try {
+        SqlResult found =
+            sql.query(TableLookup.columnsQuery(existing.get(name).table()), dialedSince);
+        columns.put(name, TableLookup.columns(found));
+      } catch (SqlFailure e) {
+        if (!e.isStatementError() && !e.isTableMissing()) { // else it was just dropped
+          throw e;
+        }
+      }
+    }
+    return columns;
   }
 
   private synchronized void end(Batch batch) {

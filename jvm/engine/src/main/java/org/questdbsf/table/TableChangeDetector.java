@@ -60,6 +60,11 @@ final class TableChangeDetector {
     checkedAt = clock.nanoTime();
   }
 
+  /** Records the columns that a lookup found for a checked table. */
+  void altered(Endpoint endpoint, String table, TableFacts found) {
+    snapshots.put(new TableKey(endpoint, table), found);
+  }
+
   /** Records that a table is missing and that the server may create it. */
   void absent(Endpoint endpoint, String table) {
     forget(endpoint, table);

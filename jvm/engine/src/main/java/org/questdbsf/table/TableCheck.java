@@ -1,6 +1,7 @@
 package org.questdbsf.table;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds back a table's frames until the table is known to be compatible, or has been created as
- * requested, on the connected server. Otherwise the server would create it without keys. Each send
- * loop has its own check; any thread may call {@link #require}, {@link #facts}, {@link
- * #retentionFloor} and {@link #suspendedTables}. Results stay valid until the connection or the
- * table changes. {@link TableChangeDetector} decides when to check again, and {@link
- * DedupKeyRepair} repairs a table that the server has recreated.
+ * Holds back a table's frames until the table is known, or has been created as requested, on the
+ * connected server. Otherwise the server would create it without keys. {@link #fit} then says how
+ * frames meet it. Each send loop has its own check; any thread may call {@link #require}, {@link
+ * #facts}, {@link #retentionFloor} and {@link #suspendedTables}. Results stay valid until the
+ * connection or the table changes. {@link TableChangeDetector} decides when to check again, and
+ * {@link DedupKeyRepair} repairs a table that the server has recreated.
  *
  * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If the server
  * denies access to SQL (401, 403, 404, 405), one warning is logged and rows are sent unchecked,
@@ -35,23 +36,23 @@ import org.slf4j.LoggerFactory;
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = LoggerFactory.getLogger(TableCheck.class);
 
-  /** HTTP statuses that mean that this user has no SQL access. */
-  private static final List<Integer> NO_SQL = List.of(401, 403, 404, 405);
-
   private record Required(TableSpec spec, long version) {}
 
   private final SqlOverHttp sql;
   private final Clock clock;
   private final SuspendedTables suspended;
   private final Map<String, Required> required = new ConcurrentHashMap<>();
-  private final Map<String, TableFacts> facts = new ConcurrentHashMap<>();
+  private final KnownTables known;
   private final Map<String, RetentionFloor> floors = new ConcurrentHashMap<>();
   private final AtomicLong version = new AtomicLong();
   private volatile Endpoint admitted;
+  private volatile long run;
 
   // Loop thread only.
   private final TableChangeDetector changes;
   private final DedupKeyRepair repair;
+  private final Map<String, TableFit> fits = new HashMap<>();
+  private final Map<String, Long> checkedInRun = new HashMap<>();
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
 
@@ -71,6 +72,47 @@ public final class TableCheck implements AdmissionCheck {
     this.sql = sql;
     this.clock = sql.context().clock();
     this.repair = new DedupKeyRepair(sql);
+    this.known = new KnownTables(sql);
+  }
+
+  /**
+   * Begins a later run: its tables are checked afresh before its first frame, and what happened to
+   * them since an earlier run is no error.
+   *
+   * @return false if the run is not later than the current one
+   */
+  public synchronized boolean begin(long number) {
+    if (number <= run) {
+      return false;
+    }
+    run = number;
+    known.clear();
+    floors.clear();
+    long next = version.get() + 1;
+    required.replaceAll((name, table) -> new Required(table.spec, next));
+    version.set(next);
+    return true;
+  }
+
+  /** What producers may know of the tables. */
+  public KnownTables known() {
+    return known;
+  }
+
+  @Override
+  public TableFit fit(Endpoint endpoint, String table) {
+    String key = key(table);
+    Required wanted = required.get(key);
+    if (wanted == null) {
+      return null;
+    }
+    TableFacts facts = changes.snapshot(endpoint, table);
+    TableFit fit = fits.get(key);
+    if (fit == null || !fit.isOf(wanted.spec, facts)) {
+      fit = new TableFit(wanted.spec, facts);
+      fits.put(key, fit);
+    }
+    return fit;
   }
 
   /**
@@ -94,7 +136,7 @@ public final class TableCheck implements AdmissionCheck {
 
   /** The table's metadata; empty before its first check or if it cannot be checked. */
   public Optional<TableFacts> facts(String table) {
-    return Optional.ofNullable(facts.get(key(table)));
+    return Optional.ofNullable(known.get(table)).map(KnownTables.Entry::facts);
   }
 
   /** Returns the table's retention floor, which stays valid across reconnects. */
@@ -108,7 +150,7 @@ public final class TableCheck implements AdmissionCheck {
    */
   public Set<String> suspendedTables() {
     Endpoint endpoint = admitted;
-    return endpoint == null ? Set.of() : suspended.among(facts.keySet(), endpoint);
+    return endpoint == null ? Set.of() : suspended.among(required.keySet(), endpoint);
   }
 
   @Override
@@ -125,6 +167,7 @@ public final class TableCheck implements AdmissionCheck {
   public void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     check(endpoint, 0);
     admitted = endpoint;
+    known.ask(endpoint);
     changes.recordLookup(clock.nanoTime(), 0);
   }
 
@@ -181,6 +224,10 @@ public final class TableCheck implements AdmissionCheck {
           if (now.suspended() != null) {
             suspended.observe(endpoint, now.table(), now.suspended(), began, clock.nanoTime());
           }
+          if (follow(endpoint, name, before, lookup.columns().get(key(name)))
+              && result == LookupResult.SAME) {
+            result = LookupResult.ALTERED;
+          }
         } else {
           check(endpoint, table.spec);
           result = LookupResult.REPLACED;
@@ -197,44 +244,62 @@ public final class TableCheck implements AdmissionCheck {
     return result;
   }
 
+  /** Takes over a table's new columns, and returns whether one was removed or changed. */
+  private boolean follow(
+      Endpoint endpoint, String table, TableFacts before, TableLookup.Columns now) {
+    if (now == null || before.has(now)) {
+      return false;
+    }
+    TableFacts current = before.with(now);
+    changes.altered(endpoint, table, current);
+    known.put(table, current);
+    return isAltered(before, current);
+  }
+
+  private static boolean isAltered(TableFacts before, TableFacts now) {
+    return !now.columns().entrySet().containsAll(before.columns().entrySet());
+  }
+
   private LookupResult check(Endpoint endpoint, long above)
       throws AdmissionDenied, InterruptedException {
     // Read the version first: a table added concurrently has a higher one and is checked next time.
     long upTo = version.get();
     LookupResult result = LookupResult.SAME;
     for (Required table : List.copyOf(required.values())) {
-      if (table.version > above && check(endpoint, table.spec)) {
-        result = LookupResult.REPLACED;
+      if (table.version > above) {
+        LookupResult found = check(endpoint, table.spec);
+        result = found == LookupResult.SAME || result == LookupResult.REPLACED ? result : found;
       }
     }
     checkedVersion = upTo;
     return result;
   }
 
-  /** Returns whether the table was checked before and has been replaced since. */
-  private boolean check(Endpoint endpoint, TableSpec spec)
+  /** Checks a table, and returns how it has changed if it was checked before. */
+  private LookupResult check(Endpoint endpoint, TableSpec spec)
       throws AdmissionDenied, InterruptedException {
     TableFacts before = changes.snapshot(endpoint, spec.table());
+    long thisRun = run;
+    boolean sameRun = checkedInRun.getOrDefault(key(spec.table()), thisRun) == thisRun;
     long began = clock.nanoTime();
     Optional<TableFacts> found;
     try {
       found = TableLookup.find(sql, endpoint, spec.table());
     } catch (SqlFailure e) {
       onLookupFailure(endpoint, spec, e);
-      return false;
+      return LookupResult.SAME;
     }
     if (found.isEmpty() && spec.onMissing() == OnMissingTable.BY_SERVER) {
-      TableCompatibility.refuseSecondTimestamp(endpoint, spec, "does not exist");
-      facts.remove(key(spec.table()));
+      known.put(spec.table(), null);
       changes.absent(endpoint, spec.table());
-      return before != null;
+      return before == null ? LookupResult.SAME : LookupResult.REPLACED;
     }
     TableFacts current = found.isPresent() ? found.get() : TableDdl.create(sql, endpoint, spec);
     boolean replaced = before != null && !before.identity().equals(current.identity());
-    if (replaced && spec.onMissing() == OnMissingTable.FAIL) {
+    if (replaced && sameRun && spec.onMissing() == OnMissingTable.FAIL) {
       refuseAutoCreated(endpoint, spec, before, current);
     }
-    boolean repaired = repair.isDue(endpoint, spec, current);
+    boolean repaired = repair.isDue(endpoint, spec, current, thisRun);
     if (repaired) {
       current = repair.enable(endpoint, spec, current);
     }
@@ -243,10 +308,11 @@ public final class TableCheck implements AdmissionCheck {
       floor.forget();
     }
     floor.update(current.ttl().value(), current.ttl().unit(), current.ttl().newestMicros());
-    facts.put(key(spec.table()), current);
+    known.put(spec.table(), current);
     TableCompatibility.verify(endpoint, spec, current);
     changes.checked(endpoint, spec.table(), current);
-    repair.remember(endpoint, spec, current);
+    checkedInRun.put(key(spec.table()), thisRun);
+    repair.remember(endpoint, spec, current, thisRun);
     if (repaired) {
       String text = DedupKeyRepair.notice(endpoint, spec, current);
       LOG.warn("{}", text);
@@ -254,7 +320,10 @@ public final class TableCheck implements AdmissionCheck {
     }
     suspended.observe(endpoint, current.table(), current.suspended(), began, clock.nanoTime());
     warnAboutKeys(endpoint, spec, current);
-    return replaced || repaired;
+    if (replaced || repaired) {
+      return LookupResult.REPLACED;
+    }
+    return before != null && isAltered(before, current) ? LookupResult.ALTERED : LookupResult.SAME;
   }
 
   /**
@@ -291,7 +360,7 @@ public final class TableCheck implements AdmissionCheck {
               .formatted(e.describe());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
-    boolean noSql = NO_SQL.contains(e.httpStatus());
+    boolean noSql = TableLookup.deniesSql(e);
     if (!noSql || spec.mustBeChecked()) {
       String advice =
           noSql
@@ -302,9 +371,7 @@ public final class TableCheck implements AdmissionCheck {
       ErrorCode code = noSql ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED;
       throw AdmissionDenied.of(noSql, code, endpoint, spec.table(), problem, e);
     }
-    String state = "cannot be checked through SQL (" + e.describe() + ")";
-    TableCompatibility.refuseSecondTimestamp(endpoint, spec, state);
-    facts.remove(key(spec.table()));
+    known.put(spec.table(), null);
     changes.forget(endpoint, spec.table());
     warnOnce(
         "unchecked " + endpoint,

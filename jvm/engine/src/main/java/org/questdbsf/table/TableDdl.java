@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -151,7 +152,7 @@ final class TableDdl {
       sql.append(" DEDUP ").append(upsertKeys(dedupKeys));
     }
     String begin = "CREATE TABLE IF NOT EXISTS " + identifier(table) + " (";
-    time += " " + TableTypes.sqlName(spec.designatedType);
+    time += " " + ColumnType.of(spec.designatedType).ddl();
     int budget = MAX_BYTES - bytes(begin) - bytes(time) - bytes(sql);
     Set<TableSpec.Column> chosen = fitting(columns, dedupKeys, budget);
     StringJoiner list = new StringJoiner(", ");
@@ -191,7 +192,9 @@ final class TableDdl {
   /** Whether the server would create exactly this column from the first row that has it. */
   private static boolean isInferable(TableSpec.Column column) {
     return column.type() != QwpType.LONG_ARRAY // QuestDB has no such column type
-        && column.equals(TableTypes.plain(column.name(), column.type()));
+        && column
+            .sqlType()
+            .equals(TableSpec.Column.of(column.name(), column.type(), column.origin()).sqlType());
   }
 
   private static String definition(TableSpec.Column column) {

@@ -31,6 +31,25 @@ public record TableFacts(
   /** A time to live, 0 for none, and the time of the table's newest row. */
   public record Ttl(int value, String unit, long newestMicros) {}
 
+  /** Returns a copy with the columns of a later lookup. */
+  TableFacts with(TableLookup.Columns later) {
+    return new TableFacts(
+        table,
+        identity,
+        view,
+        later.types(),
+        later.designated(),
+        later.keys(),
+        walEnabled,
+        suspended,
+        ttl);
+  }
+
+  /** Whether a later lookup shows the same columns and keys. */
+  boolean has(TableLookup.Columns later) {
+    return columns.equals(later.types()) && dedupKeys.equals(later.keys());
+  }
+
   /** A server-created table has no keys and the default name for its designated timestamp. */
   boolean mayBeAutoCreated() {
     return dedupKeys.isEmpty()

@@ -30,6 +30,12 @@ final class TableLookup {
    */
   record TableSummary(String table, String identity, Boolean suspended) {}
 
+  /** A table's entries in {@code table_columns()}. */
+  record Columns(Map<String, String> types, Optional<String> designated, List<String> keys) {}
+
+  /** HTTP statuses that mean that this user has no SQL access. */
+  private static final List<Integer> NO_SQL = List.of(401, 403, 404, 405);
+
   private static final long NANOS_IN_MICRO = 1000;
   private static final String SUSPENDED = "table_suspended";
   private static final int BAD_REQUEST = 400;
@@ -104,8 +110,37 @@ final class TableLookup {
   private static TableFacts details(SqlOverHttp sql, Endpoint endpoint, SqlResult row)
       throws SqlFailure, InterruptedException {
     String name = (String) row.value(0, "table_name");
-    SqlResult columns =
-        sql.query(endpoint, "SELECT * FROM table_columns(" + TableDdl.literal(name) + ")");
+    Columns columns = columns(sql.query(endpoint, columnsQuery(name)));
+    String designated = columns.designated().orElse(null);
+    boolean wal = !Boolean.FALSE.equals(valueOrNull(row, 0, "walEnabled"));
+    int ttl = valueOrNull(row, 0, "ttlValue") instanceof Long value ? value.intValue() : 0;
+    boolean suspended = wal && suspended(sql, endpoint, row, name);
+    String unit = valueOrNull(row, 0, "ttlUnit") instanceof String text ? text : "HOUR";
+    long newest =
+        ttl > 0
+            ? newest(sql, endpoint, name, designated, columns.types().get(designated))
+            : RetentionFloor.NONE;
+    return new TableFacts(
+        name,
+        identity(row, 0),
+        view(row),
+        columns.types(),
+        columns.designated(),
+        columns.keys(),
+        wal,
+        suspended,
+        new TableFacts.Ttl(ttl, unit, newest));
+  }
+
+  static boolean deniesSql(SqlFailure failure) {
+    return NO_SQL.contains(failure.httpStatus());
+  }
+
+  static String columnsQuery(String table) {
+    return "SELECT * FROM table_columns(" + TableDdl.literal(table) + ")";
+  }
+
+  static Columns columns(SqlResult columns) {
     Map<String, String> types = new LinkedHashMap<>();
     List<String> keys = new ArrayList<>();
     String designated = null;
@@ -119,24 +154,8 @@ final class TableLookup {
         designated = column;
       }
     }
-    boolean wal = !Boolean.FALSE.equals(valueOrNull(row, 0, "walEnabled"));
-    int ttl = valueOrNull(row, 0, "ttlValue") instanceof Long value ? value.intValue() : 0;
-    boolean suspended = wal && suspended(sql, endpoint, row, name);
-    String unit = valueOrNull(row, 0, "ttlUnit") instanceof String text ? text : "HOUR";
-    long newest =
-        ttl > 0
-            ? newest(sql, endpoint, name, designated, types.get(designated))
-            : RetentionFloor.NONE;
-    return new TableFacts(
-        name,
-        identity(row, 0),
-        view(row),
-        Collections.unmodifiableMap(types),
-        Optional.ofNullable(designated),
-        List.copyOf(keys),
-        wal,
-        suspended,
-        new TableFacts.Ttl(ttl, unit, newest));
+    return new Columns(
+        Collections.unmodifiableMap(types), Optional.ofNullable(designated), List.copyOf(keys));
   }
 
   /** Older servers have {@code matView} instead of {@code table_type}, or neither. */

@@ -2,7 +2,12 @@ package org.questdbsf.table;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.fit.ValueKind;
 import org.questdbsf.qwp.QwpType;
 
 /**
@@ -18,6 +23,7 @@ import org.questdbsf.qwp.QwpType;
  * @param requireDedup whether a table without dedup keys is refused
  * @param updateKeys the exact keys that the table must have; empty to accept any
  * @param onMissing how to handle a missing table
+ * @param rules how the values meet the columns
  */
 public record TableSpec(
     String table,
@@ -27,19 +33,62 @@ public record TableSpec(
     List<String> dedupKeys,
     boolean requireDedup,
     List<String> updateKeys,
-    OnMissingTable onMissing) {
+    OnMissingTable onMissing,
+    FitRules rules) {
 
   /**
    * A column that the rows carry.
    *
    * @param sqlType QuestDB's name of the type to create, such as {@code GEOHASH(6c)}
    */
-  public record Column(String name, QwpType type, String sqlType) {
+  public record Column(String name, QwpType type, String sqlType, Origin origin) {
     public Column {
       Objects.requireNonNull(name, "name");
       Objects.requireNonNull(type, "type");
       Objects.requireNonNull(sqlType, "sqlType");
     }
+
+    /** A column whose values are known to suit its type. */
+    public Column(String name, QwpType type, String sqlType) {
+      this(name, type, sqlType, Origin.JUDGED);
+    }
+
+    /** A column of which only the wire type is known; digits, bits or dimensions vary by frame. */
+    public static Column of(String name, QwpType type, Origin origin) {
+      String sqlType =
+          switch (ValueKind.of(type)) {
+            case DECIMAL -> "DECIMAL";
+            case GEOHASH, ARRAY -> type.name();
+            default -> ColumnType.of(type).ddl().toUpperCase(Locale.ROOT);
+          };
+      return new Column(name, type, sqlType, origin);
+    }
+
+    /** The type of all its values; empty if that varies by frame. */
+    Optional<ColumnType> values() {
+      return switch (ValueKind.of(type)) {
+        case DECIMAL, GEOHASH, ARRAY -> ColumnType.find(sqlType);
+        default -> Optional.of(ColumnType.of(type));
+      };
+    }
+
+    /** Whether a table column of this type takes at least some of the values. */
+    boolean mayFit(ColumnType target) {
+      return switch (ValueKind.of(type)) {
+        case GEOHASH, ARRAY -> values().map(target::equals).orElse(type == target.type());
+        default -> ValueKind.of(type).fits(target.type());
+      };
+    }
+  }
+
+  /** How a column was filled, which decides what its nulls and smallest numbers mean. */
+  public enum Origin {
+    /** Each value was judged for the column's type, and a null was given as such. */
+    JUDGED,
+    /** The type was a guess, so it may hold a null BOOLEAN, or the smallest INT or LONG. */
+    UNJUDGED,
+    /** Rows set it one by one, and a null means that a row did not. */
+    SPARSE
   }
 
   /** How to handle a missing table: {@code on_missing_table}. */
@@ -67,13 +116,39 @@ public record TableSpec(
 
   /** A spec without requirements; the server creates the table if it is missing. */
   public static TableSpec leftToServer(String table, List<Column> columns, QwpType designatedType) {
-    return builder(table).onMissing(OnMissingTable.BY_SERVER).build().with(columns, designatedType);
+    return builder(table)
+        .onMissing(OnMissingTable.BY_SERVER)
+        .rules(FitRules.PLAIN)
+        .build()
+        .with(columns, designatedType);
   }
 
   /** Returns a copy with different columns and designated timestamp type. */
   public TableSpec with(List<Column> columns, QwpType designatedType) {
     return new TableSpec(
-        table, columns, designatedType, createDdl, dedupKeys, requireDedup, updateKeys, onMissing);
+        table,
+        columns,
+        designatedType,
+        createDdl,
+        dedupKeys,
+        requireDedup,
+        updateKeys,
+        onMissing,
+        rules);
+  }
+
+  /** Returns a copy with other rules. */
+  public TableSpec with(FitRules other) {
+    return new TableSpec(
+        table,
+        columns,
+        designatedType,
+        createDdl,
+        dedupKeys,
+        requireDedup,
+        updateKeys,
+        onMissing,
+        other);
   }
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */
@@ -99,13 +174,15 @@ public record TableSpec(
     private List<String> updateKeys = List.of();
     private OnMissingTable onMissing = OnMissingTable.FAIL;
 
+    private FitRules rules = FitRules.STRICT;
+
     private Builder(String table) {
       this.table = table;
     }
 
     /** Adds a column whose SQL type follows from its wire type. */
     public Builder column(String name, QwpType type) {
-      return column(name, type, TableTypes.sqlName(type));
+      return column(name, type, sqlName(type));
     }
 
     /** Adds a column with an explicit SQL type, such as {@code DECIMAL(18,4)}. */
@@ -157,6 +234,15 @@ public record TableSpec(
       return this;
     }
 
+    public Builder rules(FitRules rules) {
+      this.rules = rules;
+      return this;
+    }
+
+    private static String sqlName(QwpType type) {
+      return Column.of("", type, Origin.JUDGED).sqlType();
+    }
+
     /**
      * Validates and builds the spec.
      *
@@ -166,7 +252,7 @@ public record TableSpec(
       List<String> keys = withDesignated(dedupKeys);
       String ddl = onMissing == OnMissingTable.CREATE ? TableDdl.statement(this, keys) : null;
       return new TableSpec(
-          table, columns, designatedType, ddl, keys, requireDedup, updateKeys, onMissing);
+          table, columns, designatedType, ddl, keys, requireDedup, updateKeys, onMissing, rules);
     }
 
     /** Adds the designated timestamp to the keys if it is missing, because QuestDB requires it. */

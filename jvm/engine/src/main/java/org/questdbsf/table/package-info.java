@@ -4,15 +4,16 @@
  * <p>Read in this order: {@link org.questdbsf.table.AdmissionCheck} (called by the send loop) and
  * {@link org.questdbsf.table.AdmissionDenied}, {@link org.questdbsf.table.TableSpec} (the
  * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableLookup}, {@code
- * TableCompatibility} and {@link org.questdbsf.table.TableTypes}; {@link
- * org.questdbsf.table.TableFacts} and {@link org.questdbsf.table.RetentionFloor} (the results);
- * {@code TableDdl}; then {@code TableChangeDetector}, {@code SharedTableLookup} and {@code
- * DedupKeyRepair} for tables that are dropped while rows are in flight, {@link
- * org.questdbsf.table.SuspendedTables}, and {@link org.questdbsf.table.TableTruncation} for a write
- * that replaces all rows.
+ * TableCompatibility} and {@link org.questdbsf.table.TableFit} (how rows meet the table); {@link
+ * org.questdbsf.table.TableFacts}, {@link org.questdbsf.table.KnownTables} and {@link
+ * org.questdbsf.table.RetentionFloor} (the results); {@code TableDdl}; then {@code
+ * TableChangeDetector}, {@code SharedTableLookup} and {@code DedupKeyRepair} for tables that are
+ * dropped while rows are in flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
+ * org.questdbsf.table.TableTruncation} for a write that replaces all rows.
  *
- * <p>May depend on: {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code error},
- * {@code runtime}. Must not depend on: settings, slots, a loop.
+ * <p>May depend on: {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code
+ * qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on: settings, slots, a
+ * loop.
  */
 @org.questdbsf.Internal
 package org.questdbsf.table;

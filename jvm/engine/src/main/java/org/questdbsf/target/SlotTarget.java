@@ -7,6 +7,7 @@ import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -17,7 +18,9 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
@@ -45,6 +48,7 @@ public record SlotTarget(
     String writtenOn) {
 
   static final String FORMAT = "1";
+  private static final String RULES = "rules.";
 
   public SlotTarget {
     hosts = List.copyOf(hosts);
@@ -88,6 +92,15 @@ public record SlotTarget(
     }
     boolean common = hosts.stream().anyMatch(other::hasHost);
     return common ? Optional.empty() : Optional.of("hosts " + hosts + ", none of " + other.hosts);
+  }
+
+  /** Adds what this target's rules allow for the same table to those of an older slot. */
+  public TableSpec amend(TableSpec stored) {
+    return tables.stream()
+        .filter(own -> Names.fold(own.table()).equals(Names.fold(stored.table())))
+        .findFirst()
+        .map(own -> stored.with(stored.rules().amendedBy(own.rules())))
+        .orElse(stored);
   }
 
   private boolean hasHost(Endpoint other) {
@@ -189,17 +202,28 @@ public record SlotTarget(
     map.put(prefix + "require_dedup", Boolean.toString(spec.requireDedup()));
     map.put(prefix + "update_keys", list(spec.updateKeys()));
     map.put(prefix + "on_missing", spec.onMissing().name());
+    // A key of its own, because earlier releases read exactly three fields for each column.
+    map.put(prefix + "origins", list(spec.columns().stream().map(c -> c.origin().name()).toList()));
+    spec.rules().toMap().forEach((key, value) -> map.put(prefix + RULES + key, value));
   }
 
   private static TableSpec readTable(String prefix, Map<String, String> map) {
+    OnMissingTable onMissing = OnMissingTable.valueOf(required(map, prefix + "on_missing"));
+    boolean plain = onMissing == OnMissingTable.BY_SERVER;
+    List<String> origins = names(map.getOrDefault(prefix + "origins", ""));
     List<TableSpec.Column> columns = new ArrayList<>();
     for (String part : parts(required(map, prefix + "columns"))) {
       String[] fields = part.split(":");
       if (fields.length != 3) {
         throw new IllegalArgumentException(prefix + "columns has the invalid entry '" + part + "'");
       }
+      TableSpec.Origin origin = plain ? TableSpec.Origin.SPARSE : TableSpec.Origin.JUDGED;
+      if (columns.size() < origins.size()) {
+        origin = TableSpec.Origin.valueOf(origins.get(columns.size()));
+      }
       columns.add(
-          new TableSpec.Column(decode(fields[0]), QwpType.valueOf(fields[1]), decode(fields[2])));
+          new TableSpec.Column(
+              decode(fields[0]), QwpType.valueOf(fields[1]), decode(fields[2]), origin));
     }
     String designated = map.get(prefix + "designated");
     return new TableSpec(
@@ -210,7 +234,15 @@ public record SlotTarget(
         names(required(map, prefix + "dedup_keys")),
         Boolean.parseBoolean(required(map, prefix + "require_dedup")),
         names(required(map, prefix + "update_keys")),
-        OnMissingTable.valueOf(required(map, prefix + "on_missing")));
+        onMissing,
+        readRules(prefix + RULES, map, plain));
+  }
+
+  /** Slots of earlier releases record no rules. */
+  private static FitRules readRules(String prefix, Map<String, String> map, boolean plain) {
+    Map<String, String> rules = new HashMap<>((plain ? FitRules.PLAIN : FitRules.STRICT).toMap());
+    rules.replaceAll((key, value) -> map.getOrDefault(prefix + key, value));
+    return FitRules.fromMap(rules);
   }
 
   private static String list(List<String> names) {

@@ -84,7 +84,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       return null;
     }
     String attempt = taskId + "-" + Long.toHexString(clock.epochMillis());
-    return new RowDeadLetters(settings.options(), task, attempt, schema, clock);
+    return new RowDeadLetters(settings.options(), settings.plan(), task, attempt, schema, clock);
   }
 
   @Override

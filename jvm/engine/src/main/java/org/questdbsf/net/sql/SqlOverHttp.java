@@ -30,6 +30,11 @@ public final class SqlOverHttp {
     this.context = Objects.requireNonNull(context, "context");
   }
 
+  /** Returns a client whose time-outs are at most this long. */
+  public SqlOverHttp within(long millis) {
+    return new SqlOverHttp(settings.within(millis), context);
+  }
+
   /** The context that provides the network. */
   public EngineContext context() {
     return context;

@@ -1,15 +1,30 @@
 package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.questdbsf.qwp.LittleEndian;
 
-/** Booleans: one byte per slot in memory, one bit per value on the wire. A null row is false. */
+/**
+ * Booleans: one byte per slot in memory, one bit per value on the wire. A null row is false, unless
+ * nulls are kept.
+ */
 final class BooleanStore extends FixedStore {
   // Moves the lowest bits of eight bytes into the highest byte, first byte in the lowest bit.
   private static final long GATHER = 0x0102040810204080L;
 
+  private boolean keepsNulls;
+
   BooleanStore() {
     super(1, true);
+  }
+
+  void keepNulls() {
+    keepsNulls = true;
+  }
+
+  @Override
+  boolean hasNull() {
+    return keepsNulls;
   }
 
   /** Fills slots from bits, first slot in the lowest bit. */
@@ -29,6 +44,16 @@ final class BooleanStore extends FixedStore {
   void write(WireBuffer out, NullMap nulls, int from, int to, int values) {
     int at = out.claim((values + 7L) >> 3);
     byte[] target = out.array();
+    if (values < to - from) {
+      Arrays.fill(target, at, at + (values + 7 >> 3), (byte) 0);
+      for (int slot = from, value = 0; slot < to; slot++) {
+        if (!nulls.isNull(slot)) {
+          target[at + (value >> 3)] |= (byte) (data[slot] << (value & 7));
+          value++;
+        }
+      }
+      return;
+    }
     int slot = from;
     for (; to - slot >= 8; slot += 8) {
       target[at++] = (byte) (LittleEndian.getLong(data, slot) * GATHER >>> 56);

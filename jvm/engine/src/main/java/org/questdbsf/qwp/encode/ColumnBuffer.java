@@ -18,9 +18,6 @@ import org.questdbsf.qwp.Utf8;
  * column, every put throws IllegalStateException.
  */
 public final class ColumnBuffer {
-  private static final long MAX_PLAIN_NUMBER = 1L << 53;
-  private static final int NONE = Integer.MAX_VALUE;
-  private static final int EARLIER = -1; // before the block was last cleared
 
   final byte[] nameUtf8;
   final int ordinal; // index among the block's columns; -1 for the designated timestamp
@@ -33,8 +30,6 @@ public final class ColumnBuffer {
   private final FixedStore fixed;
   private final long min;
   private final long max;
-  private int firstPlain = NONE; // row of the first plain whole number
-  private int firstOther = NONE; // row of the first non-plain whole number
 
   ColumnBuffer(TableBlock block, String name, byte[] nameUtf8, int ordinal, QwpType type) {
     this.block = block;
@@ -81,33 +76,6 @@ public final class ColumnBuffer {
       throw cell.loneSurrogate((char) value);
     }
     putFixed(value);
-  }
-
-  /**
-   * Sets a LONG value from a source that has only one integer type; see {@link #holdsPlainNumbers}.
-   */
-  public void putWholeNumber(long value) {
-    require(QwpType.LONG, "a whole number");
-    boolean taken = rows.open();
-    putLong(value);
-    if (!taken) {
-      return;
-    }
-    if (Math.abs(value) <= MAX_PLAIN_NUMBER && value != Integer.MIN_VALUE) {
-      firstPlain = Math.min(firstPlain, block.rows());
-    } else if (firstOther == NONE) {
-      firstOther = block.rows();
-      block.columnChanged(1);
-    }
-  }
-
-  /**
-   * Whether the values so far are safe for any numeric column type: the server either stores them
-   * exactly or refuses them. True if they came from {@link #putWholeNumber}, none exceeds 2^53 in
-   * magnitude (DOUBLE would round), and none is -2^31 (INT would read it as null).
-   */
-  public boolean holdsPlainNumbers() {
-    return firstPlain != NONE && firstOther == NONE;
   }
 
   /** Sets a FLOAT value. QuestDB reads NaN and infinities as null. Infinities are refused. */
@@ -244,6 +212,38 @@ public final class ColumnBuffer {
     }
   }
 
+  /** From now on, keeps the nulls of a BOOLEAN column for a later refit. Call it before any row. */
+  public void keepUnjudged() {
+    if (fixed instanceof BooleanStore booleans) {
+      booleans.keepNulls();
+    }
+  }
+
+  /**
+   * Sets the bits of a value of at most eight bytes without judging it. The column then marks its
+   * nulls, so that a later refit can tell them from the smallest number.
+   */
+  public void putUnjudged(long bits) {
+    if (bits == Long.MIN_VALUE || bits == Integer.MIN_VALUE) {
+      fixed.markNulls();
+    }
+    putFixed(bits);
+  }
+
+  /** Sets a SYMBOL value by its id in a dictionary that the caller encodes. */
+  public void putSymbolId(int id) {
+    require(QwpType.SYMBOL, "a symbol");
+    if (rows.open()) {
+      ((SymbolStore) fixed).put(rows.slot(), id);
+      rows.next();
+    }
+  }
+
+  /** Whether any of the ended rows [from, to) has no value. */
+  public boolean hasNulls(int from, int to) {
+    return rows.hasNulls(from, to);
+  }
+
   /** Sets the row to null, as if nothing had been put; later values for the row are ignored. */
   public void putNull() {
     if (rows.open()) {
@@ -251,24 +251,15 @@ public final class ColumnBuffer {
     }
   }
 
-  /** Discards the current row's value and its effect on the column's metadata. */
+  /** Discards the current row's value. */
   void cancel() {
     rows.cancel();
-    if (firstPlain == block.rows()) {
-      firstPlain = NONE;
-    }
-    if (firstOther == block.rows()) {
-      firstOther = NONE;
-      block.columnChanged(-1);
-    }
   }
 
-  /** Discards all values, but keeps the column metadata derived from completed rows. */
+  /** Discards all values. */
   void clear() {
     cancel();
     rows.clear();
-    firstPlain = firstPlain == NONE ? NONE : EARLIER;
-    firstOther = firstOther == NONE ? NONE : EARLIER;
   }
 
   private void putFixed(long bits) {

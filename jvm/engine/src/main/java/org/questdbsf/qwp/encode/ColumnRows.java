@@ -149,7 +149,7 @@ final class ColumnRows {
             ? Varint.size(own.idOf(block.dictionary(), symbols.id(row)))
             : store.bytes(nulls, row, row + 1, 1);
     // A later geohash may force a bitmap for the whole column.
-    return 1 + (store instanceof GeohashStore ? 1 : 0) + body;
+    return 1 + (store instanceof GeohashStore || store.needsBitmap() ? 1 : 0) + body;
   }
 
   /** Whether a completed or current row is null. Always false for a type without a null bitmap. */
@@ -172,6 +172,11 @@ final class ColumnRows {
   void resetIds() {
     padWithNulls();
     store.clear();
+  }
+
+  boolean hasNulls(int from, int to) {
+    padWithNulls();
+    return nullsIn(from, to) > 0;
   }
 
   /** Whether a row is filled and not marked as null. */

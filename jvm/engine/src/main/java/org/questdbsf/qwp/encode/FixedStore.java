@@ -9,6 +9,7 @@ class FixedStore extends ColumnStore {
   final int width;
   private final boolean zeroForNull;
   byte[] data;
+  private boolean marksNulls;
 
   FixedStore(int width, boolean zeroForNull) {
     this.width = width;
@@ -60,6 +61,15 @@ class FixedStore extends ColumnStore {
     LittleEndian.putLong(data, at + 8, l1);
     LittleEndian.putLong(data, at + 16, l2);
     LittleEndian.putLong(data, at + 24, l3);
+  }
+
+  final void markNulls() {
+    marksNulls = true;
+  }
+
+  @Override
+  boolean needsBitmap() {
+    return marksNulls;
   }
 
   @Override

@@ -45,8 +45,10 @@ public final class TableBlock {
   private int columnsEnded;
   private boolean designatedEnded;
   private int published;
-  private int columnsChanged;
-  private int columnsAnnounced; // column count plus changes at the last noteColumns()
+  private int columnsBefore; // as ended, before the last row
+  private boolean designatedBefore;
+  private int columnsAdded;
+  private int columnsAnnounced; // column count at the last noteColumns()
   private long columnBytes; // size of a row with names, without variable-length values
   private long variableBytes; // size of the current row's variable-length values
 
@@ -116,6 +118,7 @@ public final class TableBlock {
       checkColumnLimit();
       designated = new ColumnBuffer(this, "", NO_NAME, -1, type);
       columnBytes += rowBytes(designated);
+      columnsAdded++;
     }
     return ofType(designated, type);
   }
@@ -130,19 +133,19 @@ public final class TableBlock {
     return designated == null ? null : designated.type();
   }
 
-  /** Whether a column was added or its kind of values changed since {@link #noteColumns}. Cheap. */
+  /** Whether a column was added since {@link #noteColumns}. Cheap. */
   public boolean hasNewColumns() {
-    return columnCount() + columnsChanged != columnsAnnounced;
+    return columnCount() != columnsAnnounced;
+  }
+
+  /** A number that changes whenever a column is added or removed. */
+  public int columnChanges() {
+    return 2 * columnsAdded - columnCount();
   }
 
   /** Marks the columns as announced. Call it between rows. */
   public void noteColumns() {
-    columnsAnnounced = columnCount() + columnsChanged;
-  }
-
-  /** Records that a column's values require a new check (1), or no longer do (-1). */
-  void columnChanged(int change) {
-    columnsChanged += change;
+    columnsAnnounced = columnCount();
   }
 
   private ColumnBuffer find(String name) {
@@ -163,6 +166,7 @@ public final class TableBlock {
     ColumnBuffer column =
         new ColumnBuffer(this, name, utf8, columns.size(), Objects.requireNonNull(type));
     columns.add(column);
+    columnsAdded++;
     columnBytes += rowBytes(column);
     bySpelling.put(name, column);
     byFoldedName.put(Names.fold(name), column);
@@ -243,8 +247,17 @@ public final class TableBlock {
   public void endRows(int count) {
     rows = Math.addExact(rows, count);
     expected = 0;
+    columnsBefore = columnsEnded;
+    designatedBefore = designatedEnded;
     columnsEnded = columns.size();
     designatedEnded = designated != null;
+  }
+
+  /** Makes the row that {@link #endRow} has just ended the current one, so it can be cancelled. */
+  public void reopenRow() {
+    rows--;
+    columnsEnded = columnsBefore;
+    designatedEnded = designatedBefore;
   }
 
   /** Discards the current row's values and keeps the columns. */

@@ -2,9 +2,7 @@ package org.questdbsf.qwp.encode;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -35,51 +33,6 @@ class CancelledColumnsTest {
     block.cancelRowAndItsColumns();
     assertEquals(QwpType.LONG, block.column("NEW", QwpType.LONG).type());
     assertThrows(SfException.class, () -> block.designated(QwpType.TIMESTAMP));
-  }
-
-  /** What one number alone says of a column is unsaid with it, in this batch and in later ones. */
-  @Test
-  void aCancelledNumberSaysNothingOfItsColumn() {
-    TableBlock block = new TableBlock("t", new SymbolDictionary(), 127);
-    ColumnBuffer column = block.column("n", QwpType.LONG);
-    column.putWholeNumber(1L << 60);
-    block.cancelRow();
-    column.putWholeNumber(5);
-    block.endRow();
-    block.noteColumns();
-    assertTrue(column.holdsPlainNumbers());
-    for (int batch = 0; batch < 3; batch++) {
-      column.putWholeNumber(1L << 60);
-      assertFalse(column.holdsPlainNumbers());
-      block.cancelRowAndItsColumns();
-      assertTrue(column.holdsPlainNumbers(), "batch " + batch);
-      assertFalse(block.hasNewColumns(), "batch " + batch);
-      column.putWholeNumber(6);
-      column.putWholeNumber(1L << 60);
-      assertTrue(column.holdsPlainNumbers(), "the second value of a row is not taken");
-      block.endRow();
-      column.putWholeNumber(1L << 60);
-      block.clear();
-      assertTrue(column.holdsPlainNumbers(), "the row begun is forgotten with the others");
-    }
-    column.putWholeNumber(1L << 60);
-    block.endRow();
-    assertTrue(block.hasNewColumns());
-    block.noteColumns();
-    block.clear();
-    column.putWholeNumber(1L << 61);
-    block.cancelRow();
-    assertFalse(column.holdsPlainNumbers(), "an earlier batch held another number");
-    assertFalse(block.hasNewColumns());
-  }
-
-  @Test
-  void aColumnWithNoNumberButACancelledOneHoldsNone() {
-    TableBlock block = new TableBlock("t", new SymbolDictionary(), 127);
-    ColumnBuffer column = block.column("n", QwpType.LONG);
-    column.putWholeNumber(5);
-    block.cancelRow();
-    assertFalse(column.holdsPlainNumbers());
   }
 
   /** All ones need a bitmap in the whole column. */

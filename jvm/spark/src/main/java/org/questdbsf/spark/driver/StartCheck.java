@@ -11,6 +11,7 @@ import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
@@ -31,6 +32,7 @@ import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.NewTable;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableCompatibility;
 import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
@@ -60,6 +62,7 @@ public final class StartCheck {
   private String tableState = PlanPreview.UNKNOWN;
   private String note = "no server was asked";
   private TableFacts live;
+  private long number; // of the run; 0 for a preview
   private RowPlan plan;
   private TableSpec spec; // null if the rows name the tables
   private long ttlFloorMicros = RetentionFloor.NONE;
@@ -85,6 +88,7 @@ public final class StartCheck {
    * @throws SfException if a check fails; the message includes the remedy
    */
   public LaneSettings run(long number) throws InterruptedException {
+    this.number = number;
     check(streaming ? SparkRules.running(queryId) : Running.impliedBy(options), Reach.CREATE);
     log();
     boolean mustStay =
@@ -186,11 +190,16 @@ public final class StartCheck {
           "timestamp is not set, so rows get the server's time and a rerun adds them again. Set"
               + " timestamp to a column, or server_timestamp=on to confirm this.");
     }
-    if (!options.isSet(SfOption.TIMESTAMP_UNIT) && !plan.numbersAsTimes().isEmpty()) {
+    FitRules rules = SenderSettings.rules(options);
+    List<String> unitless =
+        plan.numbersAsTimes().stream()
+            .filter(name -> rules.unitOf(name).equals(FitRules.UNSET))
+            .toList();
+    if (!unitless.isEmpty()) {
       warnings.add(
           "Long columns are written as times and read as microseconds, because timestamp_unit is"
               + " not set: "
-              + plan.numbersAsTimes()
+              + unitless
               + ".");
     }
   }
@@ -252,6 +261,7 @@ public final class StartCheck {
 
   private TableCheck tableCheck(TableSpec required) {
     TableCheck check = new TableCheck(new SqlOverHttp(connect.bounded(1)));
+    check.begin(number);
     check.require(required);
     return check;
   }
@@ -286,6 +296,9 @@ public final class StartCheck {
           NewTable.verify(server, spec);
         }
         return;
+      }
+      if (!tableState.equals(PlanPreview.MISSING)) {
+        TableCompatibility.verifyRows(server, spec, live);
       }
       OnMissingTable onMissing = reach == Reach.CREATE ? onMissing() : OnMissingTable.FAIL;
       TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));

@@ -3,14 +3,17 @@ package org.questdbsf.spark.encode;
 import java.util.Arrays;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.util.ArrayData;
+import org.questdbsf.fit.ColumnFit;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
-/** Writes nested arrays of numbers, which must be rectangular and hold no null. */
+/**
+ * Writes nested arrays of numbers, which must be rectangular. QuestDB reads a NaN element as null.
+ */
 final class ArrayWriter implements FieldWriter {
-  private static final long EXACT_DOUBLE = 1L << 53;
+  private final ColumnFit fit;
 
   private final SparkType leaf;
   private final int dimensions;
@@ -20,7 +23,8 @@ final class ArrayWriter implements FieldWriter {
   private double[] elements = new double[0];
   private int count;
 
-  ArrayWriter(ColumnPlan column) {
+  ArrayWriter(ColumnPlan column, ColumnFit fit) {
+    this.fit = fit;
     this.dimensions = SparkType.dimensions(column.source());
     this.leaf = SparkType.of(SparkType.leaf(column.source()));
   }
@@ -34,7 +38,7 @@ final class ArrayWriter implements FieldWriter {
     for (int i = 0; i < dimensions; i++) {
       shape[i] = Math.max(0, shape[i]); // dimensions below an empty array are still -1
     }
-    out.putDoubleArray(Arrays.copyOf(elements, count), shape);
+    fit.putArray(Arrays.copyOf(elements, count), shape, out);
   }
 
   private void flatten(ArrayData array, int level) {
@@ -51,11 +55,12 @@ final class ArrayWriter implements FieldWriter {
       reserve(length);
     }
     for (int i = 0; i < length; i++) {
-      if (array.isNullAt(i)) {
+      if (last && array.isNullAt(i)) {
+        elements[count++] = Double.NaN;
+      } else if (array.isNullAt(i)) {
         throw FieldWriters.invalid(
             "the array has a null at index " + i + " of dimension " + (level + 1));
-      }
-      if (last) {
+      } else if (last) {
         add(array, i);
       } else {
         flatten(array.getArray(i), level + 1);
@@ -73,18 +78,11 @@ final class ArrayWriter implements FieldWriter {
     switch (leaf) {
       case DOUBLE -> elements[count++] = array.getDouble(i);
       case FLOAT -> elements[count++] = array.getFloat(i);
-      case BYTE -> addInteger(array.getByte(i));
-      case SHORT -> addInteger(array.getShort(i));
-      case INT -> addInteger(array.getInt(i));
-      case LONG -> addInteger(array.getLong(i));
+      case BYTE -> elements[count++] = fit.element(array.getByte(i));
+      case SHORT -> elements[count++] = fit.element(array.getShort(i));
+      case INT -> elements[count++] = fit.element(array.getInt(i));
+      case LONG -> elements[count++] = fit.element(array.getLong(i));
       default -> throw new IllegalStateException("unsupported array element type " + leaf);
     }
-  }
-
-  private void addInteger(long value) {
-    if (Math.abs(value) > EXACT_DOUBLE || value == Long.MIN_VALUE) {
-      throw FieldWriters.invalid("element " + value + " has more digits than DOUBLE holds");
-    }
-    elements[count++] = value;
   }
 }

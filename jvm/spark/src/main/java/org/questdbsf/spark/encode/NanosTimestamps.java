@@ -89,18 +89,6 @@ final class NanosTimestamps {
     }
   }
 
-  /**
-   * Microseconds since 1970.
-   *
-   * @throws SfException VALUE_INVALID, if the time has a sub-microsecond part
-   */
-  static long exactMicros(Object time) {
-    if (nanosInMicro(time) != 0) {
-      throw FieldWriters.invalid("time " + instant(time) + " would lose precision in microseconds");
-    }
-    return micros(time);
-  }
-
   /** Converts to an instant, treating a wall-clock time as UTC. */
   static Instant instant(Object time) {
     return Instant.EPOCH.plus(micros(time), ChronoUnit.MICROS).plusNanos(nanosInMicro(time));

@@ -3,18 +3,20 @@ package org.questdbsf.spark.encode;
 import java.util.List;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.error.SfException;
-import org.questdbsf.qwp.QwpType;
+import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.fit.FitRules;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
-import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.plan.SparkType;
 
 /**
- * Writes rows into a {@link TableBlock}: one small function per column, created once per task from
+ * Writes rows into a {@link TableBlock}: one small function per column, created once per lane from
  * the {@link RowPlan}; no boxing and no allocation per row. A row that cannot be written leaves no
  * trace. Not thread-safe.
  */
@@ -22,7 +24,7 @@ public final class RowEncoder {
   private final RowPlan plan;
   private final int[] ordinals;
   private final FieldWriter[] writers;
-  private final boolean[] refuseNull;
+  private final ColumnFit[] judgesNull; // null where a null needs no judgement
   private final LongReader designated;
 
   public RowEncoder(RowPlan plan, SfOptions options) {
@@ -30,30 +32,36 @@ public final class RowEncoder {
     List<ColumnPlan> columns = plan.columns();
     this.ordinals = new int[columns.size()];
     this.writers = new FieldWriter[columns.size()];
-    this.refuseNull = new boolean[columns.size()];
+    this.judgesNull = new ColumnFit[columns.size()];
+    FitRules rules = SenderSettings.rules(options);
     for (int i = 0; i < ordinals.length; i++) {
       ColumnPlan column = columns.get(i);
       ordinals[i] = column.ordinal();
-      writers[i] = FieldWriters.of(column, options);
-      refuseNull[i] = refusesNull(column.target().type(), options);
+      ColumnFit fit = new ColumnFit(column.name(), column.target(), rules);
+      writers[i] = FieldWriters.of(column, fit, options);
+      judgesNull[i] = column.target().hasNull() || column.isUnjudged() ? null : fit;
     }
+    ColumnPlan time = plan.designated();
     this.designated =
-        plan.designated() == null ? null : TimeWriters.reader(plan.designated(), options);
+        time == null
+            ? null
+            : TimeWriters.designated(
+                SparkType.of(time.source()),
+                new ColumnFit(time.name(), time.target(), rules),
+                options);
   }
 
-  private static boolean refusesNull(QwpType type, SfOptions options) {
-    return switch (type) {
-      case BOOLEAN -> options.is(SfOption.NULLS_BOOLEAN, "error");
-      case BYTE -> options.is(SfOption.NULLS_BYTE, "error");
-      case SHORT -> options.is(SfOption.NULLS_SHORT, "error");
-      case CHAR -> options.is(SfOption.NULLS_CHAR, "error");
-      default -> false;
-    };
+  public RowPlan plan() {
+    return plan;
   }
 
   /** The columns of one block, in the order of the plan. */
   public record Binding(
-      TableBlock block, ColumnBuffer[] columns, ColumnBuffer designated, DesignatedRange range) {}
+      RowEncoder encoder,
+      TableBlock block,
+      ColumnBuffer[] columns,
+      ColumnBuffer designated,
+      DesignatedRange range) {}
 
   /** Adds the plan's columns to a block, which may then be filled by {@link #fill}. */
   public Binding bind(TableBlock block, DesignatedRange range) {
@@ -61,10 +69,13 @@ public final class RowEncoder {
     for (int i = 0; i < columns.length; i++) {
       ColumnPlan column = plan.columns().get(i);
       columns[i] = block.column(column.name(), column.target().type());
+      if (column.isUnjudged()) {
+        columns[i].keepUnjudged();
+      }
     }
     ColumnBuffer time =
         plan.designated() == null ? null : block.designated(plan.designated().target().type());
-    return new Binding(block, columns, time, range);
+    return new Binding(this, block, columns, time, range);
   }
 
   /**
@@ -81,8 +92,8 @@ public final class RowEncoder {
         int ordinal = ordinals[i];
         if (!row.isNullAt(ordinal)) {
           writers[i].write(row, ordinal, to.columns[i]);
-        } else if (refuseNull[i]) {
-          throw nullRefused(plan.columns().get(i).target().type());
+        } else if (judgesNull[i] != null) {
+          judgesNull[i].putNull();
         }
       }
       at = ordinals.length;
@@ -103,12 +114,6 @@ public final class RowEncoder {
     long time = designated.read(row, ordinal);
     to.range.check(time);
     to.designated.putLong(time);
-  }
-
-  private static SfException nullRefused(QwpType type) {
-    return FieldWriters.invalid(
-        "the value is null, which %s cannot store; set nulls_%s=zero to write zero"
-            .formatted(type, type.name().toLowerCase(java.util.Locale.ROOT)));
   }
 
   /** Drops the block-relative row number from an error. The task adds its own row number. */

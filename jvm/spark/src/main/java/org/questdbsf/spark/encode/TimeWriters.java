@@ -4,132 +4,111 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
+import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
+import org.questdbsf.fit.ColumnFit;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
- * Writes times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged; the
+ * Reads times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged; the
  * session time zone is never used. TimestampNTZ is a wall clock in {@code ntz_zone}.
  */
 final class TimeWriters {
   private static final long NANOS_IN_MICRO = 1000;
-  private static final long NANOS_IN_MILLI = 1_000_000;
-  private static final long MICROS_IN_MILLI = 1000;
-  private static final long MICROS_IN_DAY = 86_400_000_000L;
+
+  private static final long MILLIS_IN_DAY = 86_400_000L;
   private static final long MICROS_IN_SECOND = 1_000_000;
 
   private TimeWriters() {}
 
-  static FieldWriter of(ColumnPlan column, SfOptions options) {
-    SparkType kind = SparkType.of(column.source());
-    if (column.target().type() == QwpType.LONG) {
-      // Spark keeps a Time in nanoseconds, a DayTimeInterval in microseconds.
-      return kind == SparkType.TIME
-          ? (row, i, out) -> out.putLong(divided(row.getLong(i), NANOS_IN_MICRO, "microseconds"))
-          : (row, i, out) -> out.putLong(notSentinel(row.getLong(i)));
+  static FieldWriter of(SparkType kind, ColumnFit fit, SfOptions options) {
+    if (kind == SparkType.TIME) {
+      return (row, i, out) -> fit.putInteger(microsOfDay(row.getLong(i)), out);
     }
-    LongReader reader = reader(column, options);
-    if (options.is(SfOption.SENTINEL_VALUES, "null") && kind == SparkType.LONG) {
-      return (row, i, out) -> {
-        if (row.getLong(i) != Long.MIN_VALUE) {
-          out.putLong(reader.read(row, i));
-        }
-      };
+    if (kind.isNanos()) {
+      InstantReader reader = instants(kind, options);
+      return (row, i, out) -> fit.putTime(reader.read(row, i), out);
     }
-    return (row, i, out) -> out.putLong(reader.read(row, i));
+    LongReader reader = longs(kind, options);
+    QwpType unit = unit(kind);
+    return (row, i, out) -> fit.putTime(reader.read(row, i), unit, out);
   }
 
-  /** Reads a time in the unit of the column's target: micro-, nano- or milliseconds. */
-  static LongReader reader(ColumnPlan column, SfOptions options) {
-    QwpType target = column.target().type();
-    SparkType kind = SparkType.of(column.source());
-    if (kind == SparkType.LONG && options.is(SfOption.TIMESTAMP_UNIT, "ns")) {
-      return switch (target) {
-        case TIMESTAMP_NANOS -> (row, i) -> notSentinel(row.getLong(i));
-        case DATE -> (row, i) -> divided(row.getLong(i), NANOS_IN_MILLI, "DATE (milliseconds)");
-        default -> (row, i) -> divided(row.getLong(i), NANOS_IN_MICRO, "TIMESTAMP (microseconds)");
-      };
+  /** Reads the designated timestamp in the unit of its column. */
+  static LongReader designated(SparkType kind, ColumnFit fit, SfOptions options) {
+    if (kind.isNanos()) {
+      InstantReader reader = instants(kind, options);
+      return (row, i) -> fit.time(reader.read(row, i));
     }
-    if (kind.isNanos() && target == QwpType.TIMESTAMP_NANOS) {
-      return nanos(kind, options);
-    }
-    LongReader micros = micros(kind, options);
-    return switch (target) {
-      case TIMESTAMP_NANOS ->
-          (row, i) -> scaled(micros.read(row, i), NANOS_IN_MICRO, "nanoseconds");
-      case DATE -> (row, i) -> divided(micros.read(row, i), MICROS_IN_MILLI, "DATE (milliseconds)");
-      default -> micros;
+    LongReader reader = longs(kind, options);
+    QwpType unit = unit(kind);
+    return switch (kind) {
+      case INT -> (row, i) -> fit.timeOfNumber(row.getInt(i));
+      case LONG -> (row, i) -> fit.timeOfNumber(row.getLong(i));
+      case STRING ->
+          (row, i) -> {
+            byte[] text = row.getUTF8String(i).getBytes();
+            return fit.timeOfText(text, 0, text.length);
+          };
+      default -> (row, i) -> fit.time(reader.read(row, i), unit);
     };
   }
 
-  private static LongReader micros(SparkType kind, SfOptions options) {
+  /** Every Date fits a long in milliseconds. */
+  private static QwpType unit(SparkType kind) {
+    return kind == SparkType.DATE ? QwpType.DATE : QwpType.TIMESTAMP;
+  }
+
+  private static LongReader longs(SparkType kind, SfOptions options) {
     return switch (kind) {
-      case DATE -> (row, i) -> scaled(row.getInt(i), MICROS_IN_DAY, "microseconds");
+      case DATE -> (row, i) -> row.getInt(i) * MILLIS_IN_DAY;
       case TIMESTAMP_NTZ -> {
         LongUnaryOperator instant = wallClock(options);
         yield (row, i) -> instant.applyAsLong(row.getLong(i));
       }
-      case TIMESTAMP_LTZ_NANOS, TIMESTAMP_NTZ_NANOS -> {
-        NanosTimestamps.Getter getter = NanosTimestamps.getter(kind);
-        LongUnaryOperator instant = instant(kind, options);
-        yield (row, i) -> instant.applyAsLong(NanosTimestamps.exactMicros(getter.get(row, i)));
-      }
-      case LONG ->
-          switch (options.get(SfOption.TIMESTAMP_UNIT)) {
-            case "s" -> (row, i) -> scaled(row.getLong(i), MICROS_IN_SECOND, "microseconds");
-            case "ms" -> (row, i) -> scaled(row.getLong(i), MICROS_IN_MILLI, "microseconds");
-            default -> (row, i) -> notSentinel(row.getLong(i));
-          };
-      default -> (row, i) -> notSentinel(row.getLong(i));
+      default -> (row, i) -> row.getLong(i);
     };
   }
 
-  private static LongReader nanos(SparkType kind, SfOptions options) {
+  @FunctionalInterface
+  private interface InstantReader {
+    Instant read(SpecializedGetters row, int ordinal);
+  }
+
+  private static InstantReader instants(SparkType kind, SfOptions options) {
     NanosTimestamps.Getter getter = NanosTimestamps.getter(kind);
-    LongUnaryOperator instant = instant(kind, options);
+    LongUnaryOperator instant =
+        kind == SparkType.TIMESTAMP_NTZ_NANOS ? wallClock(options) : LongUnaryOperator.identity();
     return (row, i) -> {
       Object time = getter.get(row, i);
-      return nanos(
-          instant.applyAsLong(NanosTimestamps.micros(time)), NanosTimestamps.nanosInMicro(time));
+      long micros = instant.applyAsLong(NanosTimestamps.micros(time));
+      return Instant.EPOCH
+          .plus(micros, ChronoUnit.MICROS)
+          .plusNanos(NanosTimestamps.nanosInMicro(time));
     };
   }
 
-  /**
-   * Converts a time to nanoseconds since 1970.
-   *
-   * @param rest nanoseconds after its microsecond, 0 to 999
-   */
-  static long nanos(long micros, int rest) {
-    // Before 1970, count back from the next microsecond: scaling this one may overflow even if the
-    // result fits.
-    boolean before = micros < 0;
-    long whole = scaled(before ? micros + 1 : micros, NANOS_IN_MICRO, "nanoseconds");
-    long sum = whole + (before ? rest - NANOS_IN_MICRO : rest);
-    if (before ? sum >= 0 || sum == Long.MIN_VALUE : sum < 0) {
-      throw FieldWriters.invalid("time " + micros + " is out of range in nanoseconds");
+  private static long microsOfDay(long nanos) {
+    if (nanos % NANOS_IN_MICRO != 0) {
+      throw FieldWriters.invalid("time " + nanos + " would lose precision in microseconds");
     }
-    return sum;
-  }
-
-  /** Returns the conversion from this type's microseconds to UTC microseconds. */
-  private static LongUnaryOperator instant(SparkType kind, SfOptions options) {
-    return kind == SparkType.TIMESTAMP_NTZ_NANOS ? wallClock(options) : TimeWriters::notSentinel;
+    return nanos / NANOS_IN_MICRO;
   }
 
   private static LongUnaryOperator wallClock(SfOptions options) {
     ZoneId zone = ZoneId.of(options.get(SfOption.NTZ_ZONE));
     if (zone.getRules().isFixedOffset()) {
       long offset = zone.getRules().getOffset(Instant.EPOCH).getTotalSeconds() * MICROS_IN_SECOND;
-      return wall -> minus(notSentinel(wall), offset);
+      return wall -> minus(wall, offset);
     }
-    return wall -> toInstant(notSentinel(wall), zone);
+    return wall -> toInstant(wall, zone);
   }
 
   private static long toInstant(long micros, ZoneId zone) {
@@ -149,27 +128,5 @@ final class TimeWriters {
       throw FieldWriters.invalid("wall-clock time " + micros + " is out of range in microseconds");
     }
     return difference;
-  }
-
-  private static long notSentinel(long value) {
-    if (value == Long.MIN_VALUE) {
-      throw FieldWriters.sentinel(value, "time");
-    }
-    return value;
-  }
-
-  private static long scaled(long value, long factor, String unit) {
-    long scaled = value * factor;
-    if (Math.multiplyHigh(value, factor) != scaled >> 63 || scaled == Long.MIN_VALUE) {
-      throw FieldWriters.invalid("time " + value + " is out of range in " + unit);
-    }
-    return scaled;
-  }
-
-  private static long divided(long value, long divisor, String unit) {
-    if (value % divisor != 0) {
-      throw FieldWriters.invalid("time " + value + " would lose precision in " + unit);
-    }
-    return value / divisor;
   }
 }

@@ -3,10 +3,10 @@
  * each value.
  *
  * <p>Reading order: {@link org.questdbsf.spark.encode.RowEncoder} with {@link
- * org.questdbsf.spark.encode.RowFault}; {@code FieldWriters}, which chooses one function for each
- * column; {@code TimeWriters} with {@code NanosTimestamps}, {@code TextWriters}, {@code
- * ArrayWriter}, {@link org.questdbsf.spark.encode.JsonText}; {@link
- * org.questdbsf.spark.encode.DesignatedRange}, which checks designated timestamps.
+ * org.questdbsf.spark.encode.RowFault}; {@code FieldWriters}, which reads each column for its
+ * {@code ColumnFit}; {@code TimeWriters} with {@code NanosTimestamps}, {@code ArrayWriter}, {@link
+ * org.questdbsf.spark.encode.JsonText}; {@link org.questdbsf.spark.encode.DesignatedRange}, which
+ * checks designated timestamps.
  *
  * <p>Must not depend on: anything that knows where a block goes (a lane, a sender, a slot).
  */

@@ -1,7 +1,5 @@
 package org.questdbsf.spark.lane;
 
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.ErrorCode;
@@ -10,10 +8,6 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.dir.Slot;
-import org.questdbsf.spark.encode.DesignatedRange;
-import org.questdbsf.spark.encode.RowEncoder;
-import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
@@ -45,14 +39,13 @@ public final class Lane {
 
   private static final PerContext<AtomicLong> INCARNATIONS = PerContext.of(AtomicLong::new);
 
-  private final LaneSettings settings;
   private final Sender sender;
   private final TableCheck check;
   private final Slot diskSlot;
   private final FrameRows frameRows;
   private final String slot;
   private final long incarnation;
-  private final Map<String, RowEncoder.Binding> bindings = new HashMap<>();
+  private final LaneTables tables;
 
   /** Returns an incarnation above that of every earlier lane, in any process on this host. */
   static long nextIncarnation(EngineContext engine) {
@@ -69,15 +62,9 @@ public final class Lane {
    * @param diskSlot the slot that the sender appends to, or null in memory
    * @param frameRows to be filled by the borrowers
    */
-  Lane(
-      LaneSettings settings,
-      Sender sender,
-      TableCheck check,
-      Slot diskSlot,
-      FrameRows frameRows,
-      long incarnation) {
+  Lane(Sender sender, TableCheck check, Slot diskSlot, FrameRows frameRows, long incarnation) {
     this.incarnation = incarnation;
-    this.settings = settings;
+    this.tables = new LaneTables(sender, check);
     this.sender = sender;
     this.check = check;
     this.diskSlot = diskSlot;
@@ -99,36 +86,14 @@ public final class Lane {
     return slot;
   }
 
-  /**
-   * Returns this lane's binding for a table, created on first use.
-   *
-   * @throws SfException NAME_INVALID
-   */
-  public RowEncoder.Binding binding(String table, RowEncoder encoder) {
-    RowEncoder.Binding binding = bindings.get(table);
-    if (binding == null) {
-      check.require(settings.table(table));
-      if (settings.plan().table() == null) {
-        // Table names come from the rows, so they are not known in advance.
-        sender.requireTables(check.required());
-      }
-      ColumnPlan designated = settings.plan().designated();
-      DesignatedRange range =
-          designated == null
-              ? null
-              : new DesignatedRange(
-                  designated.target().type(),
-                  check.retentionFloor(table),
-                  settings.ttlFloorMicros());
-      binding = encoder.bind(sender.newBlock(table), range);
-      bindings.put(table, binding);
-    }
-    return binding;
+  /** The lane's blocks. */
+  LaneTables tables() {
+    return tables;
   }
 
   /** Discards unpublished rows. */
   public void clearBlocks() {
-    bindings.values().forEach(binding -> binding.block().clear());
+    tables.clearBlocks();
   }
 
   /**
@@ -190,7 +155,7 @@ public final class Lane {
 
   /** Whether the lane has too many symbols or tables to serve more tasks. */
   boolean mustRetire() {
-    return sender.mustRetire() || bindings.size() > MANY_TABLES;
+    return sender.mustRetire() || tables.count() > MANY_TABLES;
   }
 
   /** Whether everything published is acknowledged. */

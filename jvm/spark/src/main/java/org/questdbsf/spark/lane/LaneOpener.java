@@ -80,6 +80,7 @@ final class LaneOpener {
   private final DeadLetterSink deadLetters;
   private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
+  private final AtomicLong newestRun = new AtomicLong();
 
   LaneOpener(
       Shared shared,
@@ -97,6 +98,11 @@ final class LaneOpener {
     this.errors = errors;
     this.suspended = suspended;
     this.deadLetters = deadLetters;
+  }
+
+  /** Records a run that borrows lanes: a new lane must not judge its tables as an earlier one. */
+  void usedBy(long run) {
+    newestRun.accumulateAndGet(run, Math::max);
   }
 
   boolean uses(SegmentBudget other) {
@@ -170,6 +176,8 @@ final class LaneOpener {
 
   private Lane openLane() throws InterruptedException {
     TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings(), engine), suspended);
+    check.begin(newestRun.get());
+    check.known().ask(config.endpoints().get(0));
     if (settings.plan().table() != null) {
       check.require(settings.table(settings.plan().table()));
     }
@@ -182,14 +190,13 @@ final class LaneOpener {
     if (config.sfDir().isEmpty()) {
       String name = "lane-" + IN_MEMORY.in(engine).incrementAndGet();
       builder.name(name).errorHandler(error -> errors.onError(error, name, rows(frameRows, error)));
-      return new Lane(
-          settings, builder.build(), check, null, frameRows, Lane.nextIncarnation(engine));
+      return new Lane(builder.build(), check, null, frameRows, Lane.nextIncarnation(engine));
     }
     Slot slot = openSlot();
     String directory = slot.directory().toString();
     builder.errorHandler(error -> errors.onError(error, directory, rows(frameRows, error)));
     Sender sender = builder.openedSlot(slot).target(target(config, check.required())).build();
-    return new Lane(settings, sender, check, slot, frameRows, Lane.nextIncarnation(engine));
+    return new Lane(sender, check, slot, frameRows, Lane.nextIncarnation(engine));
   }
 
   private static RowRange rows(FrameRows frameRows, SenderError error) {

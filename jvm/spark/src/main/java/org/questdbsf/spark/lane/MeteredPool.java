@@ -27,6 +27,7 @@ import org.questdbsf.target.SlotTarget;
 final class MeteredPool {
   private final LaneSettings settings;
   private final Adopter adopter;
+  private final LaneOpener opener;
   private final LanePool lanes;
   private final UpdateModeGuard guard;
   private final PoolHistory history = new PoolHistory();
@@ -64,8 +65,7 @@ final class MeteredPool {
         };
     SuspendedTables suspended =
         adopter == null ? new SuspendedTables(notices) : adopter.suspended();
-    LaneOpener opener =
-        new LaneOpener(shared, settings, config, budget, errors, suspended, deadLetters);
+    this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended, deadLetters);
     int maxLanes = TaskSlots.lanes(settings.options());
     boolean onDisk = settings.options().commitOn().onDisk();
     this.lanes = new LanePool(shared, opener, history, maxLanes, onDisk, adopter != null);
@@ -80,6 +80,7 @@ final class MeteredPool {
   /** Borrows a lane for a task with these settings; see {@link LanePool#borrow}. */
   Lane borrow(LaneSettings task) throws InterruptedException {
     guard.check();
+    opener.usedBy(task.run());
     Lane lane = lanes.borrow();
     if (lane != null) {
       usedBy(run(task));

@@ -3,15 +3,24 @@ package org.questdbsf.spark.lane;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.ValueKind;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskRef;
@@ -19,8 +28,8 @@ import org.questdbsf.spark.report.TaskRef;
 /**
  * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
  * query, batch, partition, row number, the columns holding the designated timestamp and the table
- * name, and the row. The file gets its final name when the task commits. An abort deletes it, even
- * after the commit. Not thread-safe.
+ * name, what a replay needs to judge the values, and the row. The file gets its final name when the
+ * task commits. An abort deletes it, even after the commit. Not thread-safe.
  */
 public final class RowDeadLetters {
   private final String name;
@@ -29,6 +38,7 @@ public final class RowDeadLetters {
   private final SfOptions options;
   private final Clock clock;
   private final long maxRows;
+  private final Map<String, ColumnType> targets = new HashMap<>();
   private DeadLetterFile file;
   private String committedPath;
   private long rows;
@@ -41,8 +51,14 @@ public final class RowDeadLetters {
    * @param attempt a unique id of the attempt, used in the file name
    */
   public RowDeadLetters(
-      SfOptions options, TaskRef task, String attempt, StructType schema, Clock clock) {
+      SfOptions options,
+      RowPlan plan,
+      TaskRef task,
+      String attempt,
+      StructType schema,
+      Clock clock) {
     this.clock = clock;
+    plan.inOrder().forEach(column -> targets.put(column.name(), column.target()));
     this.name =
         "rows-%s-%s-%s-%s".formatted(task.queryId(), task.batch(), task.partition(), attempt);
     this.schema = schema;
@@ -76,12 +92,34 @@ public final class RowDeadLetters {
     line.put("partition", task.partition()).put("row_number", number);
     line.put("timestamp", options.text(SfOption.TIMESTAMP).orElse(null));
     line.put("table_column", options.text(SfOption.TABLE_COLUMN).orElse(null));
+    ObjectNode types = line.putObject("types");
+    for (StructField field : schema.fields()) {
+      types.put(field.name(), kind(field));
+    }
+    SenderSettings.rules(options).toMap().forEach(line.putObject("rules")::put);
+    line.put("ntz_zone", options.get(SfOption.NTZ_ZONE));
     StringBuilder text = new StringBuilder(256).append(Json.text(line));
     text.setLength(text.length() - 1);
     text.append(",\"row\":");
     JsonText.struct(text, row, schema, JsonText.Invalid.SHOWN);
     file.write(text.append("}\n").toString().getBytes(StandardCharsets.UTF_8));
     first = rows++ == 0 ? reason : first;
+  }
+
+  /** What a replay must take a field's JSON for. */
+  private String kind(StructField field) {
+    SparkType type = SparkType.of(field.dataType());
+    ColumnType target = targets.get(field.name());
+    if (target == null) {
+      return "SKIPPED";
+    }
+    if (type.fitsJson() && target.type() == QwpType.VARCHAR) {
+      return "JSON";
+    }
+    if (type.valueKind() == null) {
+      return type == SparkType.TIME ? "NANOS_OF_DAY" : ValueKind.INTEGER.name();
+    }
+    return type.valueKind().name();
   }
 
   public long rows() {

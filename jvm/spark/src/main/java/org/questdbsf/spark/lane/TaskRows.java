@@ -37,7 +37,7 @@ public final class TaskRows {
   private final LaneSettings settings;
   private final Lane lane;
   private final Sender sender;
-  private final RowEncoder encoder;
+
   private final int tableOrdinal;
   private final int frameRows;
   private final long frameBytes;
@@ -58,8 +58,8 @@ public final class TaskRows {
 
   /** A table's block and its size tracking. */
   private static final class TableBuffer {
-    final RowEncoder.Binding binding;
-    final TableBlock block;
+    RowEncoder.Binding binding;
+    TableBlock block;
     int nextCheckRow = 1;
     int lastCheckRow;
     long firstRow;
@@ -67,24 +67,31 @@ public final class TaskRows {
     long bufferedBytes;
 
     TableBuffer(RowEncoder.Binding binding) {
+      use(binding);
+    }
+
+    void use(RowEncoder.Binding binding) {
       this.binding = binding;
       this.block = binding.block();
     }
   }
 
-  public TaskRows(LaneSettings settings, Lane lane, TaskRef task, Clock clock) {
+  public TaskRows(LaneSettings settings, Lane lane, TaskRef task, Clock clock)
+      throws InterruptedException {
     this.clock = clock;
     this.settings = settings;
     this.lane = lane;
     this.sender = lane.sender();
     this.task = task;
-    this.encoder = new RowEncoder(settings.plan(), settings.options());
+
     this.tableOrdinal = settings.plan().tableOrdinal();
     this.frameRows = sender.frameRows();
     this.frameBytes = settings.options().number(SfOption.FRAME_BYTES).orElseThrow();
     this.firstFsn = sender.publishedFsn() + 1;
     this.only =
-        tableOrdinal < 0 ? new TableBuffer(lane.binding(settings.plan().table(), encoder)) : null;
+        tableOrdinal < 0
+            ? new TableBuffer(lane.tables().binding(settings.plan().table(), settings, false))
+            : null;
   }
 
   public Lane lane() {
@@ -100,7 +107,7 @@ public final class TaskRows {
    */
   public void append(InternalRow row, long number) throws InterruptedException {
     TableBuffer buffer = only != null ? only : byTable(row);
-    encoder.fill(row, buffer.binding);
+    fill(row, buffer);
     try {
       sender.checkRow(buffer.block);
     } catch (SfException e) {
@@ -117,6 +124,22 @@ public final class TaskRows {
     buffer.lastRow = number;
     unpublished++;
     lastBuffer = buffer;
+  }
+
+  /** A row is refused only by the table as it is now, not as it was when the task began. */
+  @SuppressWarnings("ReferenceEquality") // a binding is replaced only if the types have changed
+  private void fill(InternalRow row, TableBuffer buffer) throws InterruptedException {
+    try {
+      buffer.binding.encoder().fill(row, buffer.binding);
+    } catch (RowFault fault) {
+      RowEncoder.Binding current = lane.tables().binding(buffer.block.table(), settings, true);
+      if (current == buffer.binding) {
+        throw fault;
+      }
+      publish(buffer);
+      buffer.use(current);
+      current.encoder().fill(row, current);
+    }
   }
 
   /**
@@ -158,7 +181,7 @@ public final class TaskRows {
     buffer.nextCheckRow = (int) (rows + Math.max(1, more));
   }
 
-  private TableBuffer byTable(InternalRow row) {
+  private TableBuffer byTable(InternalRow row) throws InterruptedException {
     if (row.isNullAt(tableOrdinal)) {
       throw FieldWriters.invalid(
           "column '%s' (table_column) is null; it must name a table"
@@ -178,7 +201,7 @@ public final class TaskRows {
               .formatted(Lane.TASK_TABLES, Lane.CONNECTION_TABLES));
     }
     UTF8String copy = UTF8String.fromBytes(name.getBytes());
-    TableBuffer fresh = new TableBuffer(lane.binding(table, encoder));
+    TableBuffer fresh = new TableBuffer(lane.tables().binding(table, settings, false));
     byTable.put(copy, fresh);
     return fresh;
   }

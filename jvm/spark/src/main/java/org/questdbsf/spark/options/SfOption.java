@@ -56,7 +56,16 @@ public enum SfOption {
       "Let the server assign the designated timestamp. Resent rows then cannot be deduplicated, so"
           + " it is refused with dedup_keys and update_keys. A batch write that has no timestamp"
           + " column gets the server's time with a warning, unless this is set to off."),
-  TIMESTAMP_UNIT(oneOf("s", "ms", "us", "ns"), "us", "Unit of Long columns written as timestamps."),
+  TIMESTAMP_UNIT(
+      oneOf("s", "ms", "us", "ns"),
+      "us",
+      "Unit of integer columns written as times. If it is not set, a number that looks like seconds"
+          + " or milliseconds since 1970 is refused."),
+  TIMESTAMP_UNITS(
+      of(STRING),
+      null,
+      "Units by column, for example \"created s, updated ms\". They take precedence over"
+          + " timestamp_unit."),
   COLUMN_NAMES(
       oneOf("error", "clean"),
       "error",
@@ -121,6 +130,11 @@ public enum SfOption {
           + " fail the query. create: create the table as configured; if rows in flight made the"
           + " server recreate it without keys, enable dedup_keys on it. Default: create with"
           + " create_table=on, otherwise fail."),
+  NEW_COLUMNS(
+      oneOf("add", "error"),
+      "add",
+      "How to handle a column that an existing table lacks. add: the server adds it. error: refuse"
+          + " the rows, which catches a mistyped name."),
   REQUIRE_DEDUP(bool(), "off", "Fail if the table has no DEDUP UPSERT KEYS."),
   ALLOW_TRUNCATE(
       bool(),

@@ -13,6 +13,7 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.UserDefinedType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.SfOption;
@@ -29,12 +30,12 @@ final class ColumnTypes {
   static final String TYPE_METADATA = "questdb.type";
 
   private final SfOptions options;
-  private final Map<Integer, QuestDbType> chosen;
+  private final Map<Integer, ColumnType> chosen;
   private final Map<String, String> live = new HashMap<>();
   private final TableFacts facts;
   private final Set<String> asDouble = new HashSet<>();
 
-  ColumnTypes(SfOptions options, Map<Integer, QuestDbType> chosen, TableFacts facts) {
+  ColumnTypes(SfOptions options, Map<Integer, ColumnType> chosen, TableFacts facts) {
     this.options = options;
     this.chosen = chosen;
     this.facts = facts;
@@ -45,12 +46,12 @@ final class ColumnTypes {
   }
 
   /** The type of an ordinary column; empty if it is left out. */
-  Optional<QuestDbType> of(int ordinal, StructField field) {
+  Optional<ColumnType> of(int ordinal, StructField field) {
     SparkType kind = SparkType.of(field.dataType());
     if (kind == SparkType.NULL) {
       return Optional.empty();
     }
-    QuestDbType requested = requested(ordinal, field);
+    ColumnType requested = requested(ordinal, field);
     if (requested != null) {
       return Optional.of(checked(field, kind, requested, "as requested"));
     }
@@ -64,11 +65,13 @@ final class ColumnTypes {
   /** The type of the designated timestamp. */
   ColumnPlan designated(int ordinal, StructField field) {
     SparkType kind = SparkType.of(field.dataType());
-    if (!kind.fits(QwpType.TIMESTAMP)) {
+    if (!kind.fits(QwpType.TIMESTAMP) || kind == SparkType.BYTE || kind == SparkType.SHORT) {
       throw wrongType(
-          field, "timestamp needs Timestamp, TimestampNTZ, Date, or Long with timestamp_unit");
+          field,
+          "timestamp needs Timestamp, TimestampNTZ, Date, ISO text, or a number with"
+              + " timestamp_unit");
     }
-    QuestDbType requested = requested(ordinal, field);
+    ColumnType requested = requested(ordinal, field);
     if (requested != null
         && requested.type() != QwpType.TIMESTAMP
         && requested.type() != QwpType.TIMESTAMP_NANOS) {
@@ -78,15 +81,18 @@ final class ColumnTypes {
     }
     if (requested == null) {
       boolean nanos =
-          kind.isNanos() || kind == SparkType.LONG && options.is(SfOption.TIMESTAMP_UNIT, "ns");
+          kind.isNanos()
+              || kind == SparkType.LONG
+                  && SenderSettings.rules(options).unitOf(field.name()).equals("ns");
       if (facts != null) {
         Optional<String> liveType = facts.designated().map(facts.columns()::get);
         nanos = liveType.map("TIMESTAMP_NS"::equalsIgnoreCase).orElse(nanos);
       }
-      requested = QuestDbType.of(nanos ? QwpType.TIMESTAMP_NANOS : QwpType.TIMESTAMP);
+      requested = ColumnType.of(nanos ? QwpType.TIMESTAMP_NANOS : QwpType.TIMESTAMP);
     }
     checkName(field);
-    return new ColumnPlan(ordinal, field.name(), field.dataType(), requested);
+    return new ColumnPlan(
+        ordinal, field.name(), field.dataType(), requested, choice(ordinal, field));
   }
 
   /** Refuses a timestamp column named like an ordinary table column, which would stay null. */
@@ -104,25 +110,33 @@ final class ColumnTypes {
     }
   }
 
-  private QuestDbType requested(int ordinal, StructField field) {
+  /** Where the type of a column comes from. */
+  RowPlan.Choice choice(int ordinal, StructField field) {
+    if (requested(ordinal, field) != null || writesJson(SparkType.of(field.dataType()))) {
+      return RowPlan.Choice.REQUESTED;
+    }
+    return facts == null ? RowPlan.Choice.GUESSED : RowPlan.Choice.FOUND;
+  }
+
+  private ColumnType requested(int ordinal, StructField field) {
     if (chosen.containsKey(ordinal) || !field.metadata().contains(TYPE_METADATA)) {
       return chosen.get(ordinal);
     }
     String where = "metadata %s of column '%s'".formatted(TYPE_METADATA, field.name());
-    return QuestDbType.parse(field.metadata().getString(TYPE_METADATA), where);
+    return ColumnType.parse(field.metadata().getString(TYPE_METADATA), where);
   }
 
-  private QuestDbType fromLive(StructField field, SparkType kind, String liveType) {
-    QuestDbType target;
+  private ColumnType fromLive(StructField field, SparkType kind, String liveType) {
+    ColumnType target;
     try {
-      target = QuestDbType.parse(liveType, "column '" + field.name() + "' of the table");
+      target = ColumnType.parse(liveType, "column '" + field.name() + "' of the table");
     } catch (SfException e) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           ofTable(field) + " is " + liveType + ", which the sink cannot write.",
           e);
     }
-    boolean explicitOnly = kind == SparkType.TIME || kind == SparkType.DAY_TIME_INTERVAL;
+    boolean explicitOnly = kind.isDuration();
     if (explicitOnly || !kind.fits(target.type()) || dimensionsDiffer(field, target)) {
       String advice = explicitOnly ? "cast it, or set its type in column_types" : "cast it";
       throw new SfException(
@@ -134,7 +148,7 @@ final class ColumnTypes {
     return checked(field, kind, target, "from the table");
   }
 
-  private QuestDbType checked(StructField field, SparkType kind, QuestDbType target, String why) {
+  private ColumnType checked(StructField field, SparkType kind, ColumnType target, String why) {
     DataType source = field.dataType();
     boolean json = target.type() == QwpType.VARCHAR && writesJson(kind);
     if (!json && !kind.fits(target.type())) {
@@ -142,11 +156,10 @@ final class ColumnTypes {
       throw wrongType(
           field, "it does not convert to %s (%s)%s".formatted(target.ddl(), why, advice));
     }
-    if (kind == SparkType.DECIMAL) {
-      return decimal(field, (DecimalType) source, target);
-    }
-    if (target.precision() == 0 && QuestDbType.digits(target.type()) > 0) {
-      return new QuestDbType(target.type(), QuestDbType.digits(target.type()), 0);
+    if (target.precision() == 0 && ColumnType.digits(target.type()) > 0) { // as in DECIMAL64
+      return source instanceof DecimalType decimal
+          ? new ColumnType(target.type(), decimal.precision(), decimal.scale())
+          : new ColumnType(target.type(), ColumnType.digits(target.type()), 0);
     }
     if (dimensionsDiffer(field, target)) {
       throw wrongType(field, target.ddl() + " (" + why + ") has a different number of dimensions");
@@ -154,7 +167,7 @@ final class ColumnTypes {
     return target;
   }
 
-  private static boolean dimensionsDiffer(StructField field, QuestDbType target) {
+  private static boolean dimensionsDiffer(StructField field, ColumnType target) {
     return target.type() == QwpType.DOUBLE_ARRAY
         && SparkType.dimensions(field.dataType()) != target.precision();
   }
@@ -163,24 +176,7 @@ final class ColumnTypes {
     return "column '" + field.name() + "' of table '" + facts.table() + "'";
   }
 
-  private QuestDbType decimal(StructField field, DecimalType source, QuestDbType target) {
-    if (target.type() == QwpType.DOUBLE) {
-      if (!asDouble.contains(Names.fold(field.name()))) {
-        throw wrongType(field, "DOUBLE may lose digits; list it in decimals_double to allow that");
-      }
-      return target;
-    }
-    if (target.precision() == 0) { // no explicit precision, as in DECIMAL64
-      return new QuestDbType(target.type(), source.precision(), source.scale());
-    }
-    int wholeDigits = target.precision() - target.scale();
-    if (source.scale() > target.scale() || source.precision() - source.scale() > wholeDigits) {
-      throw wrongType(field, "its precision or scale does not fit " + target.ddl());
-    }
-    return target;
-  }
-
-  private Optional<QuestDbType> byDefault(StructField field, SparkType kind) {
+  private Optional<ColumnType> byDefault(StructField field, SparkType kind) {
     DataType source = field.dataType();
     QwpType plain =
         switch (kind) {
@@ -197,24 +193,27 @@ final class ColumnTypes {
           default -> null;
         };
     if (plain != null) {
-      return Optional.of(QuestDbType.of(plain));
+      return Optional.of(ColumnType.of(plain));
     }
     if (source instanceof DecimalType decimal) {
-      return Optional.of(QuestDbType.ofDecimal(decimal.precision(), decimal.scale()));
+      return Optional.of(ColumnType.ofDecimal(decimal.precision(), decimal.scale()));
     }
-    if (kind == SparkType.DOUBLE_ARRAY) {
-      return Optional.of(new QuestDbType(QwpType.DOUBLE_ARRAY, SparkType.dimensions(source), 0));
+    if (kind == SparkType.DOUBLE_ARRAY
+        || (kind == SparkType.LONG_ARRAY
+            && !writesJson(kind)
+            && !options.is(SfOption.UNSUPPORTED, "skip"))) {
+      return Optional.of(new ColumnType(QwpType.DOUBLE_ARRAY, SparkType.dimensions(source), 0));
     }
     return unsupported(field, kind);
   }
 
-  private Optional<QuestDbType> unsupported(StructField field, SparkType kind) {
+  private Optional<ColumnType> unsupported(StructField field, SparkType kind) {
     if (options.is(SfOption.UNSUPPORTED, "skip")) {
       return Optional.empty();
     }
     Optional<DataType> unknown = SparkType.unknownIn(field.dataType());
     if (writesJson(kind) && unknown.isEmpty()) {
-      return Optional.of(QuestDbType.of(QwpType.VARCHAR));
+      return Optional.of(ColumnType.of(QwpType.VARCHAR));
     }
     List<String> remedies = new ArrayList<>();
     if (!kind.targets().isEmpty()) {

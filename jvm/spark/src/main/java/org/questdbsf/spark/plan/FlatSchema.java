@@ -36,13 +36,22 @@ public final class FlatSchema {
   /** The options that name columns, each with the pattern that finds the names in its value. */
   private static final Map<SfOption, String> NAMING =
       Map.of(
-          SfOption.TIMESTAMP, ALONE,
-          SfOption.TABLE_COLUMN, ALONE,
-          SfOption.SYMBOLS, IN_LIST,
-          SfOption.DECIMALS_DOUBLE, IN_LIST,
-          SfOption.DEDUP_KEYS, IN_LIST,
-          SfOption.UPDATE_KEYS, IN_LIST,
-          SfOption.COLUMN_TYPES, IN_PAIRS);
+          SfOption.TIMESTAMP,
+          ALONE,
+          SfOption.TABLE_COLUMN,
+          ALONE,
+          SfOption.SYMBOLS,
+          IN_LIST,
+          SfOption.DECIMALS_DOUBLE,
+          IN_LIST,
+          SfOption.DEDUP_KEYS,
+          IN_LIST,
+          SfOption.UPDATE_KEYS,
+          IN_LIST,
+          SfOption.TIMESTAMP_UNITS,
+          IN_PAIRS,
+          SfOption.COLUMN_TYPES,
+          IN_PAIRS);
 
   /**
    * A column or a field of a struct.

@@ -3,9 +3,16 @@ package org.questdbsf.spark.plan;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.ValueKind;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.table.TableFacts;
 
 /**
  * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by
@@ -47,9 +54,45 @@ public record RowPlan(
         .collect(Collectors.joining(", "));
   }
 
-  /** The names of Long columns that are written as times. */
+  /** The names of integer columns that are written as times. */
   public List<String> numbersAsTimes() {
     return inOrder().stream().filter(ColumnPlan::isNumberAsTime).map(ColumnPlan::name).toList();
+  }
+
+  /** Whether any type was chosen without a look at the table. */
+  public boolean hasGuesses() {
+    return inOrder().stream().anyMatch(column -> column.choice == Choice.GUESSED);
+  }
+
+  /**
+   * Returns the plan for a table as it is now. A column that the table cannot take keeps its type,
+   * and the send loop refuses its rows.
+   *
+   * @param facts null if the table does not exist, or SQL cannot tell
+   */
+  public RowPlan fittedTo(TableFacts facts) {
+    Map<String, String> types = new HashMap<>();
+    String timeType = null;
+    if (facts != null) {
+      facts.columns().forEach((name, type) -> types.put(Names.fold(name), type));
+      timeType = facts.designated().map(facts.columns()::get).orElse(null);
+    }
+    return new RowPlan(
+        table,
+        tableOrdinal,
+        designated == null ? null : designated.fittedTo(timeType),
+        columns.stream().map(c -> c.fittedTo(types.get(Names.fold(c.name)))).toList(),
+        skipped);
+  }
+
+  /** Where the type of a column comes from. */
+  public enum Choice {
+    /** From the options or the column's metadata. */
+    REQUESTED,
+    /** From the table; or the default, because the table is known to lack the column. */
+    FOUND,
+    /** The default, because the table is not known. */
+    GUESSED
   }
 
   /**
@@ -60,12 +103,31 @@ public record RowPlan(
    * @param source its type in Spark
    * @param target its type in QuestDB
    */
-  public record ColumnPlan(int ordinal, String name, DataType source, QuestDbType target)
+  public record ColumnPlan(
+      int ordinal, String name, DataType source, ColumnType target, Choice choice)
       implements Serializable {
+    /** Whether values that only another type could store must be kept for a refit. */
+    public boolean isUnjudged() {
+      SparkType kind = SparkType.of(source);
+      return choice == Choice.GUESSED
+          && (kind == SparkType.BOOLEAN || kind == SparkType.INT || kind == SparkType.LONG);
+    }
 
-    /** Whether a Long is written as a time, in the unit of {@code timestamp_unit}. */
+    private ColumnPlan fittedTo(String tableType) {
+      if (choice == Choice.REQUESTED) {
+        return this;
+      }
+      ColumnType found =
+          Optional.ofNullable(tableType)
+              .flatMap(ColumnType::find)
+              .filter(type -> SparkType.of(source).fits(type.type()))
+              .orElse(target);
+      return new ColumnPlan(ordinal, name, source, found, Choice.FOUND);
+    }
+
+    /** Whether an integer is written as a time, in the unit of {@code timestamp_unit}. */
     boolean isNumberAsTime() {
-      return SparkType.of(source) == SparkType.LONG && target.isTime();
+      return SparkType.of(source).valueKind() == ValueKind.INTEGER && target.isTime();
     }
   }
 }

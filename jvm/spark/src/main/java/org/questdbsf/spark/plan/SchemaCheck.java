@@ -13,6 +13,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.EditDistance;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
@@ -65,7 +66,7 @@ public final class SchemaCheck {
    * @param target its type in QuestDB, or null if it is not written
    * @param fault why it cannot be written, or null
    */
-  public record Fit(StructField column, QuestDbType target, SfException fault) {}
+  public record Fit(StructField column, ColumnType target, SfException fault) {}
 
   /**
    * Checks each column separately, for display. Unlike planning, continues after a mismatch.
@@ -88,7 +89,7 @@ public final class SchemaCheck {
   private Fit column(int ordinal, boolean designated) {
     StructField field = fields[ordinal];
     try {
-      QuestDbType target =
+      ColumnType target =
           designated
               ? types.designated(ordinal, field).target()
               : types.of(ordinal, field).orElse(null);
@@ -110,6 +111,7 @@ public final class SchemaCheck {
     }
     checkSymbols(table, timestamp);
     checkDecimals();
+    SenderSettings.units(options).keySet().forEach(name -> find(name, SfOption.TIMESTAMP_UNITS));
     checkColumns(timestamp < 0 ? null : fields[timestamp], mayCreate);
     List<ColumnPlan> columns = new ArrayList<>();
     for (int i = 0; i < fields.length; i++) {
@@ -186,10 +188,12 @@ public final class SchemaCheck {
   }
 
   private void add(int ordinal, List<ColumnPlan> columns) {
-    Optional<QuestDbType> target = types.of(ordinal, fields[ordinal]);
+    Optional<ColumnType> target = types.of(ordinal, fields[ordinal]);
     if (target.isPresent()) {
       StructField field = fields[ordinal];
-      columns.add(new ColumnPlan(ordinal, field.name(), field.dataType(), target.get()));
+      columns.add(
+          new ColumnPlan(
+              ordinal, field.name(), field.dataType(), target.get(), types.choice(ordinal, field)));
     } else {
       skipped.add(fields[ordinal].name() + " " + SparkType.displayName(fields[ordinal].dataType()));
     }
@@ -218,10 +222,10 @@ public final class SchemaCheck {
     }
   }
 
-  private Map<Integer, QuestDbType> requestedTypes() {
-    Map<String, QuestDbType> byName =
-        options.text(SfOption.COLUMN_TYPES).map(QuestDbType::parseList).orElse(Map.of());
-    Map<Integer, QuestDbType> chosen = new LinkedHashMap<>();
+  private Map<Integer, ColumnType> requestedTypes() {
+    Map<String, ColumnType> byName =
+        options.text(SfOption.COLUMN_TYPES).map(ColumnLists::types).orElse(Map.of());
+    Map<Integer, ColumnType> chosen = new LinkedHashMap<>();
     byName.forEach(
         (name, type) -> {
           if (chosen.put(find(name, SfOption.COLUMN_TYPES), type) != null) {
@@ -231,8 +235,7 @@ public final class SchemaCheck {
           }
         });
     for (String name : options.list(SfOption.SYMBOLS)) {
-      QuestDbType declared =
-          chosen.put(find(name, SfOption.SYMBOLS), QuestDbType.of(QwpType.SYMBOL));
+      ColumnType declared = chosen.put(find(name, SfOption.SYMBOLS), ColumnType.of(QwpType.SYMBOL));
       if (declared != null && declared.type() != QwpType.SYMBOL) {
         throw OptionRules.conflict(
             "column '%s' is in symbols, but column_types declares it as %s; keep one."

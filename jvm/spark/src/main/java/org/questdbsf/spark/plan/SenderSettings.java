@@ -1,12 +1,16 @@
 package org.questdbsf.spark.plan;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
@@ -28,6 +32,17 @@ public final class SenderSettings {
       Set.of(
           ConnectKey.SF_DIR, ConnectKey.SENDER_ID, ConnectKey.TARGET_ID, ConnectKey.DRAIN_ORPHANS);
   private static final int BATCH_OUTAGE_MILLIS = 300_000;
+
+  private static final Map<QwpType, SfOption> NULLS =
+      Map.of(
+          QwpType.BOOLEAN,
+          SfOption.NULLS_BOOLEAN,
+          QwpType.BYTE,
+          SfOption.NULLS_BYTE,
+          QwpType.SHORT,
+          SfOption.NULLS_SHORT,
+          QwpType.CHAR,
+          SfOption.NULLS_CHAR);
 
   private SenderSettings() {}
 
@@ -118,9 +133,37 @@ public final class SenderSettings {
           .ttl(options.text(SfOption.TTL).orElse(null))
           .dedupKeys(options.list(SfOption.DEDUP_KEYS));
     }
-    return spec.requireDedup(options.on(SfOption.REQUIRE_DEDUP))
-        .updateKeys(options.list(SfOption.UPDATE_KEYS))
-        .onMissing(onMissing)
-        .build();
+    TableSpec built =
+        spec.rules(rules(options))
+            .requireDedup(options.on(SfOption.REQUIRE_DEDUP))
+            .updateKeys(options.list(SfOption.UPDATE_KEYS))
+            .onMissing(onMissing)
+            .build();
+    return plan.designated() == null ? built.with(built.columns(), null) : built;
+  }
+
+  /** What the options allow for values that need a decision. */
+  public static FitRules rules(SfOptions options) {
+    Map<String, String> units = new HashMap<>();
+    units(options).forEach((column, unit) -> units.put(Names.fold(column), unit));
+    return new FitRules(
+        options.isSet(SfOption.TIMESTAMP_UNIT)
+            ? options.get(SfOption.TIMESTAMP_UNIT)
+            : FitRules.UNSET,
+        units,
+        options.is(SfOption.SENTINEL_VALUES, "null"),
+        NULLS.keySet().stream()
+            .filter(type -> options.is(NULLS.get(type), "zero"))
+            .collect(Collectors.toSet()),
+        options.list(SfOption.DECIMALS_DOUBLE).stream()
+            .map(Names::fold)
+            .collect(Collectors.toSet()),
+        options.is(SfOption.NEW_COLUMNS, "error"),
+        options.is(SfOption.ON_ROW_ERROR, "dead_letter"),
+        true);
+  }
+
+  static Map<String, String> units(SfOptions options) {
+    return options.text(SfOption.TIMESTAMP_UNITS).map(ColumnLists::units).orElse(Map.of());
   }
 }

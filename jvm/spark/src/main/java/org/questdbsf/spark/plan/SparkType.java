@@ -1,9 +1,7 @@
 package org.questdbsf.spark.plan;
 
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.ArrayType;
 import org.apache.spark.sql.types.BinaryType;
@@ -26,84 +24,61 @@ import org.apache.spark.sql.types.TimestampNTZType;
 import org.apache.spark.sql.types.TimestampType;
 import org.apache.spark.sql.types.UserDefinedType;
 import org.apache.spark.sql.types.YearMonthIntervalType;
+import org.questdbsf.fit.ValueKind;
 import org.questdbsf.qwp.QwpType;
 
-/**
- * Classifies Spark types and lists the QuestDB types that each may be written to. A pair is listed
- * only if every value either arrives unchanged or is refused.
- */
+/** Classifies Spark types. The engine's {@link ValueKind} says which columns take them. */
 public enum SparkType {
-  BOOLEAN(BooleanType.class, QwpType.BOOLEAN),
-  BYTE(ByteType.class, Sets.INTEGERS),
-  SHORT(ShortType.class, Sets.INTEGERS),
-  INT(IntegerType.class, Sets.INTEGERS),
-  LONG(LongType.class, Sets.LONGS),
-  FLOAT(FloatType.class, QwpType.FLOAT, QwpType.DOUBLE),
-  DOUBLE(DoubleType.class, QwpType.DOUBLE, QwpType.FLOAT),
-  /** DOUBLE only if {@code decimals_double} names the column. */
-  DECIMAL(
-      DecimalType.class, QwpType.DECIMAL64, QwpType.DECIMAL128, QwpType.DECIMAL256, QwpType.DOUBLE),
-  STRING(
-      StringType.class,
-      QwpType.VARCHAR,
-      QwpType.SYMBOL,
-      QwpType.CHAR,
-      QwpType.UUID,
-      QwpType.IPV4,
-      QwpType.LONG256,
-      QwpType.GEOHASH),
-  BINARY(BinaryType.class, QwpType.BINARY, QwpType.UUID, QwpType.LONG256),
-  TIMESTAMP(TimestampType.class, Sets.TIMES),
-  TIMESTAMP_NTZ(TimestampNTZType.class, Sets.TIMES),
+  BOOLEAN(BooleanType.class, ValueKind.BOOLEAN),
+  BYTE(ByteType.class, ValueKind.INTEGER),
+  SHORT(ShortType.class, ValueKind.INTEGER),
+  INT(IntegerType.class, ValueKind.INTEGER),
+  LONG(LongType.class, ValueKind.INTEGER),
+  FLOAT(FloatType.class, ValueKind.FLOAT),
+  DOUBLE(DoubleType.class, ValueKind.DOUBLE),
+  DECIMAL(DecimalType.class, ValueKind.DECIMAL),
+  STRING(StringType.class, ValueKind.TEXT),
+  BINARY(BinaryType.class, ValueKind.BINARY),
+  TIMESTAMP(TimestampType.class, ValueKind.TIME),
+  TIMESTAMP_NTZ(TimestampNTZType.class, ValueKind.TIME),
   /** TIMESTAMP_LTZ(7) to (9) of Spark 4.3 and later. */
-  TIMESTAMP_LTZ_NANOS(Sets.TIMES),
+  TIMESTAMP_LTZ_NANOS(null, ValueKind.TIME),
   /** TIMESTAMP_NTZ(7) to (9) of Spark 4.3 and later. */
-  TIMESTAMP_NTZ_NANOS(Sets.TIMES),
-  DATE(DateType.class, Sets.TIMES),
+  TIMESTAMP_NTZ_NANOS(null, ValueKind.TIME),
+  DATE(DateType.class, ValueKind.TIME),
   /** Spark 4.1 and later; LONG as microseconds since midnight, only on request. */
-  TIME(QwpType.LONG),
+  TIME(null, null),
   /** LONG as microseconds, only on request. */
-  DAY_TIME_INTERVAL(DayTimeIntervalType.class, QwpType.LONG),
-  YEAR_MONTH_INTERVAL(YearMonthIntervalType.class),
-  DOUBLE_ARRAY(QwpType.DOUBLE_ARRAY),
-  /** Arrays of integers; DOUBLE[] only on request or if the live column has that type. */
-  LONG_ARRAY(QwpType.DOUBLE_ARRAY),
-  OTHER_ARRAY(),
-  STRUCT(StructType.class),
-  MAP(MapType.class),
-  VARIANT(),
-  NULL(NullType.class),
-  UNKNOWN();
-
-  private static final class Sets {
-    static final QwpType[] INTEGERS = {
-      QwpType.BYTE,
-      QwpType.SHORT,
-      QwpType.INT,
-      QwpType.LONG,
-      QwpType.FLOAT,
-      QwpType.DOUBLE,
-      QwpType.DECIMAL64,
-      QwpType.DECIMAL128,
-      QwpType.DECIMAL256
-    };
-    static final QwpType[] TIMES = {QwpType.TIMESTAMP, QwpType.TIMESTAMP_NANOS, QwpType.DATE};
-    static final QwpType[] LONGS =
-        Stream.concat(Stream.of(INTEGERS), Stream.of(TIMES)).toArray(QwpType[]::new);
-  }
+  DAY_TIME_INTERVAL(DayTimeIntervalType.class, null),
+  YEAR_MONTH_INTERVAL(YearMonthIntervalType.class, null),
+  DOUBLE_ARRAY(null, ValueKind.ARRAY),
+  /** Arrays of integers. */
+  LONG_ARRAY(null, ValueKind.ARRAY),
+  OTHER_ARRAY(null, null),
+  STRUCT(StructType.class, null),
+  MAP(MapType.class, null),
+  VARIANT(null, null),
+  NULL(NullType.class, null),
+  UNKNOWN(null, null);
 
   private static final List<SparkType> ALL = List.of(values());
 
   private final Class<?> sparkClass; // null if the class alone does not identify the kind
-  private final Set<QwpType> targets = EnumSet.noneOf(QwpType.class);
+  private final ValueKind valueKind;
 
-  SparkType(QwpType... targets) {
-    this((Class<?>) null, targets);
+  SparkType(Class<?> sparkClass, ValueKind valueKind) {
+    this.sparkClass = sparkClass;
+    this.valueKind = valueKind;
   }
 
-  SparkType(Class<?> sparkClass, QwpType... targets) {
-    this.sparkClass = sparkClass;
-    this.targets.addAll(Set.of(targets));
+  /** What its values are to the engine; null if they have no column type of their own. */
+  public ValueKind valueKind() {
+    return valueKind;
+  }
+
+  /** Whether it is written as microseconds in a LONG column, if that is requested. */
+  boolean isDuration() {
+    return this == TIME || this == DAY_TIME_INTERVAL;
   }
 
   /** The kind of a Spark type, or {@link #UNKNOWN}. */
@@ -157,19 +132,19 @@ public enum SparkType {
 
   /** Whether a value of this kind may be written to a column of that type. */
   boolean fits(QwpType target) {
-    return targets.contains(target);
+    return valueKind == null ? isDuration() && target == QwpType.LONG : valueKind.fits(target);
   }
 
   /** The allowed target types in DDL form, for messages. */
   List<String> targets() {
-    return targets.stream().map(SparkType::ddl).distinct().toList();
+    return Stream.of(QwpType.values()).filter(this::fits).map(SparkType::ddl).distinct().toList();
   }
 
   private static String ddl(QwpType type) {
     return switch (type) {
       case DECIMAL64, DECIMAL128, DECIMAL256 -> "DECIMAL";
       case TIMESTAMP_NANOS -> "TIMESTAMP_NS";
-      case DOUBLE_ARRAY -> "DOUBLE[]";
+      case DOUBLE_ARRAY, LONG_ARRAY -> "DOUBLE[]";
       default -> type.name();
     };
   }

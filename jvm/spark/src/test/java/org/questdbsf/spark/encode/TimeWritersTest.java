@@ -13,6 +13,10 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.Trip;
@@ -127,14 +131,11 @@ class TimeWritersTest {
             last.add(BigInteger.valueOf(1000)))) {
       Errors.of(ErrorCode.VALUE_INVALID, () -> ofNanos(beyond), "out of range in nanoseconds");
     }
-    Errors.of(ErrorCode.VALUE_INVALID, () -> TimeWriters.nanos(Long.MAX_VALUE, 0), "range");
-    Errors.of(ErrorCode.VALUE_INVALID, () -> TimeWriters.nanos(Long.MIN_VALUE + 1, 0), "range");
   }
 
-  /** In Spark's two parts, the second of which is never negative. */
   private static long ofNanos(BigInteger nanos) {
-    BigInteger micro = BigInteger.valueOf(1000);
-    BigInteger rest = nanos.mod(micro);
-    return TimeWriters.nanos(nanos.subtract(rest).divide(micro).longValueExact(), rest.intValue());
+    BigInteger[] parts = nanos.divideAndRemainder(BigInteger.valueOf(1_000_000_000));
+    return new ColumnFit("t", ColumnType.of(QwpType.TIMESTAMP_NANOS), FitRules.STRICT)
+        .time(Instant.ofEpochSecond(parts[0].longValue(), parts[1].longValue()));
   }
 }

@@ -23,6 +23,7 @@ import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.TaskRef;
 
 /** Dead letters contain row data, so other users on the host must not be able to read them. */
@@ -42,7 +43,9 @@ class DeadLetterFilesTest {
                 "on_row_error", "dead_letter",
                 "dead_letter_dir", dir.toString()));
     TaskRef task = new TaskRef("q", 5, 3);
-    RowDeadLetters letters = new RowDeadLetters(options, task, "1", schema, new ManualClock());
+    RowDeadLetters letters =
+        new RowDeadLetters(
+            options, SchemaCheck.plan(options, schema, null), task, "1", schema, new ManualClock());
     SfException reason = new SfException(ErrorCode.VALUE_INVALID, "no");
     letters.add(new GenericInternalRow(new Object[] {7L}), 1, reason);
     assertOwnersOnly(dir);

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.Await;
-import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.lane.TestExecutor.Loan;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
@@ -96,14 +95,14 @@ class LanePoolTest {
   void aLaneOfManyTablesIsReplaced() throws Exception {
     LaneSettings settings = Planned.stream("q");
     Loan loan = executor.borrow(settings);
-    RowEncoder encoder = new RowEncoder(settings.plan(), settings.options());
+
     for (int n = 0; n < 1000; n++) {
-      loan.lane().binding("table" + n, encoder);
+      loan.lane().tables().binding("table" + n, settings, false);
     }
     loan.giveBack();
     Loan same = executor.borrow(settings);
     assertSame(loan.lane(), same.lane());
-    same.lane().binding("one more", encoder);
+    same.lane().tables().binding("one more", settings, false);
     same.giveBack();
     assertNotSame(loan.lane(), executor.borrow(settings).lane());
   }

@@ -1,9 +1,6 @@
 package org.questdbsf.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,17 +12,15 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.qwp.encode.SymbolDictionary;
-import org.questdbsf.qwp.encode.TableBlock;
 
-/** Compares the wire types that each column accepts with a real server's recorded behaviour. */
-class TableTypesTest {
+/** Compares the pairs of types that need no refit with a real server's recorded behaviour. */
+class PairsWithoutRefitTest {
   private static final Set<QwpType> TEXTS = EnumSet.of(QwpType.VARCHAR, QwpType.SYMBOL);
   private static final Set<QwpType> DECIMALS =
       EnumSet.of(QwpType.DECIMAL64, QwpType.DECIMAL128, QwpType.DECIMAL256);
@@ -43,8 +38,8 @@ class TableTypesTest {
 
   private final Set<String> columns = new LinkedHashSet<>();
 
-  TableTypesTest() throws IOException {
-    try (InputStream in = TableTypesTest.class.getResourceAsStream("coercions.tsv")) {
+  PairsWithoutRefitTest() throws IOException {
+    try (InputStream in = PairsWithoutRefitTest.class.getResourceAsStream("coercions.tsv")) {
       String all = new String(in.readAllBytes(), StandardCharsets.UTF_8);
       for (String line : all.split("\n")) {
         if (!line.startsWith("#")) {
@@ -77,8 +72,7 @@ class TableTypesTest {
             wrong.add(type + " " + value + " in " + column + ": " + shownIn(type, value, column));
           }
         });
-    // A time after 2262 is refused aloud.
-    assertEquals(List.of("TIMESTAMP 2^62 in TIMESTAMP_NS: null"), wrong);
+    assertEquals(List.of(), wrong);
   }
 
   /** The other way: nothing is left out that would do, but for what is meant to be left out. */
@@ -120,7 +114,8 @@ class TableTypesTest {
   }
 
   private static boolean fits(QwpType type, String value, String column) {
-    return TableTypes.fits(new TableSpec.Column("x", type, sqlType(type, value)), column);
+    Optional<ColumnType> source = new TableSpec.Column("x", type, sqlType(type, value)).values();
+    return source.isPresent() && ColumnType.parse(column, "record").holdsAll(source.get());
   }
 
   /** The type that carries a value of the record. */
@@ -198,85 +193,5 @@ class TableTypesTest {
     } catch (NumberFormatException e) {
       return false;
     }
-  }
-
-  @Test
-  void arraysOfLongsHaveNoType() {
-    SfException e = assertThrows(SfException.class, () -> TableTypes.sqlName(QwpType.LONG_ARRAY));
-    assertEquals(ErrorCode.TYPE_UNSUPPORTED, e.code());
-    assertTrue(e.getMessage().contains("DOUBLE[]"), e.getMessage());
-  }
-
-  /** Digits, precision and dimensions of plain rows are compared by the server. */
-  @Test
-  void plainColumnsFitByTheirFamily() {
-    assertTrue(fitsPlain(QwpType.DECIMAL256, "DECIMAL(9,2)"));
-    assertFalse(fitsPlain(QwpType.DECIMAL256, "DOUBLE"));
-    assertTrue(fitsPlain(QwpType.GEOHASH, "GEOHASH(7c)"));
-    assertFalse(fitsPlain(QwpType.GEOHASH, "LONG"));
-    assertTrue(fitsPlain(QwpType.DOUBLE_ARRAY, "DOUBLE[][][]"));
-    assertFalse(fitsPlain(QwpType.DOUBLE_ARRAY, "DOUBLE"));
-    assertTrue(fitsPlain(QwpType.IPV4, "IPv4"));
-    assertTrue(fitsPlain(QwpType.TIMESTAMP_NANOS, "TIMESTAMP_NS"));
-    assertFalse(fitsPlain(QwpType.TIMESTAMP_NANOS, "TIMESTAMP"));
-  }
-
-  private static boolean fitsPlain(QwpType type, String column) {
-    return TableTypes.fits(TableTypes.plain("x", type), column);
-  }
-
-  /**
-   * Of one type for all whole numbers, as in Python, the values decide; the server's "no" is loud.
-   */
-  @Test
-  void wholeNumbersFitWhatDoesNotChangeThem() {
-    for (long value : new long[] {0, -1, 127, Integer.MIN_VALUE + 1, 1L << 53, -(1L << 53)}) {
-      for (String column : WHOLE) {
-        assertTrue(fitsWhole(column, value), value + " in " + column);
-      }
-      assertFalse(fitsWhole("FLOAT", value), value + " in FLOAT");
-    }
-    for (long value : new long[] {Integer.MIN_VALUE, (1L << 53) + 1, -(1L << 53) - 1}) {
-      for (String column : WHOLE) {
-        boolean own = column.equals("LONG") || column.equals("DECIMAL(19,0)");
-        assertEquals(own, fitsWhole(column, value), value + " in " + column);
-        assertEquals(own, fitsWhole(column, 5, value, 5), "5, " + value + ", 5 in " + column);
-      }
-    }
-    assertFalse(fitsPlain(QwpType.LONG, "INT"), "longs that are longs");
-  }
-
-  private static final List<String> WHOLE =
-      List.of("BYTE", "SHORT", "INT", "LONG", "DOUBLE", "DECIMAL(19,0)");
-
-  private static boolean fitsWhole(String column, long... values) {
-    TableBlock block = block();
-    for (long value : values) {
-      block.column("x", QwpType.LONG).putWholeNumber(value);
-      block.endRow();
-    }
-    return TableTypes.fits(TableTypes.plain(block.columns().get(0)), column);
-  }
-
-  /** The table is looked at again when the first value comes that a column could change. */
-  @Test
-  void aNumberThatFitsFewerColumnsNeedsAnotherCheck() {
-    TableBlock block = block();
-    block.column("x", QwpType.LONG).putWholeNumber(5);
-    block.endRow();
-    block.noteColumns();
-    block.column("x", QwpType.LONG).putWholeNumber(6);
-    assertFalse(block.hasNewColumns());
-    block.endRow();
-    block.column("x", QwpType.LONG).putWholeNumber(Integer.MIN_VALUE);
-    assertTrue(block.hasNewColumns());
-    block.endRow();
-    block.noteColumns();
-    block.column("x", QwpType.LONG).putWholeNumber(Integer.MIN_VALUE);
-    assertFalse(block.hasNewColumns());
-  }
-
-  private static TableBlock block() {
-    return new TableBlock("t", new SymbolDictionary(), 127);
   }
 }

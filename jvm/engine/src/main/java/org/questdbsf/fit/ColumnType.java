@@ -1,15 +1,15 @@
-package org.questdbsf.spark.plan;
+package org.questdbsf.fit;
 
 import java.io.Serializable;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.options.OptionRules;
 
 /**
  * A QuestDB column type as DDL writes it, for example {@code VARCHAR}, {@code GEOHASH(6c)}, {@code
@@ -19,12 +19,22 @@ import org.questdbsf.spark.options.OptionRules;
  * @param precision bits of a geohash, digits of a decimal, dimensions of an array, else 0
  * @param scale digits after the point of a decimal, else 0
  */
-public record QuestDbType(QwpType type, int precision, int scale) implements Serializable {
+public record ColumnType(QwpType type, int precision, int scale) implements Serializable {
   private static final Pattern FORM =
       Pattern.compile("([A-Z0-9_]+)\\s*(?:\\(([^)]*)\\))?\\s*((?:\\[\\s*\\])*)");
 
-  static QuestDbType of(QwpType type) {
-    return new QuestDbType(type, 0, 0);
+  /** The type of a table's column as a server spells it; empty if rows cannot carry it. */
+  public static Optional<ColumnType> find(String text) {
+    try {
+      return Optional.of(parse(text, "the table"));
+    } catch (SfException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** A type without parameters. */
+  public static ColumnType of(QwpType type) {
+    return new ColumnType(type, 0, 0);
   }
 
   /**
@@ -33,7 +43,7 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
    * @param where the source of the text, for error messages
    * @throws SfException CONFIG_INVALID_VALUE
    */
-  static QuestDbType parse(String text, String where) {
+  public static ColumnType parse(String text, String where) {
     Matcher m = FORM.matcher(text.strip().toUpperCase(Locale.ROOT));
     if (!m.matches()) {
       throw unknown(text, where);
@@ -42,7 +52,7 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     String argument = m.group(2);
     int dimensions = (int) m.group(3).chars().filter(c -> c == '[').count();
     if (dimensions > 0) {
-      QuestDbType array = new QuestDbType(QwpType.DOUBLE_ARRAY, dimensions, 0);
+      ColumnType array = new ColumnType(QwpType.DOUBLE_ARRAY, dimensions, 0);
       if (!name.equals("DOUBLE")) {
         String advice = "use " + array.ddl() + ", which also holds integers up to 2^53";
         throw invalid(text, where, "is not a QuestDB array type; " + advice);
@@ -58,7 +68,7 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     };
   }
 
-  private static QuestDbType plain(String text, String name, String argument, String where) {
+  private static ColumnType plain(String text, String name, String argument, String where) {
     if (argument == null) {
       for (QwpType type : QwpType.values()) {
         if (type.name().equals(name) && !name.endsWith("_ARRAY")) {
@@ -69,17 +79,17 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
     throw unknown(text, where);
   }
 
-  private static QuestDbType geohash(String text, String argument, String where) {
+  private static ColumnType geohash(String text, String argument, String where) {
     String size = argument == null ? "" : argument.strip();
     int unit = size.endsWith("C") ? 5 : size.endsWith("B") ? 1 : 0;
     int bits = unit == 0 ? 0 : unit * number(size.substring(0, size.length() - 1));
     if (bits < 1 || bits > QwpLimits.MAX_GEOHASH_BITS) {
       throw invalid(text, where, "needs a size of 1c to 12c or 1b to 60b, as in GEOHASH(6c)");
     }
-    return new QuestDbType(QwpType.GEOHASH, bits, 0);
+    return new ColumnType(QwpType.GEOHASH, bits, 0);
   }
 
-  private static QuestDbType decimal(String text, String argument, String where) {
+  private static ColumnType decimal(String text, String argument, String where) {
     String[] parts = argument == null ? new String[0] : argument.split(",");
     int precision = parts.length == 2 ? number(parts[0]) : 0;
     int scale = parts.length == 2 ? number(parts[1]) : -1;
@@ -90,13 +100,13 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
   }
 
   /** A decimal with the narrowest wire type for its precision. */
-  static QuestDbType ofDecimal(int precision, int scale) {
+  public static ColumnType ofDecimal(int precision, int scale) {
     QwpType wide = precision <= 38 ? QwpType.DECIMAL128 : QwpType.DECIMAL256;
-    return new QuestDbType(precision <= 18 ? QwpType.DECIMAL64 : wide, precision, scale);
+    return new ColumnType(precision <= 18 ? QwpType.DECIMAL64 : wide, precision, scale);
   }
 
   /** The maximum precision of a wire decimal type; 0 for other types. */
-  static int digits(QwpType type) {
+  public static int digits(QwpType type) {
     return switch (type) {
       case DECIMAL64 -> 18;
       case DECIMAL128 -> 38;
@@ -120,43 +130,8 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
   }
 
   private static SfException invalid(String text, String where, String problem) {
-    return OptionRules.invalid("%s: '%s' %s.".formatted(where, text.strip(), problem));
-  }
-
-  /**
-   * Reads the option {@code column_types}: {@code dev UUID, g GEOHASH(6c)}.
-   *
-   * @return types by column name as written, in order
-   */
-  static Map<String, QuestDbType> parseList(String text) {
-    Map<String, QuestDbType> types = new LinkedHashMap<>();
-    for (String entry : text.split(",(?![^(]*\\))")) {
-      String stripped = entry.strip();
-      int gap = columnEnd(stripped);
-      if (gap < 0) {
-        throw invalid(entry, "column_types", "needs a column and a type, as in \"dev UUID\"");
-      }
-      String column = unquoted(stripped.substring(0, gap).strip());
-      QuestDbType type =
-          parse(stripped.substring(gap + 1), "column_types, column '" + column + "'");
-      if (types.put(column, type) != null) {
-        throw OptionRules.conflict("column_types names column '" + column + "' twice; keep one.");
-      }
-    }
-    return types;
-  }
-
-  private static int columnEnd(String entry) {
-    if (entry.startsWith("`") || entry.startsWith("\"")) {
-      int close = entry.indexOf(entry.charAt(0), 1);
-      return close > 0 && close + 1 < entry.length() ? close + 1 : -1;
-    }
-    return entry.indexOf(' ');
-  }
-
-  private static String unquoted(String name) {
-    boolean quoted = name.length() > 2 && (name.startsWith("`") || name.startsWith("\""));
-    return quoted ? name.substring(1, name.length() - 1) : name;
+    return new SfException(
+        ErrorCode.CONFIG_INVALID_VALUE, "%s: '%s' %s.".formatted(where, text.strip(), problem));
   }
 
   /** Whether the column holds points in time. */
@@ -174,5 +149,39 @@ public record QuestDbType(QwpType type, int precision, int scale) implements Ser
       case IPV4 -> "IPv4";
       default -> type.name();
     };
+  }
+
+  /** Whether the type has a null. CHAR reads its zero as null, but cannot tell the two apart. */
+  public boolean hasNull() {
+    return switch (type) {
+      case BOOLEAN, BYTE, SHORT, CHAR -> false;
+      default -> true;
+    };
+  }
+
+  /**
+   * Whether a server stores every value of the source unchanged in a column of this type, so that a
+   * frame needs no refit. Servers accept far more, and round or cut it silently.
+   */
+  public boolean holdsAll(ColumnType source) {
+    return switch (source.type) {
+      case BYTE -> isOneOf(QwpType.BYTE) || holdsAll(of(QwpType.SHORT));
+      case SHORT -> isOneOf(QwpType.SHORT, QwpType.FLOAT) || holdsAll(of(QwpType.INT));
+      case INT -> isOneOf(QwpType.INT, QwpType.LONG, QwpType.DOUBLE) || hasDigits(10, 0);
+      case LONG -> isOneOf(QwpType.LONG) || hasDigits(19, 0);
+      case FLOAT -> isOneOf(QwpType.FLOAT, QwpType.DOUBLE);
+      case SYMBOL, VARCHAR -> isOneOf(QwpType.SYMBOL, QwpType.VARCHAR);
+      case DECIMAL64, DECIMAL128, DECIMAL256 ->
+          hasDigits(source.precision - source.scale, source.scale);
+      default -> equals(source);
+    };
+  }
+
+  private boolean isOneOf(QwpType... types) {
+    return List.of(types).contains(type);
+  }
+
+  private boolean hasDigits(int beforePoint, int afterPoint) {
+    return digits(type) > 0 && precision - scale >= beforePoint && scale >= afterPoint;
   }
 }

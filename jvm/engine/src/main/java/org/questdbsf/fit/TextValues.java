@@ -1,26 +1,28 @@
-package org.questdbsf.spark.encode;
+package org.questdbsf.fit;
 
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
-import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
-import org.apache.spark.unsafe.Platform;
-import org.apache.spark.unsafe.types.UTF8String;
+import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.encode.ColumnBuffer;
-import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
-import org.questdbsf.spark.plan.QuestDbType;
 
-/**
- * Writes Spark's strings from their backing bytes, without creating a {@code String}: as text, or
- * parsed strictly as CHAR, UUID, IPV4, LONG256 or GEOHASH. Errors quote the text.
- */
-final class TextWriters {
+/** Parses UTF-8 text strictly as a value of another type. Errors quote the text. */
+final class TextValues {
   private static final int UUID_LENGTH = 36;
   private static final int LONG256_DIGITS = 64;
   private static final String BASE32 = "0123456789bcdefghjkmnpqrstuvwxyz";
   private static final byte[] BASE32_VALUES = new byte[128];
   private static final int MAX_QUOTED = 60;
+
+  /** Longer than any double or decimal in plain form; bounds the cost of parsing. */
+  private static final int MAX_NUMBER_LENGTH = 1100;
+
+  /** No leading zeros: 007 is a code, and would not read back. */
+  private static final Pattern NUMBER =
+      Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]{1,3})?");
 
   static {
     Arrays.fill(BASE32_VALUES, (byte) -1);
@@ -30,47 +32,38 @@ final class TextWriters {
     }
   }
 
-  private TextWriters() {}
+  private TextValues() {}
 
-  /** Consumes the UTF-8 bytes of a string. */
-  @FunctionalInterface
-  private interface BytesWriter {
-    void write(byte[] bytes, int off, int len, ColumnBuffer out);
+  static boolean bool(byte[] b, int off, int len) {
+    String text = ascii(b, off, len);
+    if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+      throw malformed(b, off, len, "true or false");
+    }
+    return Boolean.parseBoolean(text);
   }
 
-  static FieldWriter of(QuestDbType target, boolean sentinelIsNull) {
-    int bits = target.precision();
-    return new Utf8Writer(
-        switch (target.type()) {
-          case VARCHAR, SYMBOL -> (bytes, off, len, out) -> out.putUtf8(bytes, off, len);
-          case CHAR ->
-              (bytes, off, len, out) -> {
-                int unit = charOf(bytes, off, len);
-                if (unit != 0) {
-                  out.putLong(unit);
-                } else if (!sentinelIsNull) {
-                  throw FieldWriters.sentinel("U+0000", "CHAR");
-                }
-              };
-          case UUID -> TextWriters::putUuid;
-          case IPV4 ->
-              (bytes, off, len, out) -> {
-                long address = ipv4(bytes, off, len);
-                if (address != 0) {
-                  out.putLong(address);
-                } else if (!sentinelIsNull) {
-                  throw FieldWriters.sentinel("0.0.0.0", "IPV4");
-                }
-              };
-          case LONG256 -> TextWriters::putLong256;
-          case GEOHASH ->
-              (bytes, off, len, out) -> out.putGeohash(geohash(bytes, off, len, bits), bits);
-          default -> throw new IllegalStateException("no text writer for " + target);
-        });
+  static BigDecimal number(byte[] b, int off, int len) {
+    String text = ascii(b, off, len);
+    if (!NUMBER.matcher(text).matches()) {
+      throw malformed(b, off, len, "a number such as 42 or -1.5");
+    }
+    return new BigDecimal(text);
+  }
+
+  static Instant time(byte[] b, int off, int len) {
+    Instant time = TimeValues.parse(ascii(b, off, len));
+    if (time == null) {
+      throw malformed(b, off, len, "a time with an offset, such as 2024-03-01T10:00:00+01:00");
+    }
+    return time;
+  }
+
+  private static String ascii(byte[] b, int off, int len) {
+    return len > MAX_NUMBER_LENGTH ? "" : new String(b, off, len, StandardCharsets.US_ASCII);
   }
 
   /** Parses text that consists of exactly one UTF-16 code unit. */
-  private static int charOf(byte[] b, int off, int len) {
+  static int charOf(byte[] b, int off, int len) {
     int first = len == 0 ? -1 : b[off];
     int size = len == 0 ? 0 : first >= 0 ? 1 : (first & 0xE0) == 0xC0 ? 2 : 3;
     boolean ok = len > 0 && len == size && ((first & 0xF0) == 0xE0 || size < 3);
@@ -94,7 +87,7 @@ final class TextWriters {
   }
 
   /** Writes a UUID given in its 36-character form. */
-  private static void putUuid(byte[] b, int off, int len, ColumnBuffer out) {
+  static void putUuid(byte[] b, int off, int len, ColumnBuffer out) {
     boolean ok = len == UUID_LENGTH;
     for (int i = 0; ok && i < UUID_LENGTH; i++) {
       boolean dash = i == 8 || i == 13 || i == 18 || i == 23;
@@ -108,7 +101,7 @@ final class TextWriters {
   }
 
   /** An address in dotted form, as an unsigned 32-bit number. */
-  private static long ipv4(byte[] b, int off, int len) {
+  static long ipv4(byte[] b, int off, int len) {
     long address = 0;
     int part = -1;
     int parts = 0;
@@ -132,7 +125,7 @@ final class TextWriters {
   }
 
   /** Writes a LONG256 given as {@code 0x} and up to 64 hex digits. */
-  private static void putLong256(byte[] b, int off, int len, ColumnBuffer out) {
+  static void putLong256(byte[] b, int off, int len, ColumnBuffer out) {
     int digits = len - 2;
     boolean ok = digits >= 1 && digits <= LONG256_DIGITS && b[off] == '0';
     ok = ok && (b[off + 1] == 'x' || b[off + 1] == 'X');
@@ -149,7 +142,7 @@ final class TextWriters {
   }
 
   /** Parses a geohash: base 32 if {@code bits} is a multiple of 5, otherwise binary digits. */
-  private static long geohash(byte[] b, int off, int len, int bits) {
+  static long geohash(byte[] b, int off, int len, int bits) {
     int width = len == bits && bits % 5 != 0 ? 1 : 5;
     boolean ok = len * width == bits;
     long hash = 0;
@@ -174,35 +167,9 @@ final class TextWriters {
     return value;
   }
 
-  private static SfException malformed(byte[] b, int off, int len, String expected) {
+  static SfException malformed(byte[] b, int off, int len, String expected) {
     String text = new String(b, off, Math.min(len, MAX_QUOTED), StandardCharsets.UTF_8);
-    return FieldWriters.invalid(
+    return ColumnFit.invalid(
         "text '" + text + (len > MAX_QUOTED ? "…" : "") + "' is not " + expected);
-  }
-
-  /** Finds the bytes of a {@link UTF8String}, copying only those that are off the heap. */
-  private static final class Utf8Writer implements FieldWriter {
-    private final BytesWriter delegate;
-    private byte[] scratch = new byte[0];
-
-    Utf8Writer(BytesWriter delegate) {
-      this.delegate = delegate;
-    }
-
-    @Override
-    public void write(SpecializedGetters row, int ordinal, ColumnBuffer out) {
-      UTF8String text = row.getUTF8String(ordinal);
-      int length = text.numBytes();
-      if (text.getBaseObject() instanceof byte[] bytes) {
-        delegate.write(
-            bytes, (int) (text.getBaseOffset() - Platform.BYTE_ARRAY_OFFSET), length, out);
-        return;
-      }
-      if (scratch.length < length) {
-        scratch = new byte[Math.max(length, 2 * scratch.length)];
-      }
-      text.writeToMemory(scratch, Platform.BYTE_ARRAY_OFFSET);
-      delegate.write(scratch, 0, length, out);
-    }
   }
 }

@@ -1,0 +1,195 @@
+package org.questdbsf.qwp.frame;
+
+import static org.questdbsf.qwp.frame.StoredFrame.require;
+import static org.questdbsf.qwp.frame.StoredFrame.skip;
+import static org.questdbsf.qwp.frame.StoredFrame.varint;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.questdbsf.qwp.LittleEndian;
+import org.questdbsf.qwp.QwpLimits;
+import org.questdbsf.qwp.QwpType;
+
+/**
+ * One column of a {@link StoredFrame} (docs/protocol.md, "Columns"). Each getter takes a row that
+ * is not null, and must suit the type.
+ */
+public final class StoredColumn {
+  private static final int NO_BITMAP = -1;
+
+  private final String name;
+  private final QwpType type;
+  private final int rows;
+  private final byte[] bytes;
+  private final int bitmapAt;
+  private final int values;
+  private final int valuesAt;
+  private int parameter;
+  private int width;
+  private int[] entries; // of each value: a symbol's id, or an array's offset
+  private int[] valueOfRow; // built on first use
+
+  /** Reads past the column's data. */
+  StoredColumn(String name, QwpType type, int rows, ByteBuffer in) {
+    this.name = name;
+    this.type = type;
+    this.rows = rows;
+    this.bytes = in.array();
+    this.bitmapAt = in.get() == 0 ? NO_BITMAP : in.position();
+    int nulls = 0;
+    for (int left = rows; bitmapAt != NO_BITMAP && left > 0; left -= 8) {
+      nulls += Integer.bitCount(in.get() & ((1 << Math.min(left, 8)) - 1));
+    }
+    values = rows - nulls;
+    width = type.width();
+    switch (type) {
+      case GEOHASH -> {
+        parameter = varint(in);
+        width = (parameter + 7) / 8;
+        require(parameter > 0 && parameter <= QwpLimits.MAX_GEOHASH_BITS);
+      }
+      case DECIMAL64, DECIMAL128, DECIMAL256 -> parameter = in.get() & 0xFF;
+      default -> {}
+    }
+    valuesAt = in.position();
+    switch (type) {
+      case BOOLEAN -> skip(in, (values + 7) / 8);
+      case SYMBOL -> {
+        entries = new int[values];
+        Arrays.setAll(entries, value -> varint(in));
+      }
+      case VARCHAR, BINARY -> {
+        skip(in, 4L * values);
+        skip(in, in.getInt()); // the last offset is the length of the data
+      }
+      case DOUBLE_ARRAY -> {
+        entries = new int[values];
+        Arrays.setAll(entries, value -> skipArray(in));
+      }
+      default -> skip(in, (long) values * width);
+    }
+  }
+
+  private int skipArray(ByteBuffer in) {
+    int at = in.position();
+    parameter = in.get();
+    long elements = 1;
+    for (int i = 0; i < parameter; i++) {
+      int length = in.getInt();
+      require(length >= 0);
+      elements = Math.min(elements * length, Integer.MAX_VALUE);
+    }
+    skip(in, Double.BYTES * elements);
+    return at;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public QwpType type() {
+    return type;
+  }
+
+  /** The scale of decimals, the bits of geohashes or the dimensions of arrays; else 0. */
+  public int parameter() {
+    return parameter;
+  }
+
+  /** Whether the column marks its nulls. If not, the smallest number means null. */
+  public boolean hasBitmap() {
+    return bitmapAt != NO_BITMAP;
+  }
+
+  public boolean isNull(int row) {
+    if (hasBitmap()) {
+      return (bytes[bitmapAt + (row >> 3)] >> (row & 7) & 1) != 0;
+    }
+    return switch (type) {
+      case CHAR, IPV4 -> integer(row) == 0;
+      case INT -> integer(row) == Integer.MIN_VALUE;
+      case LONG, DATE, TIMESTAMP, TIMESTAMP_NANOS -> integer(row) == Long.MIN_VALUE;
+      case GEOHASH -> integer(row) == QwpType.nullGeohash(parameter);
+      default -> false;
+    };
+  }
+
+  private int value(int row) {
+    if (values == rows) {
+      return row;
+    }
+    if (valueOfRow == null) {
+      valueOfRow = new int[rows];
+      for (int i = 1; i < rows; i++) {
+        valueOfRow[i] = valueOfRow[i - 1] + (isNull(i - 1) ? 0 : 1);
+      }
+    }
+    return valueOfRow[row];
+  }
+
+  /** An integer, time, boolean, character, address, geohash, symbol id, or the bits of a float. */
+  public long integer(int row) {
+    int value = value(row);
+    int at = valuesAt + value * width;
+    return switch (type) {
+      case BOOLEAN -> bytes[valuesAt + (value >> 3)] >> (value & 7) & 1;
+      case SYMBOL -> entries[value];
+      case BYTE -> bytes[at];
+      case SHORT -> LittleEndian.getShort(bytes, at);
+      case INT, FLOAT -> LittleEndian.getInt(bytes, at);
+      case CHAR, IPV4, GEOHASH -> unsigned(at);
+      default -> LittleEndian.getLong(bytes, at);
+    };
+  }
+
+  private long unsigned(int at) {
+    long number = 0;
+    for (int i = width - 1; i >= 0; i--) {
+      number = number << 8 | (bytes[at + i] & 0xFF);
+    }
+    return number;
+  }
+
+  /** 64 bits of a UUID or LONG256; limb 0 is the least significant. */
+  public long limb(int row, int limb) {
+    return LittleEndian.getLong(bytes, valuesAt + value(row) * width + Long.BYTES * limb);
+  }
+
+  public BigDecimal decimal(int row) {
+    byte[] bigEndian = new byte[width];
+    int last = valuesAt + value(row) * width + width - 1;
+    for (int i = 0; i < width; i++) {
+      bigEndian[i] = bytes[last - i];
+    }
+    return new BigDecimal(new BigInteger(bigEndian), parameter);
+  }
+
+  /** A copy of a VARCHAR or BINARY value. */
+  public byte[] span(int row) {
+    int offsetAt = valuesAt + 4 * value(row);
+    int dataAt = valuesAt + 4 * (values + 1);
+    return Arrays.copyOfRange(
+        bytes,
+        dataAt + LittleEndian.getInt(bytes, offsetAt),
+        dataAt + LittleEndian.getInt(bytes, offsetAt + 4));
+  }
+
+  /** The length of each dimension of an array. */
+  public int[] shape(int row) {
+    int at = entries[value(row)];
+    int[] shape = new int[bytes[at]];
+    Arrays.setAll(shape, i -> LittleEndian.getInt(bytes, at + 1 + 4 * i));
+    return shape;
+  }
+
+  /** The elements of an array in row-major order. */
+  public double[] elements(int row) {
+    int[] shape = shape(row);
+    int at = entries[value(row)] + 1 + 4 * shape.length;
+    double[] flat = new double[Arrays.stream(shape).reduce(1, (a, b) -> a * b)];
+    Arrays.setAll(flat, i -> Double.longBitsToDouble(LittleEndian.getLong(bytes, at + 8 * i)));
+    return flat;
+  }
+}

@@ -1,0 +1,94 @@
+package org.questdbsf.table;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Clock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a producer knows of its tables, so that it can refuse a row before the log has it. The send
+ * loop keeps the entries current, and a producer may ask the server itself. The loop alone decides
+ * what is sent, so an entry that is stale or absent never changes a value. Any thread.
+ */
+public final class KnownTables {
+  private static final Logger LOG = LoggerFactory.getLogger(KnownTables.class);
+
+  private static final long ANSWER_MILLIS = 1000;
+
+  /** After a failed lookup, producers do not wait for the server again for this long. */
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /**
+   * A table as last seen.
+   *
+   * @param facts null if it does not exist, or the user has no access to SQL
+   * @param at the clock's time in nanoseconds
+   */
+  public record Entry(TableFacts facts, long at) {}
+
+  private final SqlOverHttp sql;
+  private final Clock clock;
+  private final Map<String, Entry> entries = new ConcurrentHashMap<>();
+  private volatile Endpoint server;
+  private volatile long silentUntil;
+
+  KnownTables(SqlOverHttp sql) {
+    this.sql = sql.within(ANSWER_MILLIS);
+    this.clock = sql.context().clock();
+    this.silentUntil = clock.nanoTime();
+  }
+
+  /** Sets the server to ask. Until then nothing is looked up. */
+  public void ask(Endpoint endpoint) {
+    server = endpoint;
+    silentUntil = clock.nanoTime();
+  }
+
+  /** The table as last seen, or null. */
+  public Entry get(String table) {
+    return entries.get(Names.fold(table));
+  }
+
+  /**
+   * Asks the server, briefly, unless the table was seen within {@code maxAgeNanos}.
+   *
+   * @return null if there was no answer
+   */
+  public Entry lookUp(String table, long maxAgeNanos) throws InterruptedException {
+    Entry known = get(table);
+    long now = clock.nanoTime();
+    if (known != null && now - known.at < maxAgeNanos) {
+      return known;
+    }
+    Endpoint endpoint = server;
+    if (endpoint == null || now - silentUntil < 0) {
+      return null;
+    }
+    try {
+      return put(table, TableLookup.find(sql, endpoint, table).orElse(null));
+    } catch (SqlFailure e) {
+      if (TableLookup.deniesSql(e)) {
+        return put(table, null);
+      }
+      LOG.debug("Cannot look up table '{}' on {}: {}", table, endpoint, e.describe());
+      silentUntil = clock.nanoTime() + SILENCE_NANOS;
+      return null;
+    }
+  }
+
+  Entry put(String table, TableFacts facts) {
+    Entry entry = new Entry(facts, clock.nanoTime());
+    entries.put(Names.fold(table), entry);
+    return entry;
+  }
+
+  void clear() {
+    entries.clear();
+  }
+}

@@ -1,0 +1,68 @@
+package org.questdbsf.spark.plan;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.spark.options.OptionRules;
+
+/**
+ * Reads the options that give a value for each of some columns: {@code dev UUID, g GEOHASH(6c)}.
+ */
+final class ColumnLists {
+  private ColumnLists() {}
+
+  /** Reads {@code column_types}, by column name as written, in order. */
+  static Map<String, ColumnType> types(String text) {
+    Map<String, ColumnType> types = new LinkedHashMap<>();
+    entries(text, "column_types", "a type, as in \"dev UUID\"")
+        .forEach(
+            (column, type) ->
+                types.put(column, ColumnType.parse(type, "column_types, column '" + column + "'")));
+    return types;
+  }
+
+  /** Reads {@code timestamp_units}, by column name as written. */
+  static Map<String, String> units(String text) {
+    Map<String, String> units = entries(text, "timestamp_units", "a unit, as in \"created ms\"");
+    units.forEach(
+        (column, unit) -> {
+          if (!FitRules.UNITS.contains(unit)) {
+            throw OptionRules.invalid(
+                "timestamp_units, column '%s': '%s' is not a unit; use s, ms, us or ns."
+                    .formatted(column, unit));
+          }
+        });
+    return units;
+  }
+
+  private static Map<String, String> entries(String text, String option, String value) {
+    Map<String, String> entries = new LinkedHashMap<>();
+    for (String entry : text.split(",(?![^(]*\\))")) {
+      String stripped = entry.strip();
+      int gap = columnEnd(stripped);
+      if (gap < 0) {
+        throw OptionRules.invalid(
+            "%s: '%s' needs a column and %s.".formatted(option, stripped, value));
+      }
+      String column = unquoted(stripped.substring(0, gap).strip());
+      if (entries.put(column, stripped.substring(gap + 1).strip()) != null) {
+        throw OptionRules.conflict(option + " names column '" + column + "' twice; keep one.");
+      }
+    }
+    return entries;
+  }
+
+  private static int columnEnd(String entry) {
+    if (entry.startsWith("`") || entry.startsWith("\"")) {
+      int close = entry.indexOf(entry.charAt(0), 1);
+      return close > 0 && close + 1 < entry.length() ? close + 1 : -1;
+    }
+    return entry.indexOf(' ');
+  }
+
+  private static String unquoted(String name) {
+    boolean quoted = name.length() > 2 && (name.startsWith("`") || name.startsWith("\""));
+    return quoted ? name.substring(1, name.length() - 1) : name;
+  }
+}
