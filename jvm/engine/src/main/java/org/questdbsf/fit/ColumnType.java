@@ -165,8 +165,9 @@ public record ColumnType(QwpType type, int precision, int scale) implements Seri
    */
   public boolean holdsAll(ColumnType source) {
     return switch (source.type) {
-      case BYTE -> isOneOf(QwpType.BYTE) || holdsAll(of(QwpType.SHORT));
-      case SHORT -> isOneOf(QwpType.SHORT, QwpType.FLOAT) || holdsAll(of(QwpType.INT));
+      case BYTE -> isOneOf(QwpType.BYTE) || hasDigits(3, 0) || holdsAll(of(QwpType.SHORT));
+      case SHORT ->
+          isOneOf(QwpType.SHORT, QwpType.FLOAT) || hasDigits(5, 0) || holdsAll(of(QwpType.INT));
       case INT -> isOneOf(QwpType.INT, QwpType.LONG, QwpType.DOUBLE) || hasDigits(10, 0);
       case LONG -> isOneOf(QwpType.LONG) || hasDigits(19, 0);
       case FLOAT -> isOneOf(QwpType.FLOAT, QwpType.DOUBLE);

@@ -71,7 +71,7 @@ public final class TableFit {
   }
 
   /** Why the table takes none of the rows that the spec describes; empty if it may take some. */
-  List<String> problems() {
+  public List<String> problems() {
     List<String> problems =
         problems(spec.columns().stream().map(Column::name).toList(), spec.designatedType() != null);
     for (Column column : spec.columns()) {

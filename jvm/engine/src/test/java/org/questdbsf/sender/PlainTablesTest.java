@@ -12,6 +12,7 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,10 +28,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.orphan.DrainCommand;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.table.AdmissionDenied;
-import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableSpec;
-import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Plain rows are not sent if the table would alter or lose them. */
 class PlainTablesTest extends WithTestServer {
@@ -48,17 +45,20 @@ class PlainTablesTest extends WithTestServer {
         .query(endpoint, statement);
   }
 
+  /** A connected sender, which refuses rows at once. */
   private static Sender open() throws InterruptedException {
-    return Senders.builder(here(), "close_flush_timeout_millis=0;").build();
+    return Senders.builder(here(), "close_flush_timeout_millis=0;initial_connect_retry=on;")
+        .build();
   }
 
-  private static SfException refused(Sender sender, String... parts) {
-    SfException e = assertThrows(SfException.class, () -> sender.drain(20_000));
-    assertEquals(ErrorCode.TABLE_MISMATCH, e.code(), e.getMessage());
-    for (String part : parts) {
-      assertTrue(e.getMessage().contains(part), e.getMessage());
-    }
-    return e;
+  private static void refused(ErrorCode code, Executable call, String... parts) {
+    SfException e = assertThrows(SfException.class, call);
+    assertEquals(code, e.code(), e.getMessage());
+    assertNames(e.getMessage(), (Object[]) parts);
+  }
+
+  private static void refused(Sender sender, String... parts) {
+    refused(ErrorCode.TABLE_MISMATCH, () -> sender.drain(20_000), parts);
   }
 
   /** The server makes a table with two columns of that name, which nobody can read. */
@@ -66,8 +66,13 @@ class PlainTablesTest extends WithTestServer {
   @ValueSource(strings = {"timestamp", "Timestamp", "TIMESTAMP"})
   void aColumnWithTheNameOfTheServersTimestampIsNotSent(String name) throws Exception {
     try (Sender sender = open()) {
-      sender.table(table).longColumn("n", 1).stringColumn(name, "x").at(1, MICROS);
-      refused(sender, "'" + table + "'", "does not exist", "'" + name + "'", "Rename");
+      refused(
+          ErrorCode.TABLE_MISMATCH,
+          () -> sender.table(table).longColumn("n", 1).stringColumn(name, "x").at(1, MICROS),
+          "'" + table + "'",
+          "does not exist",
+          "'" + name + "'",
+          "Rename");
       assertEquals(0, sender.counters().framesSent());
     }
     run("CREATE TABLE " + table + " (n LONG, \"timestamp\" VARCHAR" + DESIGNATED);
@@ -85,20 +90,23 @@ class PlainTablesTest extends WithTestServer {
     try (Sender sender = open()) {
       sender.table(table).longColumn("n", 1).at(1, MICROS);
       assertTrue(sender.drain(30_000));
-      sender.table(table).longColumn("n", 2).timestampColumn("TS", 5, MICROS).at(2, MICROS);
-      refused(sender, "'" + table + "'", "'TS' is its designated timestamp");
+      refused(
+          ErrorCode.TABLE_MISMATCH,
+          () ->
+              sender.table(table).longColumn("n", 2).timestampColumn("TS", 5, MICROS).at(2, MICROS),
+          "'" + table + "'",
+          "'TS' is its designated timestamp");
     }
     assertRowCount(1);
   }
 
-  private void assertRefused(String column, Consumer<Row> cell, String carried) throws Exception {
-    run("CREATE TABLE IF NOT EXISTS " + table + " (x " + column + DESIGNATED);
+  private void assertRefused(String column, Consumer<Row> cell, String value) throws Exception {
+    run("CREATE TABLE " + table + " (x " + column + DESIGNATED);
     try (Sender sender = open()) {
       Row row = sender.table(table);
       cell.accept(row);
-      row.at(1, MICROS);
-      refused(sender, "column 'x' is " + column + " and the rows carry " + carried);
-      assertEquals(0, sender.counters().framesSent());
+      refused(ErrorCode.VALUE_INVALID, () -> row.at(1, MICROS), "column 'x'", value);
+      assertEquals(-1, sender.flush());
     } finally {
       run("DROP TABLE " + table);
     }
@@ -106,26 +114,27 @@ class PlainTablesTest extends WithTestServer {
 
   @Test
   void whatTheServerWouldChangeIsNotSent() throws Exception {
-    assertRefused("DOUBLE", row -> row.longColumn("x", (1L << 53) + 1), "LONG");
-    assertRefused("INT", row -> row.longColumn("x", Integer.MIN_VALUE), "LONG");
-    assertRefused("FLOAT", row -> row.longColumn("x", 1), "whole numbers");
-    assertRefused("FLOAT", row -> row.doubleColumn("x", 1), "DOUBLE");
-    assertRefused("CHAR", row -> row.stringColumn("x", "yes"), "VARCHAR");
-    assertRefused("LONG", row -> row.stringColumn("x", "1"), "VARCHAR");
-    assertRefused("VARCHAR", row -> row.timestampColumn("x", 1, MICROS), "TIMESTAMP");
-    assertRefused("TIMESTAMP", row -> row.timestampColumn("x", 1, NANOS), "TIMESTAMP_NS");
-    assertRefused("TIMESTAMP", row -> row.dateColumn("x", 1), "DATE");
-    assertRefused("INT", row -> row.binaryColumn("x", new byte[] {'5'}), "BINARY");
-    assertRefused("INT", row -> row.boolColumn("x", true), "BOOLEAN");
+    assertRefused("DOUBLE", row -> row.longColumn("x", (1L << 53) + 1), "9007199254740993");
+    assertRefused("INT", row -> row.longColumn("x", Integer.MIN_VALUE), "-2147483648");
+    assertRefused("FLOAT", row -> row.doubleColumn("x", 0.1), "0.1");
+    assertRefused("CHAR", row -> row.stringColumn("x", "yes"), "'yes'");
+    assertRefused("TIMESTAMP", row -> row.timestampColumn("x", 1, NANOS), "00.000000001Z");
+    assertRefused("INT", row -> row.binaryColumn("x", new byte[] {'5'}), "1 bytes");
   }
 
   @Test
   void nanosecondsAreNotCut() throws Exception {
     run("CREATE TABLE " + table + " (n LONG" + DESIGNATED);
     try (Sender sender = open()) {
-      sender.table(table).longColumn("n", 1).at(1, NANOS);
-      refused(sender, "designated timestamp 'ts' is TIMESTAMP", "send microseconds");
+      refused(
+          ErrorCode.VALUE_INVALID,
+          () -> sender.table(table).longColumn("n", 1).at(1, NANOS),
+          "designated timestamp");
+      sender.table(table).longColumn("n", 2).at(2000, NANOS);
+      assertTrue(sender.drain(30_000));
     }
+    assertEquals(2L, queryApplied("SELECT ts::LONG FROM " + table).get(0)[0]);
+    assertRowCount(1);
   }
 
   /** A block that is handed over whole is looked at as rows are; all blocks of a table count. */
@@ -136,11 +145,10 @@ class PlainTablesTest extends WithTestServer {
       sender.table(table).longColumn("n", 1).doubleColumn("x", 1).at(1, MICROS);
       assertTrue(sender.drain(30_000));
       TableBlock block = sender.newBlock(table);
-      block.column("x", QwpType.LONG).putLong(1);
+      block.column("x", QwpType.LONG).putLong(Long.MAX_VALUE);
       block.designated(QwpType.TIMESTAMP).putLong(1);
       block.endRow();
-      sender.publish(block);
-      refused(sender, "column 'x' is DOUBLE and the rows carry LONG");
+      refused(ErrorCode.VALUE_INVALID, () -> sender.publish(block, 7), "row 7", "column 'x'");
       assertEquals(1, sender.counters().framesSent());
     }
     assertRowCount(1);
@@ -156,35 +164,53 @@ class PlainTablesTest extends WithTestServer {
         sender.table(table).longColumn("n", n).longColumn("fresh", n).at(n, MICROS);
         assertTrue(sender.drain(30_000));
       }
-      sender.table(table).longColumn("n", 3).longColumn("x", (1L << 53) + 1).at(3, MICROS);
-      refused(sender, "column 'x' is DOUBLE and the rows carry LONG");
+      refused(
+          ErrorCode.VALUE_INVALID,
+          () ->
+              sender.table(table).longColumn("n", 3).longColumn("x", (1L << 53) + 1).at(3, MICROS),
+          "column 'x'");
       assertEquals(3, sender.counters().framesSent());
     }
     assertRowCount(3);
   }
 
-  /** The server makes it; at the next connect it is there, and looked at as any other. */
   @Test
-  void aTableThatIsLeftToTheServerMayBeMissing() throws Exception {
-    Endpoint endpoint = new Endpoint("127.0.0.1", server.port());
-    TableCheck check =
-        new TableCheck(
-            new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings()));
-    check.require(
-        TableSpec.builder(table)
-            .column("a", QwpType.LONG)
-            .onMissing(OnMissingTable.BY_SERVER)
-            .build());
-    check.admit(endpoint);
-    assertTrue(check.facts(table).isEmpty());
-    run("CREATE TABLE " + table + " (a INT" + DESIGNATED);
-    AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> check.admit(endpoint));
-    assertNames(e.getMessage(), "'a'", "INT", "LONG");
+  void rowsThatLackAKeyAreRefusedUntilTheTableIsCorrected() throws Exception {
+    run(
+        "CREATE TABLE "
+            + table
+            + " (dev SYMBOL, n LONG"
+            + DESIGNATED
+            + " DEDUP UPSERT KEYS(ts, dev)");
+    try (Sender sender = open()) {
+      sender.table(table).symbol("dev", "a").longColumn("n", 1).at(1, MICROS);
+      Executable keyless = () -> sender.table(table).longColumn("n", 2).at(1, MICROS);
+      refused(ErrorCode.TABLE_MISMATCH, keyless, "'dev'");
+      refused(
+          ErrorCode.TABLE_MISMATCH,
+          () -> sender.table(table).symbol("dev", "b").atNow(),
+          "no timestamp");
+      assertTrue(sender.drain(30_000));
+    }
+    try (Sender sender = open()) {
+      refused(
+          ErrorCode.TABLE_MISMATCH,
+          () -> sender.table(table).longColumn("n", 2).at(1, MICROS),
+          "'dev'");
+      run("ALTER TABLE " + table + " DEDUP DISABLE");
+      server.awaitApplied(table);
+      sender.table(table).longColumn("n", 2).at(1, MICROS);
+      assertTrue(sender.drain(30_000));
+    }
+    assertRowCount(2);
   }
 
   private SenderBuilder onDisk(String address) {
     return Senders.builder(
-        address, "close_flush_timeout_millis=0;sf_min_free_bytes=0;sf_dir=" + dir + ";");
+        address,
+        "close_flush_timeout_millis=0;on_schema_error=halt;sf_min_free_bytes=0;sf_dir="
+            + dir
+            + ";");
   }
 
   private void leaveFrames(String address) throws Exception {
@@ -228,8 +254,13 @@ class PlainTablesTest extends WithTestServer {
             Senders.builder(scripted.address(), "close_flush_timeout_millis=0;").build()) {
       Senders.writeRow(sender, "t", 0);
       assertTrue(sender.drain(30_000));
-      sender.table("u").longColumn("TimeStamp", 1).at(1, MICROS);
-      refused(sender, "'u'", "cannot be checked", "HTTP 404", "'TimeStamp'", "Rename");
+      refused(
+          ErrorCode.TABLE_MISMATCH,
+          () -> sender.table("u").longColumn("TimeStamp", 1).at(1, MICROS),
+          "'u'",
+          "cannot be checked",
+          "'TimeStamp'",
+          "Rename");
       assertEquals(1, sender.counters().framesSent());
     }
     database.assertComplete("t", 1);

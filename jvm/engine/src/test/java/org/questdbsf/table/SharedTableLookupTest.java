@@ -58,13 +58,15 @@ class SharedTableLookupTest {
     connections.incrementAndGet();
     while (!peer.socket.isClosed()) {
       String line = peer.readRequest().line();
-      queries.incrementAndGet();
-      arrived.release();
-      answers.acquire();
+      if (!line.contains("table_columns")) { // the rest of a lookup that was already counted
+        queries.incrementAndGet();
+        arrived.release();
+        answers.acquire();
+      }
       String body =
           "{\"columns\":[{\"name\":\"table_name\",\"type\":\"STRING\"},"
               + "{\"name\":\"id\",\"type\":\"INT\"}],\"dataset\":["
-              + (line.contains("one") ? "[\"One\",1]" : "")
+              + (line.contains("one") && !line.contains("table_columns") ? "[\"One\",1]" : "")
               + "]}";
       String status = refuses ? "400 Bad Request" : "200 OK";
       peer.write("HTTP/1.1 " + status + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);

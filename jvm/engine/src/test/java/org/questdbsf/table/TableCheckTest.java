@@ -12,12 +12,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.fit.ValueKind;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -51,8 +55,15 @@ class TableCheckTest extends WithTestServer {
     return check;
   }
 
+  /** The checks at the start of a write. */
+  private static void start(TableSpec spec) throws Exception {
+    TableCheck check = check(spec);
+    check.admit(endpoint);
+    TableCompatibility.verifyRows(endpoint, spec, check.facts(spec.table()).orElse(null));
+  }
+
   private static String refusal(ErrorCode code, TableSpec spec) {
-    AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> check(spec).admit(endpoint));
+    AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> start(spec));
     assertEquals(code, e.error().code(), e.getMessage());
     assertTrue(e.terminal(), e.getMessage());
     assertTrue(e.getMessage().contains("'" + spec.table() + "'"), e.getMessage());
@@ -99,13 +110,17 @@ class TableCheckTest extends WithTestServer {
   void everyWireTypeFitsTheColumnItCreates() throws Exception {
     TableSpec.Builder spec = TableSpec.builder("all_types").designated("ts", QwpType.TIMESTAMP);
     for (QwpType type : QwpType.values()) {
-      if (type != QwpType.LONG_ARRAY) { // cannot be created by DDL
-        spec.column("c_" + type, type);
+      switch (ValueKind.of(type)) {
+        case DECIMAL ->
+            spec.column("c_" + type, type, "DECIMAL(" + ColumnType.digits(type) + ",3)");
+        case GEOHASH -> spec.column("c_" + type, type, "GEOHASH(12c)");
+        case ARRAY -> spec.column("c_" + type, QwpType.DOUBLE_ARRAY, "DOUBLE[]");
+        default -> spec.column("c_" + type, type);
       }
     }
     TableSpec built = spec.onMissing(OnMissingTable.CREATE).build();
-    check(built).admit(endpoint);
-    check(built).admit(endpoint);
+    start(built);
+    start(built);
   }
 
   @Test
@@ -117,28 +132,24 @@ class TableCheckTest extends WithTestServer {
         refusal(
             ErrorCode.TABLE_MISMATCH,
             TableSpec.builder("types")
-                .column("PRICE", QwpType.DOUBLE)
+                .column("PRICE", QwpType.BINARY)
                 .column("size", QwpType.INT)
-                .column("small", QwpType.LONG)
+                .column("small", QwpType.UUID)
                 .column("note", QwpType.SYMBOL)
                 .column("g", QwpType.GEOHASH, "GEOHASH(6c)")
                 .column("d", QwpType.DECIMAL64, "DECIMAL(10,3)")
                 .column("fresh", QwpType.LONG)
                 .designated("t", QwpType.TIMESTAMP)
                 .build());
-    assertNames(message, "'PRICE'", "SYMBOL", "DOUBLE");
-    assertNames(message, "'small'", "INT", "LONG");
+    assertNames(message, "'PRICE'", "SYMBOL", "BINARY");
+    assertNames(message, "'small'", "INT", "UUID");
     assertNames(message, "'g'", "GEOHASH(5c)", "GEOHASH(6c)");
-    assertNames(message, "'d'", "DECIMAL(10,2)", "DECIMAL(10,3)");
+    assertFalse(message.contains("'d'"), message);
     assertFalse(message.contains("'size'") || message.contains("'fresh'"), message);
     assertFalse(message.contains("'note'"), message);
-    assertNames(
-        refusal(
-            ErrorCode.TABLE_MISMATCH,
-            TableSpec.builder("types").designated("ts", QwpType.TIMESTAMP_NANOS).build()),
-        "'ts'",
-        "TIMESTAMP",
-        "TIMESTAMP_NS");
+    TableSpec.Builder mistyped = TableSpec.builder("types").column("prize", QwpType.LONG);
+    FitRules closed = FitRules.fromMap(Map.of("refuses_new_columns", "true"));
+    assertNames(refusal(ErrorCode.TABLE_MISMATCH, mistyped.rules(closed).build()), "'prize'");
     assertNames(
         refusal(
             ErrorCode.TABLE_MISMATCH,

@@ -160,10 +160,17 @@ class TableCheckWithoutSqlTest {
     TableSpec.Builder spec = TableSpec.builder("t").column(name, QwpType.VARCHAR);
     for (OnMissingTable missing : List.of(OnMissingTable.FAIL, OnMissingTable.BY_SERVER)) {
       TableSpec asked = spec.onMissing(missing).build();
-      AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> check(asked).admit(endpoint));
+      AdmissionDenied e =
+          assertThrows(
+              AdmissionDenied.class,
+              () -> {
+                TableCheck check = check(asked);
+                check.admit(endpoint);
+                TableCompatibility.verifyRows(endpoint, asked, check.facts("t").orElse(null));
+              });
       assertTrue(e.terminal());
       assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
-      for (String part : List.of("table 't'", "'" + name + "'", "HTTP " + code, "Rename")) {
+      for (String part : List.of("table 't'", "'" + name + "'", "Rename")) {
         assertTrue(e.getMessage().contains(part), e.getMessage());
       }
     }

@@ -115,7 +115,9 @@ class SlotTargetTest {
     SlotTarget target = SlotTarget.of(SenderConfig.parse("ws::addr=a"), List.of(spec), "test");
     Map<String, String> whole = target.toMap();
     for (String key : whole.keySet()) {
-      boolean optional = List.of("application", "written_on").contains(key);
+      boolean optional =
+          List.of("application", "written_on", "table.0.origins").contains(key)
+              || key.startsWith("table.0.rules."); // earlier releases wrote neither
       Map<String, String> cut = new HashMap<>(whole);
       cut.remove(key);
       if (optional) {

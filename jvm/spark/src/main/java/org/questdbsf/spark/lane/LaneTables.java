@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
@@ -14,8 +16,10 @@ import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.table.KnownTables;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableFit;
 import org.questdbsf.table.TableSpec;
 
 /**
@@ -46,7 +50,7 @@ final class LaneTables {
    * Returns a table's binding. A new one replaces the last, whose rows the caller must publish.
    *
    * @param recheck whether to ask the server if the table has changed
-   * @throws SfException NAME_INVALID
+   * @throws SfException NAME_INVALID; TABLE_MISMATCH if the table takes none of the rows
    */
   RowEncoder.Binding binding(String table, LaneSettings task, boolean recheck)
       throws InterruptedException {
@@ -59,6 +63,15 @@ final class LaneTables {
     if (last != null && (seen == null || seen.equals(last.table))) {
       return last.binding;
     }
+    if (!problems(table, task, seen).isEmpty()) {
+      seen = check.known().lookUp(table, 0); // it may have been corrected since
+      List<String> problems = problems(table, task, seen);
+      if (!problems.isEmpty()) {
+        throw new SfException(
+            ErrorCode.TABLE_MISMATCH,
+            "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
+      }
+    }
     RowPlan plan = seen == null ? task.plan() : task.plan().fittedTo(seen.facts());
     RowEncoder.Binding binding =
         last != null && plan.equals(last.binding.encoder().plan())
@@ -66,6 +79,17 @@ final class LaneTables {
             : bind(block == null ? sender.newBlock(table) : block, plan, task);
     bound.put(table, new Bound(binding, seen));
     return binding;
+  }
+
+  /** Rows that may be dropped go on to the send loop, which keeps them as dead letters. */
+  private static List<String> problems(String table, LaneSettings task, KnownTables.Entry seen) {
+    if (seen == null || seen.facts() == null || task.options().dropsUnfitRows()) {
+      return List.of();
+    }
+    RowPlan plan = task.plan().fittedTo(seen.facts());
+    TableSpec spec =
+        SenderSettings.table(task.options(), plan, table, TableSpec.OnMissingTable.FAIL);
+    return new TableFit(spec, seen.facts()).problems();
   }
 
   private KnownTables.Entry see(String table, LaneSettings task, boolean recheck)

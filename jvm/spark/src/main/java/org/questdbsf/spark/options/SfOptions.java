@@ -196,6 +196,13 @@ public final class SfOptions implements Serializable {
     return CommitOn.valueOf(get(SfOption.COMMIT_ON).toUpperCase(Locale.ROOT));
   }
 
+  /** Whether rows that their table cannot take become dead letters. */
+  public boolean dropsUnfitRows() {
+    SfOption policy =
+        isSet(SfOption.ON_SCHEMA_ERROR) ? SfOption.ON_SCHEMA_ERROR : SfOption.ON_SERVER_ERROR;
+    return is(SfOption.ON_ROW_ERROR, "dead_letter") || is(policy, "drop");
+  }
+
   public boolean createsTable() {
     return on(SfOption.CREATE_TABLE) || is(SfOption.ON_MISSING_TABLE, "create");
   }
