@@ -61,7 +61,14 @@ class OptionFields:
     """
 
     timestamp_unit: Literal["s", "ms", "us", "ns"] | None = None
-    """Unit of Long columns written as timestamps. Default: us."""
+    """Unit of integer columns written as times. If it is not set, a number that looks like
+    seconds or milliseconds since 1970 is refused. Default: us.
+    """
+
+    timestamp_units: str | None = None
+    """Units by column, for example "created s, updated ms". They take precedence over
+    timestamp_unit.
+    """
 
     column_names: Literal["error", "clean"] | None = None
     """How to handle column names that QuestDB refuses. error: fail the query. clean: replace the
@@ -143,6 +150,11 @@ class OptionFields:
     fail the query. create: create the table as configured; if rows in flight made the server
     recreate it without keys, enable dedup_keys on it. Default: create with create_table=on,
     otherwise fail.
+    """
+
+    new_columns: Literal["add", "error"] | None = None
+    """How to handle a column that an existing table lacks. add: the server adds it. error:
+    refuse the rows, which catches a mistyped name. Default: add.
     """
 
     require_dedup: bool | None = None

@@ -42,7 +42,7 @@ public final class Trip {
       map.put(options[i], options[i + 1]);
     }
     SfOptions read = SfOptions.of(map);
-    RowPlan plan = SchemaCheck.plan(read, schema, null);
+    RowPlan plan = SchemaCheck.plan(read, schema, null).fittedTo(null); // a table to create
     this.encoder = new RowEncoder(plan, read);
     DesignatedRange range =
         plan.designated() == null

@@ -145,7 +145,7 @@ class RowEncoderTest {
     }
     new Trip("i bigint", "column_types", "i DECIMAL64").refuses(Long.MAX_VALUE, "DECIMAL(18,0)");
     assertEquals(
-        new BigDecimal(-999),
+        new BigDecimal("-999.00"),
         new Trip("i int", "column_types", "i DECIMAL(5,2)").add(-999).readOne().getDecimal(1));
     assertEquals(
         new BigDecimal(Long.MIN_VALUE),
@@ -359,9 +359,16 @@ class RowEncoderTest {
     GenericArrayData jagged =
         new GenericArrayData(new Object[] {inner, new GenericArrayData(new double[] {1})});
     new Trip("a array<array<double>>").refuses(jagged, "rectangular", "3", "1");
-    new Trip("a array<double>").refuses(new GenericArrayData(new Object[] {1.0, null}), "index 1");
+    assertArrayEquals(
+        new double[] {1, Double.NaN},
+        new Trip("a array<int>")
+            .add(new GenericArrayData(new Object[] {1, null}))
+            .readOne()
+            .getDoubleArray(0));
+    new Trip("a array<array<double>>")
+        .refuses(new GenericArrayData(new Object[] {inner, null}), "index 1");
     new Trip("a array<bigint>", "column_types", "a DOUBLE[]")
-        .refuses(new GenericArrayData(new long[] {Long.MIN_VALUE}), "DOUBLE");
+        .refuses(new GenericArrayData(new long[] {Long.MAX_VALUE}), "DOUBLE");
   }
 
   @Test

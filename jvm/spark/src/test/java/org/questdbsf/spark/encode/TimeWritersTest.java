@@ -64,8 +64,7 @@ class TimeWritersTest {
         new Trip(
             "l bigint", "timestamp", "l", "timestamp_unit", "ns", "column_types", "l TIMESTAMP");
     nanos.refuses(1L, "microseconds");
-    new Trip("l bigint", "timestamp", "l", "timestamp_unit", "s")
-        .refuses(Long.MAX_VALUE, "out of range");
+    new Trip("l bigint", "timestamp", "l", "timestamp_unit", "s").refuses(Long.MAX_VALUE, "9999");
   }
 
   @Test

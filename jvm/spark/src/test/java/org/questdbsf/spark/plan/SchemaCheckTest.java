@@ -164,12 +164,9 @@ class SchemaCheckTest {
             + " ts TIMESTAMP_NS (designated)",
         plan.describe());
     Errors.of(
-        ErrorCode.TABLE_MISMATCH, () -> plan("a string", live("a", "INT")), "'a'", "INT", "STRING");
-    Errors.of(
-        ErrorCode.TYPE_UNSUPPORTED,
-        () -> plan("a decimal(10,4)", live("a", "DECIMAL(10,2)")),
-        "'a'",
-        "DECIMAL(10,2)");
+        ErrorCode.TABLE_MISMATCH, () -> plan("a binary", live("a", "INT")), "'a'", "INT", "BINARY");
+    assertEquals(
+        "a DECIMAL(10,2)", plan("a decimal(38,18)", live("a", "DECIMAL(10,2)")).describe());
   }
 
   /** A wrong guess of their unit would still look like a time, so they are named at the start. */
@@ -224,16 +221,18 @@ class SchemaCheckTest {
     refused(
         ErrorCode.TYPE_UNSUPPORTED, "a struct<x:int>", set(), "'a'", "STRUCT", "unsupported=json");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a map<string,int>", set(), "'a'", "MAP");
-    refused(ErrorCode.TYPE_UNSUPPORTED, "a array<bigint>", set(), "[DOUBLE[]]", "column_types");
+    refused(ErrorCode.TYPE_UNSUPPORTED, "a array<string>", set(), "unsupported=json");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a interval year", set(), "'a'", "INTERVAL");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a int", set("symbols", "a"), "'a'", "string");
     refused(
         ErrorCode.TYPE_UNSUPPORTED, "a int", set("column_types", "a UUID"), "'a'", "UUID", "INT");
+    refused(ErrorCode.CONFIG_INVALID_VALUE, "a int", set("timestamp_units", "a days"), "'days'");
     refused(
-        ErrorCode.TYPE_UNSUPPORTED,
-        "a decimal(5,1)",
-        set("column_types", "a DOUBLE"),
-        "decimals_double");
+        ErrorCode.CONFIG_INVALID_VALUE,
+        "a int",
+        set("timestamp_units", "b s"),
+        "timestamp_units",
+        "'b'");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a string", set("timestamp", "a"), "'a'", "timestamp");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a int, b int", set("table_column", "b"), "'b'");
     refused(
