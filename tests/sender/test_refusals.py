@@ -32,8 +32,7 @@ pd = pytest.importorskip("pandas")
         pa.array([1], pa.duration("us")),
         pa.array([{"a": 1}]),
         pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int64())),
-        pa.array([[1]]),
-        pa.array([[[1.0]]]),
+        pa.array([["a"]]),
         pa.array([Decimal("100")], pa.decimal128(5, -2)),
         # Extension types whose storage differs from their value: 12 months, four flat numbers, and 1.
         pa.array(pd.arrays.PeriodArray._from_sequence([pd.Period("1971-01")], dtype="period[M]")),
@@ -69,7 +68,7 @@ def test_unsupported_types_are_refused_by_name_before_anything_is_written(
             {"types": {"x": "SHORT"}},
             100_000,
         ),
-        (pa.array([*[[1.0]] * 100_000, [None], *[[1.0]] * 99_999]), {}, 100_000),
+        (pa.array([*[[1]] * 100_000, [2**53 + 1], *[[1]] * 99_999]), {}, 100_000),
         (pa.array([*[1.0] * 100_000, math.inf, *[1.0] * 99_999]), {}, 100_000),
         (pa.array([*[1.0] * 100_000, -math.inf, *[1.0] * 99_999], pa.float32()), {}, 100_000),
         (pa.array([*[[1.0]] * 100_000, [1, math.inf], *[[1.0]] * 99_999]), {}, 100_000),
@@ -188,7 +187,7 @@ def test_columns_that_are_not_there_or_there_twice_are_named(
                 pa.table({"a": [1], "ts": times(1), "TS": times(1)}), table="names", timestamp="ts"
             )
         with pytest.raises(DataError, match="designated") as no_time:
-            sender.write(table, table="names", timestamp="a")
+            sender.write(pa.table({"a": [1.5]}), table="names", timestamp="a")
         assert no_time.value.code is ErrorCode.TYPE_UNSUPPORTED
         with pytest.raises(DataError, match="row 1") as null_time:
             sender.write(

@@ -10,9 +10,12 @@ from typing import Any
 
 import pytest
 
+from questdb_sf.errors import DataError, ErrorCode
 from tests.harness.sending import (
+    DRAIN_SECONDS,
     START,
     column_type,
+    open_sender,
     read,
     write,
 )
@@ -192,6 +195,54 @@ CONVERSIONS: dict[str, tuple[Any, dict[str, Any], str, list[Any]]] = {
         "DOUBLE[]",
         [[1.0, 2.0], None],
     ),
+    "null element": (pa.array([[0.5], [1.5, None]]), {}, "DOUBLE[]", [[0.5], [1.5, None]]),
+    "list<int>": (pa.array([[9], None, [1, None]])[1:], {}, "DOUBLE[]", [None, [1.0, None]]),
+    "list<decimal>": (pa.array([[Decimal("-1.25")]]), {}, "DOUBLE[]", [[-1.25]]),
+    "nested lists": (
+        pa.array([[[9.0]], [[1.0, 2.0], [3.0, None]], None, [[5.0]]])[1:],
+        {},
+        "DOUBLE[][]",
+        [[[1.0, 2.0], [3.0, None]], None, [[5.0]]],
+    ),
+    "text as UUID": (
+        pa.array(["x", str(KEY), None])[1:],
+        {"types": {"x": "UUID"}},
+        "UUID",
+        [str(KEY), None],
+    ),
+    "uuid as VARCHAR": (
+        pa.array([KEY.bytes], pa.uuid()),
+        {"types": {"x": "VARCHAR"}},
+        "VARCHAR",
+        [str(KEY)],
+    ),
+    "dictionary as INT": (
+        pa.array(["7", None]).dictionary_encode(),
+        {"types": {"x": "INT"}},
+        "INT",
+        [7, None],
+    ),
+    "boolean as INT": (pa.array([True, False, None]), {"types": {"x": "INT"}}, "INT", [1, 0, None]),
+    "double as FLOAT": (pa.array([0.5, None]), {"types": {"x": "FLOAT"}}, "FLOAT", [0.5, None]),
+    "decimal as LONG": (pa.array([Decimal("-3.00")]), {"types": {"x": "LONG"}}, "LONG", [-3]),
+    "uint64 as SYMBOL": (
+        pa.array([2**64 - 1], pa.uint64()),
+        {"types": {"x": "SYMBOL"}},
+        "SYMBOL",
+        [str(2**64 - 1)],
+    ),
+    "nanoseconds as TIMESTAMP": (
+        pa.array([START * 1000], pa.timestamp("ns")),
+        {"types": {"x": "TIMESTAMP"}},
+        "TIMESTAMP",
+        [f"{MIDNIGHT}.000000Z"],
+    ),
+    "seconds by column": (
+        pa.array([1_704_067_200, None], pa.int32()),
+        {"timestamp_unit": {"x": "s"}},
+        "TIMESTAMP",
+        [f"{MIDNIGHT}.000000Z", None],
+    ),
 }
 
 
@@ -231,3 +282,72 @@ def test_designated_timestamps(server: ServerProcess, unit: str) -> None:
     ) == [[kind, True]]
     # The column gets the server's default name, not the Arrow name.
     assert server.sql(f"SELECT count() FROM table_columns('at_{unit}')") == [[2]]
+
+
+@pytest.mark.parametrize(
+    ("value", "unit", "stored"),
+    [
+        ("2024-01-01T02:00:00+02:00", None, ".000000Z"),
+        ("2024-01-01T00:00:00.000000001Z", None, ".000000001Z"),
+        (START, None, ".000000Z"),
+        (START // 1000 + 1, "ms", ".001000Z"),
+        (START * 1000 + 1, {"ts": "ns"}, ".000000001Z"),
+    ],
+    ids=str,
+)
+def test_texts_and_integers_are_designated_timestamps(server, table, value, unit, stored) -> None:
+    write(server, table, {"x": [1], "ts": [value]}, timestamp_unit=unit)
+    assert read(server, table, "timestamp") == [MIDNIGHT + stored]
+
+
+@pytest.mark.parametrize(
+    ("columns", "options", "named"),
+    [
+        ({"ts": [START, START // 10**6]}, {"timestamp": "ts"}, "timestamp_unit"),
+        ({"ts": [START, START * 1000]}, {"timestamp": "ts"}, "timestamp_unit"),
+        ({"ts": [f"{MIDNIGHT}Z", MIDNIGHT]}, {"timestamp": "ts"}, MIDNIGHT),
+        ({"x": [0.5, 0.1]}, {"types": {"x": "FLOAT"}}, "0.1"),
+        ({"x": [1, None]}, {"types": {"x": "BYTE"}}, "zero_for_null"),
+        ({"x": [[[1.0]], [[1.0], [2.0, 3.0]]]}, {}, "[2.0, 3.0]"),
+        ({"x": [[[1.0]], [[1.0], None]]}, {}, "null"),
+    ],
+    ids=str,
+)
+def test_a_value_that_a_conversion_would_change_is_refused(
+    server, table, columns, options, named
+) -> None:
+    with open_sender(server) as sender:
+        with pytest.raises(DataError, match="row 1: ") as refused:
+            sender.write(pa.table(columns), table=table, **{"timestamp": None, **options})
+        assert (refused.value.code, refused.value.rows_written) == (ErrorCode.VALUE_INVALID, 0)
+        assert named in str(refused.value)
+
+
+@pytest.mark.parametrize(("symbols", "kind"), [("auto", "SYMBOL"), ([], "VARCHAR")])
+def test_polars_categories_and_lists(server, table, symbols, kind) -> None:
+    pl = pytest.importorskip("polars")
+    texts = ["b", None, "a category of more than twelve bytes"]
+    frame = pl.DataFrame(
+        {
+            "x": pl.Series(texts, dtype=pl.Categorical),
+            "e": pl.Series(texts, dtype=pl.Enum([texts[2], "b"])),
+            "a": pl.Series([[[1, 2]], None, [[3, 4]]], dtype=pl.Array(pl.Int32, (1, 2))),
+            "ts": [START, START + 1, START + 2],
+        }
+    )
+    with open_sender(server) as sender:
+        assert sender.write(frame, table=table, timestamp="ts", symbols=symbols) == 3
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_count(table, 3)
+    assert read(server, table) == read(server, table, "e") == texts
+    assert read(server, table, "a") == [[[1.0, 2.0]], None, [[3.0, 4.0]]]
+    assert column_type(server, table) == column_type(server, table, "e") == kind
+
+
+def test_a_write_inherits_no_type_from_an_earlier_one(server, table) -> None:
+    with open_sender(server) as sender:
+        for n, kind in enumerate((pa.int64(), pa.int32())):
+            rows = pa.table({"x": pa.array([n], kind), "ts": [START + n]})
+            sender.write(rows, table=table, timestamp="ts")
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_rows(table, "x", [[0], [1]])

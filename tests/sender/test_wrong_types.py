@@ -34,7 +34,7 @@ ROW: dict[str, Any] = {"table": "wrong", "columns": {"x": 1}, "at": Micros(START
         ({"columns": {None: 1}}, ["'wrong'", "None"]),
         ({"columns": "x"}, ["'wrong'", "columns", "str"]),
         ({"columns": {"x": {1}}}, ["'wrong'", "'x'", "set"]),
-        ({"columns": {"x": [1.0]}}, ["'wrong'", "'x'", "list"]),
+        ({"columns": {"x": ["a"]}}, ["'wrong'", "'x'", "str"]),
         ({"columns": {"x": pd.NA}}, ["'wrong'", "'x'", "NAType"]),
         ({"columns": {"x": 1j}}, ["'wrong'", "'x'", "complex"]),
         ({"columns": {"x": datetime.timedelta(1)}}, ["'wrong'", "'x'", "timedelta"]),
@@ -103,6 +103,12 @@ def test_whole_numbers_of_any_kind_are_times(server: ServerProcess) -> None:
         ({"types": ["x"]}, "types"),
         ({"types": {"x": int}}, "types"),
         ({"timestamp": 2}, "timestamp"),
+        ({"timestamp_unit": "seconds"}, "timestamp_unit"),
+        ({"timestamp_unit": {"x": None}}, "timestamp_unit"),
+        ({"types": {"x": "WORD"}}, "WORD"),
+        ({"types": {"x": "DECIMAL64"}}, "precision"),
+        ({"types": {"x": "DOUBLE[]"}}, "cannot become"),
+        ({"types": {"ts": "DATE"}}, "designated"),
     ],
     ids=str,
 )
@@ -157,15 +163,3 @@ def test_a_pandas_column_of_mixed_values_is_refused_by_name(server: ServerProces
         with pytest.raises(DataError, match=r"'wrong'.*column bad") as refused:
             sender.write(pd.DataFrame({"bad": [1, "a"]}), table="wrong", timestamp=None)
         assert refused.value.code is ErrorCode.TYPE_UNSUPPORTED
-
-
-def test_the_advice_for_arrays_of_two_dimensions_can_be_followed(server: ServerProcess) -> None:
-    data = pa.table({"x": pa.array([[[1.0, 2.0], [3.0, 4.0]]])})
-    with open_sender(server) as sender:
-        with pytest.raises(DataError, match=r"'x'.*numpy array to row\(\)") as refused:
-            sender.write(data, table="wrong", timestamp=None)
-        assert refused.value.code is ErrorCode.TYPE_UNSUPPORTED
-        sender.row("square", columns={"x": np.array(data["x"][0].as_py())}, at=Micros(START))
-        assert sender.drain(DRAIN_SECONDS)
-    server.assert_count("square", 1)
-    assert server.sql("SELECT x[2, 1] FROM square") == [[3.0]]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib.metadata
 import os
 import re
+import shlex
 import shutil
 import stat
 import subprocess
@@ -19,7 +20,7 @@ from questdb_sf import slots
 from questdb_sf._engine import commands, jar
 from questdb_sf._engine.jar import MIN_JAVA
 from questdb_sf._text import times
-from questdb_sf.errors import SetupError
+from questdb_sf.errors import ErrorCode, SetupError
 from questdb_sf.slots import _side_files
 
 OK = "ok"
@@ -204,6 +205,8 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
         what = f"is quarantined; its {frames} will not be sent"
         todo = f"questdb-sf slots extract {slot} FILE, then delete it"
         return [Finding(WARNING, name, what, todo)]
+    if report.countable and waiting and not report.newer and (unfit := _unfit(slot, report)):
+        return [*_missing(report), unfit]
     if report.held:
         return [_in_use(slot, report)]
     if report.newer and (waiting or report.verdict == slots.REFUSED):
@@ -220,6 +223,21 @@ def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
     if not waiting:
         return [*_missing(report), Finding(OK, name, "has no pending frames")]
     return [*_missing(report), _waiting(slot, report)]
+
+
+def _unfit(slot: Path, report: slots.SlotReport) -> Finding | None:
+    """Describes a slot that is halted by rows which do not fit their table."""
+    error = report.failed or _side_files.read_text(slot / ".last_error") or ""
+    if ErrorCode.TABLE_MISMATCH.value not in error:
+        return None
+    what = f"is halted with {report.waiting} frames pending, by rows that do not fit their table: {error}"
+    stop = f"stop PID {report.pid or '?'}, which holds the slot; " if report.held else ""
+    drain = f"questdb-sf slots drain {shlex.quote(str(slot))}"
+    todo = (
+        f"{stop}with a connect string in QDB_CLIENT_CONF, either fix the table and run `{drain}`, or run "
+        f"`{drain} --dead-letters`, which moves those rows to {slot.parent / '.rejected'} and sends the others"
+    )
+    return Finding(ACTION, report.slot, what, todo)
 
 
 def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
@@ -274,7 +292,7 @@ def _rejected(root: Path) -> list[Finding]:
     kept = sorted((root / ".rejected").glob("*.qwp"))
     if not kept:
         return []
-    what = f"{len(kept)} frames were refused by the server and saved here with the reasons"
+    what = f"{len(kept)} frames were refused or did not fit their table, and were saved here with the reasons"
     todo = f"questdb-sf dlq list {root}; when the cause is fixed, questdb-sf dlq replay {root} --to HOST:PORT"
     return [Finding(WARNING, ".rejected", what, todo)]
 

@@ -340,17 +340,30 @@ def _contents(found: list[slots.Frame]) -> str:
 
 
 def drain(
-    slot: str | os.PathLike[str], connect_string: str | None = None, any_target: bool = False
+    slot: str | os.PathLike[str],
+    connect_string: str | None = None,
+    any_target: bool = False,
+    *,
+    dead_letters: bool = False,
+    timestamp_unit: str | None = None,
 ) -> int:
     """Sends a slot's pending frames from a separate JVM and returns its exit status. Progress goes to stderr.
 
     :param slot: the slot's directory
     :param connect_string: the server; by default the environment variable ``QDB_CLIENT_CONF``
     :param any_target: send even if the slot's ``.target`` does not name this server
+    :param dead_letters: move rows that do not fit their table to ``sf_dir/.rejected``, and send the others
+    :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
     try:
-        status, _ = commands.drain(Path(slot), connect_string, any_target)
+        status, _ = commands.drain(
+            Path(slot),
+            connect_string,
+            any_target,
+            dead_letters=dead_letters,
+            timestamp_unit=timestamp_unit,
+        )
     except SetupError as error:
         if error.code != ErrorCode.JAVA_MISSING:
             raise

@@ -5,6 +5,7 @@ The connect string is passed in the environment, because every user of the host 
 
 from __future__ import annotations
 
+import contextlib
 import importlib.util
 import json
 import os
@@ -23,6 +24,7 @@ FROM_ENVIRONMENT = "-"
 
 # The engine prints a final report; its log would only repeat it.
 _QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"
+_SILENT = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
 _FAST_START = "-XX:TieredStopAtLevel=1"
 
 
@@ -52,11 +54,20 @@ def java() -> Path:
 
 
 def drain(
-    slot: Path, server: str | None, any_target: bool, silent: bool = False
+    slot: Path,
+    server: str | None,
+    any_target: bool,
+    *,
+    silent: bool = False,
+    dead_letters: bool = False,
+    timestamp_unit: str | None = None,
 ) -> tuple[int, dict[str, Any]]:
     """Drains a slot; progress goes to standard error. Returns the exit status and the last report."""
     command = ["-jar", str(jar.jar_path()), "drain", str(slot)]
-    result = _run([*command, *(["--any-target"] if any_target else [])], server, silent)
+    command += ["--any-target"] if any_target else []
+    command += ["--dead-letters"] if dead_letters else []
+    command += ["--timestamp-unit", timestamp_unit] if timestamp_unit else []
+    result = _run(command, server, silent)
     return result.returncode, _report(result)
 
 
@@ -93,32 +104,30 @@ def spark_jars() -> Path:
     return Path(home) / "jars"
 
 
-class Sql:
-    """SQL statements on one server, one after the other. A context manager."""
+class RowReplay:
+    """Sends rows through ``org.questdbsf.letters.ReplayCommand``, which describes the lines. A context manager."""
 
     def __init__(self, server: str) -> None:
+        program = ["-cp", str(jar.jar_path()), "org.questdbsf.letters.ReplayCommand"]
         self._process = subprocess.Popen(
-            [str(java()), _QUIET, *_main_class("org.questdbsf.check.SqlCommand")],
+            [str(java()), _SILENT, *program],
             env=_environment(server),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            text=True,
-            encoding="utf-8",
         )
 
-    def run(self, statement: str) -> dict[str, Any]:
-        """Runs a statement without NUL characters; returns ``status`` (HTTP, 0 for no answer) and ``error``."""
+    def send(self, lines: Sequence[str]) -> list[str | None]:
+        """Sends a batch and waits for the server. Returns for each line why it was not sent, or None."""
         assert self._process.stdin is not None
         assert self._process.stdout is not None
-        self._process.stdin.write(statement + "\0")
-        self._process.stdin.flush()
-        line = self._process.stdout.readline()
-        if not line:
-            return {"status": 0, "error": "the engine process ended"}
-        answer: dict[str, Any] = json.loads(line)
-        return answer
+        with contextlib.suppress(BrokenPipeError):  # there is no answer then
+            self._process.stdin.write("\n".join([*lines, "\n"]).encode())
+            self._process.stdin.flush()
+        answer = self._process.stdout.readline()
+        ended = "the engine process ended; the server may have stored the row"
+        return list(json.loads(answer)) if answer else [ended] * len(lines)
 
-    def __enter__(self) -> Sql:
+    def __enter__(self) -> RowReplay:
         return self
 
     def __exit__(self, *exc_info: object) -> None:

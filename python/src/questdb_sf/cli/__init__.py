@@ -90,7 +90,8 @@ class _Parser(argparse.ArgumentParser):
             hint = (
                 f"did you mean {near[0]}?" if near else f"choose from {', '.join(action.choices)}"
             )
-            raise argparse.ArgumentError(None, f"unknown command {value!r}; {hint}")
+            what = action.option_strings[0] if action.option_strings else "command"
+            raise argparse.ArgumentError(None, f"unknown {what} {value!r}; {hint}")
 
     def error(self, message: str) -> NoReturn:
         raise _UsageError(f"{self.format_usage()}{self.prog}: {message}", message)
@@ -197,6 +198,12 @@ def _add_slots(slot: _Topics) -> None:
         action="store_true",
         help="send even if the slot was written for another server",
     )
+    drain.add_argument(
+        "--dead-letters",
+        action="store_true",
+        help="move rows that do not fit their table to sf_dir/.rejected, and send the others",
+    )
+    _add_timestamp_unit(drain)
     repair = _command(slot, "repair", _slots.repair, "keep the frames before the damage", _SLOT)
     repair.add_argument(
         "--yes", action="store_true", help="apply the repair; the default is a dry run"
@@ -224,6 +231,15 @@ def _add_dlq(dlq: _Topics) -> None:
             metavar="COLUMN",
             help=f"the write's option {option}, for lines that do not record it",
         )
+    _add_timestamp_unit(replay)
+
+
+def _add_timestamp_unit(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--timestamp-unit",
+        choices=("s", "ms", "us", "ns"),
+        help="the unit of integers that go to a column of times",
+    )
 
 
 def _topic(topics: _Topics, name: str, summary: str) -> _Topics:

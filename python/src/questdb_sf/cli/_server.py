@@ -118,6 +118,7 @@ def replay_letters(options: argparse.Namespace) -> int:
         table=options.table,
         timestamp=options.timestamp,
         table_column=options.table_column,
+        timestamp_unit=options.timestamp_unit,
     )
     if options.json:
         print(json.dumps([asdict(one) for one in outcomes]))

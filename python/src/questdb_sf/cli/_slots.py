@@ -138,7 +138,13 @@ def extract(options: argparse.Namespace) -> int:
 
 def drain(options: argparse.Namespace) -> int:
     # Progress, and why it ended, went to standard error.
-    status, report = commands.drain(Path(options.slot), options.connect_string, options.any_target)
+    status, report = commands.drain(
+        Path(options.slot),
+        options.connect_string,
+        options.any_target,
+        dead_letters=options.dead_letters,
+        timestamp_unit=options.timestamp_unit,
+    )
     if options.json or not sys.stdout.isatty():
         print(json.dumps(report))
     return status

@@ -1,8 +1,8 @@
 """Lists, shows and replays dead letters: the rows and frames in ``dead_letter_dir`` or ``sf_dir/.rejected``.
 
 A ``rows-….jsonl`` file holds rows that could not be encoded, one per line. A ``….qwp`` file holds a refused frame,
-with the server's message in ``….txt``. Each row is replayed as its own ``INSERT``, so its outcome is known. The
-engine replays frames from a temporary slot. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
+with the server's message in ``….txt``. The engine replays both, frames from a temporary slot, and judges each value
+against the live table. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
 Only local directories work; for others see the Spark recipe in docs/operating.md.
 """
 
@@ -12,20 +12,18 @@ import codecs
 import json
 import os
 import re
-import struct
 import tempfile
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any, Final
 
-import google_crc32c
-
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import times
-from questdb_sf.dead_letters import _insert, _symbols
+from questdb_sf.dead_letters import _slot, _symbols
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 from questdb_sf.slot_commands import unused_name
 
@@ -33,13 +31,9 @@ ROWS: Final = "rows"
 FRAME: Final = "frame"
 REPLAYED: Final = ".replayed"
 _REJECTED = ".rejected"
-_NO_ANSWER = "no answer from the server"
+_BATCH_ROWS = 5_000
+_BATCH_CHARACTERS = 1 << 22
 _NO_TABLE = "table {} does not exist; create it"
-_NAMES_NO_TABLE = "the line names no table; name it with --table NAME"
-_NAME_THE_COLUMN = (
-    ". If it is the designated timestamp or names the table, "
-    "say so with --timestamp COLUMN or --table-column COLUMN"
-)
 _LACKS_SYMBOLS = (
     "the frame relies on symbols from earlier frames, which it does not contain; `questdb-sf dlq show` prints its "
     "rows, with ids for those symbols: write them again from their source"
@@ -114,10 +108,12 @@ def _letter(file: Path) -> DeadLetter:
         names = [table.name for table in tables]
         rows = sum(table.rows for table in tables)
         return DeadLetter(file, FRAME, rows, names, _refusal_text(file), at)
-    lines = list(_lines(file))
-    names = sorted({line["table"] for line in lines if line["table"]})
-    reason = ": ".join(filter(None, map(lines[0].get, ("code", "reason")))) if lines else ""
-    return DeadLetter(file, ROWS, len(lines), names, reason, at)
+    rows, reason, named = 0, "", set()
+    for rows, (_, line) in enumerate(_lines(file), 1):
+        if rows == 1:
+            reason = ": ".join(filter(None, map(line.get, ("code", "reason"))))
+        named.add(line["table"])
+    return DeadLetter(file, ROWS, rows, sorted(filter(None, named)), reason, at)
 
 
 def _decoded(file: Path) -> frames.Message:
@@ -150,17 +146,18 @@ def _texts(file: Path) -> dict[int, str]:
     return {number: text for number, text in enumerate(lines, 1) if text.strip()}
 
 
-def _lines(file: Path, number_type: type = float) -> Iterator[dict[str, Any]]:
+def _lines(file: Path) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Each line as it is written, and parsed."""
     for number, text in _texts(file).items():
         try:
-            line = json.loads(text, parse_float=number_type)
+            line = json.loads(text)
             line["row"].items()
         except (ValueError, KeyError, AttributeError, TypeError) as error:
             raise DataError(
                 ErrorCode.MESSAGE_MALFORMED,
                 f"{file}, line {number} is not a valid dead letter: {error!r}",
             ) from error
-        yield line if "table" in line else _completed(line)
+        yield text, line if "table" in line else _completed(line)
 
 
 def _completed(line: dict[str, Any]) -> dict[str, Any]:
@@ -178,7 +175,7 @@ def show(letter: DeadLetter) -> Iterator[dict[str, Any]]:
     :raises ~questdb_sf.errors.DataError: if the file is not a valid dead letter
     """
     if letter.kind == ROWS:
-        yield from _lines(letter.file)
+        yield from (line for _, line in _lines(letter.file))
         return
     for table in _decoded(letter.file).to_json()["tables"]:
         for row in times.readable(table):
@@ -192,6 +189,7 @@ def replay(
     table: str | None = None,
     timestamp: str | None = None,
     table_column: str | None = None,
+    timestamp_unit: str | None = None,
 ) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
@@ -202,6 +200,7 @@ def replay(
     :param table: the table of rows whose line names none
     :param timestamp: the write's option ``timestamp``, for lines that do not record it
     :param table_column: the write's option ``table_column``, likewise
+    :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
     :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
@@ -209,7 +208,7 @@ def replay(
     if not letters:
         return []
     target = commands.connect_string(server)
-    tables = {name for letter in letters for name in letter.tables} | ({table} if table else set())
+    tables = {name for letter in letters if letter.kind == FRAME for name in letter.tables}
     report = commands.check(target, *sorted(tables))
     for finding in report["findings"]:
         if finding["level"] == "error" and not finding["about"].startswith("table "):
@@ -217,12 +216,17 @@ def replay(
                 ErrorCode.CONNECT_FAILED,
                 f"{finding['what']} ({finding['about']}); nothing was sent",
             )
-    found = {name.lower(): described for name, described in report["tables"].items()}
-    defaults = {"table": table, "timestamp": timestamp, "table_column": table_column}
-    with commands.Sql(target) as sql:
-        outcomes = [
-            _replay_rows(one.file, defaults, found, sql) for one in letters if one.kind == ROWS
-        ]
+    found = {name.lower() for name in report["tables"]}
+    flags = {
+        "table": table,
+        "timestamp": timestamp,
+        "table_column": table_column,
+        "timestamp_unit": timestamp_unit,
+    }
+    outcomes = []
+    if files := [one.file for one in letters if one.kind == ROWS]:
+        with commands.RowReplay(target) as engine:
+            outcomes = [_replay_rows(file, flags, engine) for file in files]
     ready = []
     for letter in (one for one in letters if one.kind == FRAME):
         if missing := [name for name in letter.tables if name.lower() not in found]:
@@ -232,101 +236,104 @@ def replay(
             outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
         else:
             ready.append((letter, frame))
-    return outcomes + (_replay_frames(ready, target) if ready else [])
+    return outcomes + (_replay_frames(ready, target, timestamp_unit) if ready else [])
 
 
-def _replay_rows(
-    file: Path, defaults: dict[str, str | None], tables: dict[str, Any], sql: commands.Sql
-) -> Replay:
+def _replay_rows(file: Path, flags: dict[str, str | None], engine: commands.RowReplay) -> Replay:
     outcome = Replay(str(file))
     unsent = []
-    outage = ""
-    for text, line in zip(_texts(file).values(), _lines(file, _insert.Number), strict=True):
-        why = outage or _send(line, defaults, tables, sql)
-        if why is None:
-            outcome.sent += 1
-            continue
-        if why.startswith(_NO_ANSWER):
-            outage = why
-        unsent.append(text + "\n")
-        partition = f" of partition {line['partition']}" if "partition" in line else ""
-        outcome.left.append(f"row {line.get('row_number')}{partition}: {why}")
+    for batch in _batches(file):
+        requests = [_request(text, line, flags) for text, line in batch]
+        for (text, line), why in zip(batch, engine.send(requests), strict=True):
+            if why is None:
+                outcome.sent += 1
+                continue
+            unsent.append(text + "\n")
+            partition = f" of partition {line['partition']}" if "partition" in line else ""
+            outcome.left.append(f"row {line.get('row_number')}{partition}: {why}")
     if outcome.sent:
-        _mark_replayed(file, "".join(unsent))
+        _mark_replayed(file, "".join(unsent).encode())
     return outcome
 
 
-def _send(
-    line: dict[str, Any], defaults: dict[str, str | None], tables: dict[str, Any], sql: commands.Sql
-) -> str | None:
-    """Sends one row; returns why it was not sent."""
-    name = line["table"] or defaults["table"]
-    if not name:
-        return _NAMES_NO_TABLE
-    table = tables.get(str(name).lower())
-    if table is None:
-        return _NO_TABLE.format(name)
-    try:
-        statement = _insert.statement(defaults | line, table)
-    except _insert.UnknownColumnError as error:
-        return str(error) + ("" if "timestamp" in line else _NAME_THE_COLUMN)
-    except _insert.NotWritableError as error:
-        return str(error)
-    answer = sql.run(statement)
-    if answer["status"] == 0:
-        return f"{_NO_ANSWER}, which may have stored the last row sent: {answer['error']}"
-    return None if answer["error"] is None else str(answer["error"])
+def _batches(file: Path) -> Iterator[list[tuple[str, dict[str, Any]]]]:
+    batch, characters = [], 0
+    for text, line in _lines(file):
+        batch.append((text, line))
+        characters += len(text)
+        if len(batch) == _BATCH_ROWS or characters >= _BATCH_CHARACTERS:
+            yield batch
+            batch, characters = [], 0
+    if batch:
+        yield batch
 
 
-def _mark_replayed(file: Path, rest: str) -> None:
+def _request(text: str, line: dict[str, Any], flags: dict[str, str | None]) -> str:
+    """The engine gets the line as it is written, because a float would have other digits."""
+    known = json.dumps(flags | {"table": line["table"] or flags["table"]})
+    return f"[{known},{text}]"
+
+
+def _mark_replayed(file: Path, rest: bytes) -> None:
     """Moves the file to ``.replayed`` and keeps the unsent rows under the original name."""
     os.link(file, unused_name(file, REPLAYED))
-    # Hadoop keeps a checksum beside a local file, and would refuse to read the changed file.
-    file.with_name(f".{file.name}.crc").unlink(missing_ok=True)
-    if not rest:
+    if rest:
+        _replace(file, rest)
+    else:
         file.unlink()
-        return
+        _checksum(file).unlink(missing_ok=True)
+
+
+def _checksum(file: Path) -> Path:
+    """Hadoop keeps this beside a local file, and would refuse to read the changed file."""
+    return file.with_name(f".{file.name}.crc")
+
+
+def _replace(file: Path, content: bytes) -> None:
+    _checksum(file).unlink(missing_ok=True)
     temporary = file.with_name(f".{file.name}.rest")
     descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    with os.fdopen(descriptor, "w", encoding="utf-8") as out:
-        out.write(rest)
+    with os.fdopen(descriptor, "wb") as out:
+        out.write(content)
         out.flush()
         os.fsync(out.fileno())
     temporary.replace(file)
 
 
-def _replay_frames(ready: list[tuple[DeadLetter, bytes]], target: str) -> list[Replay]:
-    """Drains the frames from a temporary slot. Frames that are refused again keep their files."""
+def _replay_frames(
+    ready: list[tuple[DeadLetter, bytes]], target: str, timestamp_unit: str | None
+) -> list[Replay]:
+    """Drains the frames from a temporary slot. Rows that are refused again stay."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
     with tempfile.TemporaryDirectory(prefix=".replay-", dir=ready[0][0].file.parent) as scratch:
         slot = Path(scratch, "replay")
-        slot.mkdir(mode=0o700)
-        (slot / ".lock").touch()
-        for fsn, (_, frame) in enumerate(ready):
-            _write_segment(slot, fsn, frame)
+        tables = {name for letter, _ in ready for name in letter.tables}
+        _slot.create(slot, [frame for _, frame in ready], tables)
+        server = f"{target.rstrip(';')};{drops}"
         _, report = commands.drain(
-            slot, f"{target.rstrip(';')};{drops}", any_target=True, silent=True
+            slot, server, any_target=True, silent=True, timestamp_unit=timestamp_unit
         )
         outcomes = []
         for fsn, (letter, _) in enumerate(ready):
-            refused = Path(scratch, _REJECTED, f"replay-{fsn:016x}.txt")
-            if refused.exists():
-                why = refused.read_text("utf-8", "replace").strip()
-            elif fsn > report["acked_fsn"]:
+            if fsn > report["acked_fsn"]:
                 why = str(report["error"] or "not acknowledged")
+                outcomes.append(Replay(str(letter.file), 0, [why]))
             else:
-                letter.file.rename(unused_name(letter.file, REPLAYED))
-                outcomes.append(Replay(str(letter.file), letter.rows))
-                continue
-            outcomes.append(Replay(str(letter.file), 0, [why]))
+                refused = Path(scratch, _REJECTED).glob(f"replay-{fsn:016x}*.qwp")
+                outcomes.append(_keep_refused(letter, [_letter(file) for file in sorted(refused)]))
         return outcomes
 
 
-def _write_segment(slot: Path, fsn: int, message: bytes) -> None:
-    """A segment of one frame (docs/slot-format.md, "Segments")."""
-    covered = struct.pack("<I", len(message)) + message
-    head = struct.pack("<4sBBHqq", b"SF01", 1, 0, 0, fsn, 0)
-    file = slot / f"sf-{fsn:016x}{slots.SEGMENT_SUFFIX}"
-    descriptor = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    with os.fdopen(descriptor, "wb") as out:
-        out.write(head + struct.pack("<I", google_crc32c.value(covered)) + covered)
+def _keep_refused(letter: DeadLetter, refused: list[DeadLetter]) -> Replay:
+    """Replaces a frame with the parts of it that were refused again."""
+    sent = max(0, letter.rows - sum(part.rows for part in refused))
+    if sent or not refused:
+        # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
+        for n, part in enumerate(refused[1:], 1):
+            name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")
+            _replace(name.with_suffix(".txt"), part.reason.encode())
+            _replace(name, part.file.read_bytes())
+        _mark_replayed(letter.file, refused[0].file.read_bytes() if refused else b"")
+        if refused:
+            _replace(letter.file.with_suffix(".txt"), refused[0].reason.encode())
+    return Replay(str(letter.file), sent, [part.reason for part in refused])

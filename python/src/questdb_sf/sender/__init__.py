@@ -128,8 +128,8 @@ class Sender:
         :param table: name of the table
         :param symbols: values of SYMBOL columns, by name
         :param columns: other values, by name: bool, int (LONG), float, str (VARCHAR), datetime, :class:`Micros`,
-            :class:`Nanos`, date (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, numpy arrays of floats,
-            or None. A datetime without a zone is read as UTC.
+            :class:`Nanos`, date (TIMESTAMP at midnight), Decimal, bytes, UUID, IPv4Address, lists and numpy arrays
+            of numbers (DOUBLE[]; a None in a list is NaN), or None. A datetime without a zone is read as UTC.
         :param at: the designated timestamp: a datetime, :class:`Micros`, :class:`Nanos` or ``SERVER_TIMESTAMP``
         :raises ~questdb_sf.errors.DataError: if QuestDB cannot hold a value; the whole row is discarded
         :raises ~questdb_sf.errors.UseError: if the sender is closed
@@ -158,6 +158,7 @@ class Sender:
         symbols: Collection[str] | Literal["auto"] = "auto",
         types: Mapping[str, str] | None = None,
         zero_for_null: Collection[str] = (),
+        timestamp_unit: str | Mapping[str, str] | None = None,
     ) -> int:
         """Writes all rows of a table, column by column; returns how many.
 
@@ -165,14 +166,18 @@ class Sender:
         :meth:`flush` waits for the disk, :meth:`drain` for the server.
 
         :param data: pyarrow Table or RecordBatch, pandas DataFrame (a named index becomes columns, an index of integers
-            without a name is left out, any other must be named), or anything with ``__arrow_c_stream__``
+            without a name is left out, any other must be named), or anything with ``__arrow_c_stream__``, such as a
+            polars DataFrame
         :param table: name of the table
-        :param timestamp: column with the designated timestamp, without nulls; ``None`` lets the server assign it
+        :param timestamp: column with the designated timestamp, without nulls: times, ISO 8601 texts with an offset,
+            or integers; ``None`` lets the server assign it
         :param symbols: string columns that become SYMBOL; ``"auto"``: those that are dictionary-encoded
         :param types: QuestDB types of columns by name to override the defaults, such as
-            ``{"id": "UUID", "flags": "SHORT", "day": "DATE"}``
+            ``{"id": "UUID", "flags": "SHORT", "day": "DATE"}``; each value is converted exactly, or refused
         :param zero_for_null: columns of booleans or integers whose nulls become false or 0; QuestDB has no null in
             BOOLEAN, BYTE and SHORT, and without this a null there is an error
+        :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``, the unit of the integers that ``timestamp`` and
+            ``types`` make times; or a dict of units by column name, which makes those columns times
 
         Raises :class:`~questdb_sf.errors.DataError` for a type that QuestDB does not have (before anything is written)
         or a value that it cannot hold; its ``rows_written`` is the number of leading rows that were written
@@ -182,9 +187,11 @@ class Sender:
 
         with self._writing():
             check_table(table)
-            choices = _arrow.ColumnChoices(timestamp, symbols, types or {}, zero_for_null)
+            choices = _arrow.ColumnChoices(
+                timestamp, symbols, types or {}, zero_for_null, timestamp_unit
+            )
             arrow_table = _arrow.as_table(data, table)
-            plan = _arrow.TablePlan(self._jvm, table, arrow_table.schema, choices)
+            plan = _arrow.TablePlan(self._jvm, table, arrow_table, choices)
             if self._rows_buffered:
                 # Keep the order: buffered rows go first.
                 self.flush()
@@ -197,7 +204,7 @@ class Sender:
 
     def _write_batch(self, plan: Any, batch: Any, table: str, before: int) -> int:
         target = self._jvm.translated(lambda: self._writer.batch(table, batch.num_rows, before))
-        alive = plan.hand_over(batch, target)
+        alive = self._jvm.translated(lambda: plan.hand_over(batch, target))
         try:
             self._jvm.call(target.write)
         except QuestDBSfError as error:

@@ -1,6 +1,7 @@
 """Passes Arrow tables to the engine, which reads each column's buffers in place.
 
-Arrow first casts any column whose layout the engine cannot read. No value becomes a Python object.
+Arrow first casts, without loss, any column whose layout the engine cannot read. No value becomes a Python object. If a
+column is to have another type than its layout has, the engine converts it, and judges each value.
 """
 
 from __future__ import annotations
@@ -28,7 +29,8 @@ _BATCH_ROWS = 1 << 20
 _BATCH_BYTES = 1 << 30
 
 _PER_SECOND = {"s": 1, "ms": 1_000, "us": 1_000_000, "ns": 1_000_000_000}
-_INTEGER_TARGETS = ("BYTE", "SHORT", "INT", "LONG")
+_SIGNED = {1: "BYTE", 2: "SHORT", 4: "INT", 8: "LONG"}
+_FINER_THAN_MICROS = r"[.,]\d{6}0*[1-9]"
 
 # Extension types whose values are those of their storage.
 _EXTENSIONS = ("arrow.uuid", "arrow.json")
@@ -39,11 +41,14 @@ HandOver = Callable[[Any, Any], None]
 class TablePlan:
     """How to transfer the columns of one schema. Refuses unsupported columns before anything is written."""
 
-    def __init__(self, jvm: Jvm, table: str, schema: Any, choices: ColumnChoices) -> None:
+    def __init__(self, jvm: Jvm, table: str, data: Any, choices: ColumnChoices) -> None:
         self._table = table
         buffers = Buffers(jvm, table)
-        self._check_names(schema.names, choices)
-        self._columns = [_Column(jvm, buffers, table, field, choices) for field in schema]
+        self._check_names(data.schema.names, choices)
+        self._columns = [
+            _Column(jvm, buffers, table, field, values, choices)
+            for field, values in zip(data.schema, data.columns, strict=True)
+        ]
         if not any(column.hand_over for column in self._columns):
             raise DataError(ErrorCode.VALUE_INVALID, f"table '{table}': no column to write")
 
@@ -53,6 +58,7 @@ class TablePlan:
             *choices.types,
             *([] if isinstance(choices.symbols, str) else choices.symbols),
             *choices.zero_for_null,
+            *choices.units_by_column,
         ]
         for name in referenced:
             if names.count(name) != 1:
@@ -90,24 +96,35 @@ class TablePlan:
             if column.hand_over is not None:
                 alive.append(column.cast(array))
                 column.hand_over(alive[-1], to)
+                if column.conversion is not None:
+                    to.convert(column.conversion)
         return alive
 
 
 class _Column:
-    """How to transfer one column: casts, then ``hand_over``, which is None for Arrow's null type."""
+    """How to transfer one column: casts, ``hand_over`` (None for Arrow's null type), then any ``conversion``."""
 
     def __init__(
-        self, jvm: Jvm, buffers: Buffers, table: str, field: Any, choices: ColumnChoices
+        self,
+        jvm: Jvm,
+        buffers: Buffers,
+        table: str,
+        field: Any,
+        values: Any,
+        choices: ColumnChoices,
     ) -> None:
         self._jvm = jvm
         self._buffers = buffers
         self._field = field
+        self._values = values
         self._choices = choices
         self._label = f"table '{table}', column '{field.name}'"
         # The designated timestamp has no name on the wire.
         self._name: str | None = None if field.name == choices.timestamp else field.name
         self._requested = choices.types.get(field.name, "").upper().strip()
         self._casts: list[Callable[[Any], Any]] = []
+        self._unit = choices.unit(field.name)
+        self.conversion: Any = None
         self.hand_over = self._plan(field.type)
 
     def cast(self, array: Any) -> Any:
@@ -128,8 +145,6 @@ class _Column:
                     arrow,
                     f"the extension type {arrow.extension_name} is not supported; cast it, or pass its storage",
                 )
-            if arrow.extension_name == "arrow.uuid":
-                self._requested = self._requested or "UUID"
             self._casts.append(lambda array: array.storage)
             arrow = arrow.storage_type
         if pa.types.is_null(arrow) and not designated:
@@ -137,29 +152,46 @@ class _Column:
         if pa.types.is_run_end_encoded(arrow):
             self._casts.append(pc.run_end_decode)
             arrow = arrow.value_type
-        if designated:
-            if not pa.types.is_timestamp(arrow) and not pa.types.is_date(arrow):
-                raise self._unsupported(arrow, "it cannot be the designated timestamp")
-            hand_over = self._time(arrow)
-        else:
-            hand_over = self._target(arrow)
+        if pa.types.is_dictionary(arrow) and not (
+            _is_text(arrow.value_type) and not designated and self._wants_symbols(True)
+        ):
+            self._casts.append(_decode)
+            arrow = arrow.value_type
+        if designated or self._field.name in self._choices.units_by_column:
+            self._requested = self._requested or self._time_type(arrow)
+        if designated and self._requested not in ("TIMESTAMP", "TIMESTAMP_NS"):
+            raise self._unsupported(
+                arrow, f"a designated timestamp is TIMESTAMP or TIMESTAMP_NS, not {self._requested}"
+            )
+        hand_over = self._target(arrow)
 
         # In a CHAR column, zero already means null.
         if self._field.name in self._choices.zero_for_null and self._requested != "CHAR":
             self._casts.append(self._zero(arrow))
         return hand_over
 
+    def _time_type(self, arrow: Any) -> str:
+        """The type that keeps all digits of a column of times."""
+        if _is_text(arrow):
+            texts = (self.cast(chunk).cast(pa.large_string()) for chunk in self._values.chunks)
+            nanos = any(pc.match_substring_regex(t, _FINER_THAN_MICROS).true_count for t in texts)
+        elif pa.types.is_integer(arrow):
+            nanos = self._unit == "ns"
+        elif pa.types.is_timestamp(arrow) or pa.types.is_date(arrow):
+            nanos = getattr(arrow, "unit", None) == "ns"
+        else:
+            role = "be the designated timestamp" if self._name is None else "have a timestamp_unit"
+            raise self._unsupported(arrow, f"only times, ISO 8601 texts and integers can {role}")
+        return "TIMESTAMP_NS" if nanos else "TIMESTAMP"
+
     def _target(self, arrow: Any) -> HandOver:
         types = pa.types
         if types.is_dictionary(arrow):
-            if _is_text(arrow.value_type):
-                return self._dictionary(arrow)
-            self._casts.append(lambda array: array.dictionary_decode())
-            arrow = arrow.value_type
-        if _is_text(arrow) or str(arrow) == "string_view":
+            return self._dictionary(arrow)
+        if _is_text(arrow):
             return self._text(arrow)
         if types.is_boolean(arrow):
-            self._allow(arrow, "BOOLEAN")
+            self._as("BOOLEAN")
             return self._bits()
         if types.is_integer(arrow):
             return self._integer(arrow)
@@ -169,11 +201,10 @@ class _Column:
             return self._time(arrow)
         if types.is_decimal(arrow):
             return self._decimal(arrow)
-        if types.is_binary(arrow) or types.is_large_binary(arrow) or str(arrow) == "binary_view":
-            self._allow(arrow, "BINARY")
-            if str(arrow) == "binary_view":
+        if types.is_binary(arrow) or types.is_large_binary(arrow) or types.is_binary_view(arrow):
+            if types.is_binary_view(arrow):
                 self._casts.append(lambda array: array.cast(pa.large_binary()))
-            return self._spans("BINARY")
+            return self._spans(self._as("BINARY"))
         if types.is_fixed_size_binary(arrow):
             return self._fixed_binary(arrow)
         if _is_list(arrow):
@@ -182,14 +213,16 @@ class _Column:
             raise self._unsupported(arrow, "cast it, for example to int64")
         raise self._unsupported(arrow, "leave it out, or cast it")
 
-    def _allow(self, arrow: Any, *targets: str) -> str:
-        """Returns the requested type, which must be one of ``targets``; by default the first."""
-        if self._requested and self._requested not in targets:
-            raise self._unsupported(
-                arrow,
-                f"it cannot become {self._requested}, only {', '.join(dict.fromkeys(targets))}",
+    def _as(self, default: str, *same_layout: str) -> str:
+        """The type to hand the buffers over as. The engine converts them if another one is requested."""
+        if self._requested in same_layout:
+            return self._requested
+        if self._requested not in ("", default):
+            label = f"{self._label} of Arrow type {self._field.type}"
+            self.conversion = self._jvm.translated(
+                lambda: self._jvm.conversion(self._requested, self._unit, label)
             )
-        return self._requested or targets[0]
+        return default
 
     def _unsupported(self, arrow: Any, why: str) -> DataError:
         return DataError(ErrorCode.TYPE_UNSUPPORTED, f"{self._label} of Arrow type {arrow}: {why}")
@@ -203,43 +236,33 @@ class _Column:
     def _integer(self, arrow: Any) -> HandOver:
         width, signed = arrow.bit_width // 8, pa.types.is_signed_integer(arrow)
         default = "LONG" if width == 8 or (width == 4 and not signed) else "INT"
-        target = self._allow(arrow, default, *_INTEGER_TARGETS, "CHAR", "IPV4")
-        if signed and (width, target) in ((4, "INT"), (8, "LONG"), (1, "BYTE"), (2, "SHORT")):
+        # As CHAR or IPV4, an integer is the value's code.
+        target = self._as(default, "CHAR", "IPV4", *([_SIGNED[width]] if signed else []))
+        if signed and target == _SIGNED[width]:
             return self._fixed(target, width)
         return self._scaled(target, width, signed, 1)
 
     def _floating(self, arrow: Any) -> HandOver:
-        wide = arrow.bit_width == 64
-        targets = ("DOUBLE",) if wide else ("FLOAT", "DOUBLE")
-        target = self._allow(arrow, *targets)
-        wanted = pa.float64() if target == "DOUBLE" else pa.float32()
-        if wanted != arrow:
-            self._casts.append(lambda array: array.cast(wanted))
-        return self._fixed(target, 8 if target == "DOUBLE" else 4)
+        if arrow.bit_width == 64:
+            return self._fixed(self._as("DOUBLE"), 8)
+        if arrow.bit_width == 16:
+            self._casts.append(lambda array: array.cast(pa.float32()))
+        return self._fixed(self._as("FLOAT"), 4)
 
     def _time(self, arrow: Any) -> HandOver:
-        nanos = pa.types.is_timestamp(arrow) and arrow.unit == "ns"
-        targets = ["TIMESTAMP_NS"] if nanos else ["TIMESTAMP", "TIMESTAMP_NS"]
-        if self._name is not None and not nanos:
-            targets.append("DATE")
-        target = self._allow(arrow, *targets)
-        per_second = {"DATE": 1_000, "TIMESTAMP": 1_000_000, "TIMESTAMP_NS": 1_000_000_000}[target]
-        width = 4 if pa.types.is_date32(arrow) else 8
-        if pa.types.is_date32(arrow):
-            factor = 86_400 * per_second
-        else:
-            unit = 1_000 if pa.types.is_date64(arrow) else _PER_SECOND[arrow.unit]
-            if unit > per_second:
-                raise self._unsupported(arrow, f"{target} would lose digits; cast it")
-            factor = per_second // unit
-        wire = "TIMESTAMP_NANOS" if target == "TIMESTAMP_NS" else target
+        days = pa.types.is_date32(arrow)
+        unit = arrow.unit if pa.types.is_timestamp(arrow) else "ms"
+        nanos = unit == "ns"
+        wire = "TIMESTAMP_NANOS" if nanos else "TIMESTAMP"
+        self._as("TIMESTAMP_NS" if nanos else "TIMESTAMP")
+        factor = 86_400_000_000 if days else 1 if nanos else 1_000_000 // _PER_SECOND[unit]
         if factor == 1:
-            return self._fixed(wire, width)
-        return self._scaled(wire, width, True, factor)
+            return self._fixed(wire, 8)
+        return self._scaled(wire, 4 if days else 8, True, factor)
 
     def _decimal(self, arrow: Any) -> HandOver:
         bits = 64 if arrow.precision <= 18 else 128 if arrow.precision <= 38 else 256
-        target = self._allow(arrow, f"DECIMAL{bits}", "DECIMAL64", "DECIMAL128", "DECIMAL256")
+        target = self._as(f"DECIMAL{bits}", "DECIMAL64", "DECIMAL128", "DECIMAL256")
         if arrow.scale < 0:
             raise self._unsupported(arrow, "QuestDB has no negative scale; cast it")
         width, scale = arrow.bit_width // 8, arrow.scale
@@ -251,7 +274,10 @@ class _Column:
     def _fixed_binary(self, arrow: Any) -> HandOver:
         width = arrow.byte_width
         special = {16: ("UUID",), 32: ("LONG256",)}.get(width, ())
-        target = self._allow(arrow, "BINARY", *special)
+        if getattr(self._field.type, "extension_name", None) == "arrow.uuid":
+            target = self._as("UUID", "BINARY")
+        else:
+            target = self._as("BINARY", *special)
         if target == "BINARY":
             self._casts.append(lambda array: array.cast(pa.binary()))
             return self._spans("BINARY")
@@ -259,19 +285,19 @@ class _Column:
             return self._fixed("LONG256", width)
         return lambda array, to: to.uuids(self._name, *self._buffers.values(array, width))
 
+    def _wants_symbols(self, dictionary: bool) -> bool:
+        if self._requested:
+            return self._requested == "SYMBOL"
+        name = self._field.name
+        return name not in self._choices.units_by_column and self._choices.symbol(name, dictionary)
+
     def _text(self, arrow: Any) -> HandOver:
-        default = "SYMBOL" if self._choices.symbol(self._field.name, False) else "VARCHAR"
-        target = self._allow(arrow, default, "VARCHAR", "SYMBOL")
-        if not _is_text(arrow):
+        if pa.types.is_string_view(arrow):
             self._casts.append(lambda array: array.cast(pa.large_string()))
-        return self._spans(target)
+        return self._spans(self._as("SYMBOL" if self._wants_symbols(False) else "VARCHAR"))
 
     def _dictionary(self, arrow: Any) -> HandOver:
-        default = "SYMBOL" if self._choices.symbol(self._field.name, True) else "VARCHAR"
-        target = self._allow(arrow, default, "VARCHAR", "SYMBOL")
-        if target == "VARCHAR":
-            self._casts.append(lambda array: array.dictionary_decode())
-            return self._spans("VARCHAR")
+        self._casts.append(_without_views)
         plain = self._spans("SYMBOL")
         width = arrow.index_type.bit_width // 8
 
@@ -287,20 +313,50 @@ class _Column:
         return hand_over
 
     def _list(self, arrow: Any) -> HandOver:
-        self._allow(arrow, "DOUBLE[]")
-        element = arrow.value_type
-        if _is_list(element):
-            raise self._unsupported(
-                arrow,
-                "write() supports one-dimensional arrays only; pass each array as a numpy array to row()",
-            )
-        if not pa.types.is_floating(element):
-            raise self._unsupported(
-                arrow, "QuestDB stores only arrays of doubles; cast it to list<double>"
-            )
-        wanted = pa.large_list(pa.float64())
-        if pa.types.is_fixed_size_list(arrow) or element != pa.float64():
-            self._casts.append(lambda array: array.cast(wanted))
+        element, dimensions = arrow, 0
+        while _is_list(element):
+            element, dimensions = element.value_type, dimensions + 1
+        types = pa.types
+        floating = types.is_floating(element) or types.is_null(element)
+        if not (floating or types.is_integer(element) or types.is_decimal(element)):
+            raise self._unsupported(arrow, "QuestDB stores only arrays of numbers; cast it")
+        self._as("DOUBLE" + "[]" * dimensions)
+        if floating and dimensions == 1 and self.conversion is None:
+            return self._doubles(arrow)
+        self.conversion = self.conversion or self._jvm.conversion(
+            "DOUBLE" + "[]" * dimensions, None, self._label
+        )
+
+        def unnest(array: Any) -> list[Any]:
+            """Which rows have a value, the lengths of the lists of each level, and the elements."""
+            # A computed array begins at bit 0 of its bitmap.
+            levels = [pc.is_valid(array)]
+            for _ in range(dimensions):
+                levels.append(pc.fill_null(pc.list_value_length(array).cast(pa.int64()), -1))
+                array = pc.list_flatten(array)
+            return [*levels, array.cast(pa.float64()) if floating else array]
+
+        def hand_over(levels: list[Any], to: Any) -> None:
+            valid, *lengths, elements = levels
+            kind, width = elements.type, elements.type.bit_width // 8
+            numbers = self._jvm.numbers
+            validity, first, values = self._buffers.values(elements, width)
+            if floating:
+                read = numbers.floats(values, width)
+            elif types.is_decimal(kind):
+                read = numbers.decimals(values, width, kind.scale)
+            else:
+                read = numbers.integers(values, width, types.is_signed_integer(kind))
+            parts = [self._buffers.part(n.buffers()[1], n.offset * 8, len(n) * 8) for n in lengths]
+            rows = self._buffers.part(valid.buffers()[1], 0, (len(valid) + 7) // 8)
+            to.arrays(self._name, rows, validity, first, len(elements), read, *parts)
+
+        self._casts.append(unnest)
+        return hand_over
+
+    def _doubles(self, arrow: Any) -> HandOver:
+        if pa.types.is_fixed_size_list(arrow) or arrow.value_type != pa.float64():
+            self._casts.append(lambda array: array.cast(pa.large_list(pa.float64())))
 
         def hand_over(array: Any, to: Any) -> None:
             validity, first = self._buffers.validity(array)
@@ -344,7 +400,21 @@ class _Column:
 
 
 def _is_text(arrow: Any) -> bool:
-    return bool(pa.types.is_string(arrow) or pa.types.is_large_string(arrow))
+    types = pa.types
+    return bool(
+        types.is_string(arrow) or types.is_large_string(arrow) or types.is_string_view(arrow)
+    )
+
+
+def _without_views(array: Any) -> Any:
+    """Gives a dictionary of string views, as polars makes them, a layout that Arrow and the engine can index."""
+    if not pa.types.is_string_view(array.type.value_type):
+        return array
+    return pa.DictionaryArray.from_arrays(array.indices, array.dictionary.cast(pa.large_string()))
+
+
+def _decode(array: Any) -> Any:
+    return _without_views(array).dictionary_decode()
 
 
 def _is_list(arrow: Any) -> bool:

@@ -74,6 +74,8 @@ class Jvm:
             self.sender = jpype.JClass("org.questdbsf.sender.Sender")
             self.sender_config = jpype.JClass("org.questdbsf.config.SenderConfig")
             self.arrow_writer = jpype.JClass("org.questdbsf.arrow.ArrowWriter")
+            self.conversion = jpype.JClass("org.questdbsf.arrow.Conversion")
+            self.numbers = jpype.JClass("org.questdbsf.arrow.ArrowNumbers")
             self.types = jpype.JClass("org.questdbsf.qwp.QwpType")
             self.units = jpype.JClass("java.time.temporal.ChronoUnit")
             self.big_decimal = jpype.JClass("java.math.BigDecimal")

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ipaddress
+import math
+import numbers
 import operator
 import uuid
 from collections.abc import Callable, Iterable, Mapping
@@ -45,6 +47,10 @@ SERVER_TIMESTAMP: Final = _ServerTimestamp.SERVER_TIMESTAMP
 """The time at which the row arrives. Rows that are sent again get another one: they cannot be deduplicated."""
 
 Time = datetime | Micros | Nanos | _ServerTimestamp
+
+_YEARS_OF_NANOS = range(1678, 2262)
+_NANOS_IN = {"s": 1_000_000_000, "ms": 1_000_000, "us": 1_000, "ns": 1}
+_MAX_DIMENSIONS = 32
 
 
 def check_table(table: Any) -> None:
@@ -147,6 +153,9 @@ class RowCells:
             row.uuidColumn(name, jvm.uuid(high, low))
         elif isinstance(value, ipaddress.IPv4Address):
             row.ipv4Column(name, int(value))
+        elif isinstance(value, (list, tuple)):
+            shape, elements = cell.rectangle(value)
+            self._array(row, cell, [cell.double(element) for element in elements], shape)
         elif hasattr(value, "dtype"):
             self._numpy(row, cell, value)
         else:
@@ -165,13 +174,20 @@ class RowCells:
         if value.shape == () and value.dtype.kind in "biufU":
             self._value(row, cell, value.item())
             return
-        if value.shape == () or value.dtype.kind != "f":
+        if value.shape == () or value.dtype.kind not in "fiu":
             raise cell.unsupported(
-                f"a numpy value of {value.dtype} is not supported; QuestDB stores only arrays of doubles"
+                f"a numpy value of {value.dtype} is not supported; QuestDB stores only arrays of numbers"
             )
+        flat = value.astype("float64", copy=False).ravel()
+        if value.dtype.kind != "f":
+            for large in value.ravel()[abs(flat) >= 2**53]:
+                cell.double(large)
+        self._array(row, cell, flat, list(value.shape))
+
+    def _array(self, row: Any, cell: _Cell, flat: Any, shape: list[int]) -> None:
         jpype = self._jvm.jpype
-        flat = jpype.JArray(jpype.JDouble)(value.astype("float64", copy=False).ravel())
-        row.doubleArrayColumn(cell.column, flat, jpype.JArray(jpype.JInt)(list(value.shape)))
+        doubles, ints = jpype.JArray(jpype.JDouble), jpype.JArray(jpype.JInt)
+        row.doubleArrayColumn(cell.column, doubles(flat), ints(shape))
 
     def _time(self, cell: _Cell, value: Any) -> tuple[int, Any]:
         units = self._jvm.units
@@ -180,7 +196,10 @@ class RowCells:
         if isinstance(value, Nanos):
             return cell.long(value.value), units.NANOS
         if hasattr(value, "as_unit"):  # pandas.Timestamp: a datetime that knows nanoseconds
-            return int(value.as_unit("ns").value), units.NANOS
+            if value.year in _YEARS_OF_NANOS or value.nanosecond or str(value) == "NaT":
+                return int(value.as_unit("ns").value), units.NANOS
+            ticks = int(value.asm8.astype("int64"))
+            return cell.long(ticks * _NANOS_IN[value.unit] // 1_000), units.MICROS
         if isinstance(value, datetime):
             if value.tzinfo is None:
                 value = value.replace(tzinfo=timezone.utc)
@@ -216,6 +235,34 @@ class _Cell:
             raise self.invalid(
                 f"the text has half of a surrogate pair at character {error.start}"
             ) from error
+
+    def rectangle(self, nested: Any) -> tuple[list[int], list[Any]]:
+        """The shape of nested lists, and their elements in row-major order."""
+        shape: list[int] = []
+        level = [nested]
+        while any(isinstance(one, (list, tuple)) for one in level):
+            lengths = {len(one) if isinstance(one, (list, tuple)) else -1 for one in level}
+            if len(lengths) > 1:
+                raise self.invalid("the array is not rectangular; give its lists one length")
+            if len(shape) == _MAX_DIMENSIONS:
+                raise self.invalid(f"an array has at most {_MAX_DIMENSIONS} dimensions")
+            shape.append(lengths.pop())
+            level = [element for one in level for element in one]
+        return shape, level
+
+    def double(self, element: Any) -> float:
+        if element is None:
+            return math.nan
+        if isinstance(element, bool) or not isinstance(element, numbers.Real):
+            raise self.unsupported(f"{_describe(element)} in an array; pass floats or integers")
+        # numpy would compare an integer as a float.
+        number: Any = int(element) if isinstance(element, numbers.Integral) else element
+        too_large = isinstance(number, int) and number.bit_length() > 1023
+        if too_large or (float(number) != number and not math.isnan(number)):
+            raise self.invalid(
+                f"DOUBLE would round {_describe(element)} in the array; convert it to float"
+            )
+        return float(number)
 
     def long(self, value: Any) -> int:
         try:

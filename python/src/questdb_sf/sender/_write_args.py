@@ -10,6 +10,8 @@ import pyarrow as pa
 
 from questdb_sf.errors import DataError, ErrorCode
 
+_UNITS = ("s", "ms", "us", "ns")
+
 
 @dataclass(frozen=True)
 class ColumnChoices:
@@ -19,6 +21,7 @@ class ColumnChoices:
     symbols: Collection[str] | Literal["auto"]
     types: Mapping[str, str]
     zero_for_null: Collection[str]
+    timestamp_unit: str | Mapping[str, str] | None
 
     def __post_init__(self) -> None:
         if self.symbols != "auto":
@@ -33,6 +36,22 @@ class ColumnChoices:
                 )
         if self.timestamp is not None and not isinstance(self.timestamp, str):
             raise _bad_argument("timestamp", self.timestamp, "pass the name of a column, or None")
+        units = self.timestamp_unit
+        for unit in units.values() if isinstance(units, Mapping) else [units]:
+            if units is not None and unit not in _UNITS:
+                raise _bad_argument(
+                    "timestamp_unit", unit, "pass s, ms, us or ns, or a dict of them by column name"
+                )
+
+    @property
+    def units_by_column(self) -> Mapping[str, str]:
+        """The columns that ``timestamp_unit`` names."""
+        return self.timestamp_unit if isinstance(self.timestamp_unit, Mapping) else {}
+
+    def unit(self, name: str) -> str | None:
+        """The unit in which a column's integers become times."""
+        units = self.timestamp_unit
+        return units if isinstance(units, str) else self.units_by_column.get(name)
 
     def _check_names(self, what: str, names: Any) -> None:
         # A text is a collection too: of its characters.

@@ -3,6 +3,7 @@ package org.questdbsf.arrow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.questdbsf.arrow.ArrowWriter.FrameBlock;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
@@ -20,7 +21,8 @@ import org.questdbsf.sender.Sender;
  * there are no nulls. Buffers are little-endian and may be direct. They must not change until
  * {@code write} returns, and are not retained afterwards.
  *
- * <p>A null name selects the designated timestamp.
+ * <p>A null name selects the designated timestamp. A column is copied in bulk as the type that it
+ * is added with, unless {@link #convert} follows.
  */
 public final class ArrowBatch {
   private static final int FIRST_FRAME_ROWS = 2_048;
@@ -45,25 +47,76 @@ public final class ArrowBatch {
     void fill(BulkColumn column, SourceRows rows);
   }
 
-  private record Column(String name, QwpType type, SourceRows rows, Filler filler) {
-    void fill(TableBlock block, int at, int count) {
+  /**
+   * @param values null if the column cannot be converted
+   * @param conversion null if the filler copies the column
+   */
+  private record Column(
+      String name,
+      QwpType type,
+      SourceRows rows,
+      Filler filler,
+      ArrowValues values,
+      Conversion conversion) {
+
+    /** Fills the column, unless it is converted. */
+    ColumnBuffer fill(TableBlock block, int at, int count) {
       ColumnBuffer buffer = name == null ? block.designated(type) : block.column(name, type);
       BulkColumn column = new BulkColumn(buffer);
       SourceRows part = rows.part(at, count);
       if (name == null) {
         column.requireValues(part);
       }
-      filler.fill(column, part);
+      if (conversion == null) {
+        filler.fill(column, part);
+      }
+      return buffer;
+    }
+
+    void convert(int row, ColumnBuffer out) {
+      boolean isNull = rows.isNull(row);
+      try {
+        if (isNull) {
+          conversion.fit.putNull();
+        } else {
+          values.reader().put(rows.from() + row, conversion.fit, out);
+        }
+      } catch (SfException e) {
+        String fault = conversion.withRemedy(e.fault(), values.kind(), isNull);
+        throw new BulkColumn(out).error(e.code(), rows.firstNumber() + row, fault);
+      }
+    }
+
+    String layout() {
+      return name + ":" + (conversion == null ? type : conversion.fit.target().ddl());
     }
   }
 
-  private void add(String name, QwpType type, ByteBuffer validity, int from, Filler filler) {
-    columns.add(new Column(name, type, rows.of(validity, from), filler));
+  private void add(
+      String name, QwpType type, ByteBuffer validity, int from, Filler filler, ArrowValues values) {
+    columns.add(new Column(name, type, rows.of(validity, from), filler, values, null));
+  }
+
+  /**
+   * Converts the column that was added last, value by value.
+   *
+   * @throws SfException TYPE_UNSUPPORTED if no such value fits the type
+   */
+  public void convert(Conversion conversion) {
+    Column last = columns.remove(columns.size() - 1);
+    conversion.requireFit(last.values().kind());
+    QwpType type = conversion.fit.target().type();
+    columns.add(new Column(last.name(), type, last.rows(), null, last.values(), conversion));
   }
 
   /** See {@link BulkColumn#putFixed}. */
   public void fixed(String name, QwpType type, ByteBuffer validity, int from, ByteBuffer values) {
-    add(name, type, validity, from, (column, part) -> column.putFixed(part, values));
+    ArrowNumbers numbers =
+        type == QwpType.FLOAT || type == QwpType.DOUBLE
+            ? ArrowNumbers.floats(values, type.width())
+            : ArrowNumbers.integers(values, type.width(), true);
+    Filler filler = (column, part) -> column.putFixed(part, values);
+    add(name, type, validity, from, filler, ArrowValues.integers(type, numbers, 1));
   }
 
   /** See {@link BulkColumn#putIntegers}. */
@@ -77,17 +130,30 @@ public final class ArrowBatch {
       boolean signed,
       long factor) {
     Filler filler = (column, part) -> column.putIntegers(part, values, width, signed, factor);
-    add(name, type, validity, from, filler);
+    ArrowNumbers numbers = ArrowNumbers.integers(values, width, signed);
+    add(name, type, validity, from, filler, ArrowValues.integers(type, numbers, factor));
   }
 
   /** Booleans; see {@link BulkColumn#putBits}. */
   public void bits(String name, ByteBuffer validity, int from, ByteBuffer bits) {
-    add(name, QwpType.BOOLEAN, validity, from, (column, part) -> column.putBits(part, bits));
+    add(
+        name,
+        QwpType.BOOLEAN,
+        validity,
+        from,
+        (column, part) -> column.putBits(part, bits),
+        ArrowValues.bits(bits));
   }
 
   /** See {@link BulkColumn#putUuids}. */
   public void uuids(String name, ByteBuffer validity, int from, ByteBuffer values) {
-    add(name, QwpType.UUID, validity, from, (column, part) -> column.putUuids(part, values));
+    add(
+        name,
+        QwpType.UUID,
+        validity,
+        from,
+        (column, part) -> column.putUuids(part, values),
+        ArrowValues.uuids(values));
   }
 
   /** See {@link BulkColumn#putDecimals}. */
@@ -100,7 +166,8 @@ public final class ArrowBatch {
       int width,
       int scale) {
     Filler filler = (column, part) -> column.putDecimals(part, numbers, width, scale);
-    add(name, type, validity, from, filler);
+    ArrowValues values = ArrowValues.numbers(type, ArrowNumbers.decimals(numbers, width, scale));
+    add(name, type, validity, from, filler, values);
   }
 
   /**
@@ -119,7 +186,13 @@ public final class ArrowBatch {
       long base,
       ByteBuffer data) {
     SourceSpans spans = new SourceSpans(offsets, wide, base, data, 1);
-    add(name, type, validity, from, (column, part) -> column.putSpans(part, spans));
+    add(
+        name,
+        type,
+        validity,
+        from,
+        (column, part) -> column.putSpans(part, spans),
+        ArrowValues.spans(type, spans));
   }
 
   /**
@@ -144,7 +217,13 @@ public final class ArrowBatch {
     var texts = new SourceSpans(offsets, wide, base, data, 1);
     var symbols =
         new SourceSymbols(indexes, width, texts, new SourceRows(null, entriesFrom, entries, 0));
-    add(name, QwpType.SYMBOL, validity, from, (column, part) -> column.putSymbols(part, symbols));
+    add(
+        name,
+        QwpType.SYMBOL,
+        validity,
+        from,
+        (column, part) -> column.putSymbols(part, symbols),
+        null);
   }
 
   /**
@@ -169,7 +248,27 @@ public final class ArrowBatch {
     SourceRows all =
         new SourceRows(elementValidity, elementsFrom, elements.limit() / Double.BYTES, 0);
     Filler filler = (column, part) -> column.putDoubleArrays(part, spans, all);
-    add(name, QwpType.DOUBLE_ARRAY, validity, from, filler);
+    add(name, QwpType.DOUBLE_ARRAY, validity, from, filler, null);
+  }
+
+  /**
+   * Adds nested lists of any numbers. {@link #convert} must follow.
+   *
+   * @param validity of the rows; they begin at index 0
+   * @param elementValidity of the {@code count} elements of all lists, which begin at {@code
+   *     elementsFrom}
+   * @param lengths for each level, the length of each list in 64 bits; -1 for a null
+   */
+  public void arrays(
+      String name,
+      ByteBuffer validity,
+      ByteBuffer elementValidity,
+      int elementsFrom,
+      int count,
+      ArrowNumbers elements,
+      ByteBuffer... lengths) {
+    SourceRows all = new SourceRows(elementValidity, elementsFrom, count, 0);
+    add(name, QwpType.DOUBLE_ARRAY, validity, 0, null, ArrowValues.arrays(lengths, all, elements));
   }
 
   /**
@@ -184,6 +283,7 @@ public final class ArrowBatch {
     long before = sender.counters().rowsWritten();
     boolean done = false;
     try {
+      frames.useFor(columns.stream().map(Column::layout).toList(), sender);
       for (int at = 0; at < rows.rows(); ) {
         int count = nextFrameRows(rows.rows() - at);
         fill(at, count);
@@ -214,10 +314,23 @@ public final class ArrowBatch {
     int symbols = block.dictionary().size();
     boolean filled = false;
     try {
+      List<IntConsumer> converted = new ArrayList<>();
       for (Column column : columns) {
-        column.fill(block, at, count);
+        ColumnBuffer buffer = column.fill(block, at, count);
+        if (column.conversion() != null) {
+          converted.add(row -> column.convert(row, buffer));
+        }
       }
-      block.endRows(count);
+      if (converted.isEmpty()) {
+        block.endRows(count);
+      } else {
+        for (int row = at; row < at + count; row++) {
+          for (IntConsumer column : converted) {
+            column.accept(row);
+          }
+          block.endRow();
+        }
+      }
       filled = true;
     } finally {
       if (!filled) {

@@ -1,6 +1,7 @@
 package org.questdbsf.arrow;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.questdbsf.qwp.encode.SourceRows;
@@ -38,11 +39,21 @@ public final class ArrowWriter {
    * need not split it, and can measure and encode it without visiting each row.
    */
   static final class FrameBlock {
-    final TableBlock block;
+    TableBlock block;
+    private List<String> layout; // names and types of the block's columns; null while it has none
     double bytesPerRow; // in the last frame; 0 before the first
 
     FrameBlock(TableBlock block) {
       this.block = block;
+    }
+
+    /** Starts another block for other columns: a batch inherits none, and no type. */
+    void useFor(List<String> columns, Sender sender) {
+      if (layout != null && !layout.equals(columns)) {
+        block = sender.newBlock(block.table());
+        bytesPerRow = 0;
+      }
+      layout = columns;
     }
   }
 }

@@ -6,9 +6,11 @@
  * <p>In reading order: {@link org.questdbsf.arrow.ArrowWriter} belongs to a sender and keeps one
  * block per table; {@link org.questdbsf.arrow.ArrowBatch} takes the buffers of each column, splits
  * the rows into frames, has {@link org.questdbsf.qwp.encode.BulkColumn} fill the block, and
- * publishes it.
+ * publishes it. A column with a {@link org.questdbsf.arrow.Conversion} is instead read value by
+ * value, by {@link org.questdbsf.arrow.ArrowValues} and {@link org.questdbsf.arrow.ArrowNumbers},
+ * and judged by {@link org.questdbsf.fit.ColumnFit}.
  *
- * <p>May depend on: {@code sender}, {@code status}, {@code qwp}, {@code qwp.encode}. Nothing in the
+ * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Nothing in the
  * engine depends on it.
  */
 @org.questdbsf.Internal

@@ -193,7 +193,7 @@ public final class ColumnFit {
     return type == QwpType.FLOAT ? value.floatValue() : value.doubleValue();
   }
 
-  private static boolean isExact(double nearest, BigDecimal value) {
+  static boolean isExact(double nearest, BigDecimal value) {
     return Double.isFinite(nearest) && new BigDecimal(nearest).compareTo(value) == 0;
   }
 

@@ -47,9 +47,10 @@ public final class DrainCommand {
   static final int FAILED = 2;
 
   private static final String USAGE =
-      "usage: drain SLOT [--any-target] [--timestamp-unit s|ms|us|ns]";
+      "usage: drain SLOT [--any-target] [--dead-letters] [--timestamp-unit s|ms|us|ns]";
   private static final String UNIT = "--timestamp-unit";
   private static final String ANY_TARGET = "--any-target";
+  private static final String DEAD_LETTERS = "--dead-letters";
   private static final String OUTAGE_MILLIS = "300000";
   private static final long POLL_MILLIS = 50;
   private static final long REPORT_NANOS = 2_000_000_000L;
@@ -66,17 +67,25 @@ public final class DrainCommand {
   private final EngineContext context = EngineContext.shared();
   private final Path slot;
   private final boolean anyTarget;
+  private final boolean dropsRows;
   private final FitRules rules;
   private final String connectString;
   private final PrintStream progress;
   private long acked = -1;
   private long published = -1;
+  private long rowsDropped;
 
   private DrainCommand(
-      Path slot, boolean anyTarget, String unit, String connectString, PrintStream progress) {
+      Path slot,
+      boolean anyTarget,
+      boolean dropsRows,
+      String unit,
+      String connectString,
+      PrintStream progress) {
     this.rules = FitRules.STRICT.withUnit(unit);
     this.slot = slot.toAbsolutePath().normalize();
     this.anyTarget = anyTarget;
+    this.dropsRows = dropsRows;
     this.connectString = connectString;
     this.progress = progress;
   }
@@ -93,6 +102,7 @@ public final class DrainCommand {
       throws InterruptedException {
     List<String> words = new ArrayList<>(List.of(args));
     boolean any = words.remove(ANY_TARGET);
+    boolean drops = words.remove(DEAD_LETTERS);
     boolean hasUnit =
         words.size() == 4 && words.get(2).equals(UNIT) && FitRules.UNITS.contains(words.get(3));
     if (!(words.size() == 2 || hasUnit) || !words.get(0).equals("drain")) {
@@ -100,7 +110,8 @@ public final class DrainCommand {
       return FAILED;
     }
     String unit = hasUnit ? words.get(3) : FitRules.UNSET;
-    return new DrainCommand(Path.of(words.get(1)), any, unit, connectString, progress).run(result);
+    return new DrainCommand(Path.of(words.get(1)), any, drops, unit, connectString, progress)
+        .run(result);
   }
 
   private int run(PrintStream result) throws InterruptedException {
@@ -112,6 +123,12 @@ public final class DrainCommand {
       error = e;
       status = REFUSALS.contains(e.code()) ? REFUSED : FAILED;
       progress.println("not drained: " + e.getMessage());
+      if (e.code() == ErrorCode.TABLE_MISMATCH && !dropsRows) {
+        progress.println("to set aside the rows that do not fit, add " + DEAD_LETTERS);
+      }
+    }
+    if (rowsDropped > 0) {
+      progress.println(rowsDropped + " rows went to " + slot.resolveSibling(".rejected"));
     }
     result.println(json(error));
     return status;
@@ -143,6 +160,7 @@ public final class DrainCommand {
       drainer.slot().clearFailed();
     } finally {
       drainer.close();
+      rowsDropped = drainer.delivery().counters().rowsDropped();
     }
     progress.println("drained up to frame " + published);
   }
@@ -166,6 +184,9 @@ public final class DrainCommand {
     keys.put(ConnectKey.DRAIN_ORPHANS, "off");
     keys.put(ConnectKey.INITIAL_CONNECT_RETRY, "async");
     keys.put(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, "0");
+    if (dropsRows) {
+      keys.put(ConnectKey.ON_SCHEMA_ERROR, "drop");
+    }
     keys.putIfAbsent(ConnectKey.RECONNECT_MAX_DURATION_MILLIS, OUTAGE_MILLIS);
     return SenderConfig.of(keys, ConfigPreset.SINK);
   }
@@ -212,12 +233,13 @@ public final class DrainCommand {
 
   private String json(SfException error) {
     return ("{\"slot\": %s, \"drained\": %s, \"acked_fsn\": %s, \"published_fsn\": %s,"
-            + " \"code\": %s, \"error\": %s}")
+            + " \"rows_dropped\": %s, \"code\": %s, \"error\": %s}")
         .formatted(
             JsonString.quote(slot.toString()),
             error == null,
             acked,
             published,
+            rowsDropped,
             error == null ? "null" : JsonString.quote(error.code().name()),
             error == null ? "null" : JsonString.quote(error.getMessage()));
   }

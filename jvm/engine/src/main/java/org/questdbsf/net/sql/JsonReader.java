@@ -23,19 +23,33 @@ public final class JsonReader {
     }
   }
 
+  /** A number as it is written. */
+  public record Digits(String text) {}
+
   private static final int MAX_DEPTH = 64;
 
   private final String text;
+  private final boolean keepDigits;
   private int at;
   private int depth;
 
-  private JsonReader(String text) {
+  private JsonReader(String text, boolean keepDigits) {
     this.text = text;
+    this.keepDigits = keepDigits;
   }
 
   /** Reads a text that holds exactly one value. */
   public static Object read(String text) throws MalformedJsonException {
-    JsonReader reader = new JsonReader(text);
+    return read(text, false);
+  }
+
+  /** As {@link #read(String)}, but every number becomes {@link Digits}. */
+  public static Object readExactly(String text) throws MalformedJsonException {
+    return read(text, true);
+  }
+
+  private static Object read(String text, boolean keepDigits) throws MalformedJsonException {
+    JsonReader reader = new JsonReader(text, keepDigits);
     reader.skipSpace();
     Object value = reader.readValue();
     reader.skipSpace();
@@ -173,6 +187,9 @@ public final class JsonReader {
       skipDigits();
     }
     String number = text.substring(start, at);
+    if (keepDigits) {
+      return new Digits(number);
+    }
     try {
       return Long.valueOf(number);
     } catch (NumberFormatException e) {

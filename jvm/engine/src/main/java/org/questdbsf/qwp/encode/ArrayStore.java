@@ -28,15 +28,22 @@ final class ArrayStore extends SpanStore {
     return span(slot, slot + 1);
   }
 
-  /** Fills a slot with a one-dimensional array whose elements are already in wire format. */
-  void put(int slot, ByteBuffer elements, int from, int length, CellLocation cell) {
+  /**
+   * Fills a slot with a one-dimensional array whose elements are already in wire format.
+   *
+   * @param nulls which of these elements are null, and become NaN; null if none is
+   */
+  void put(
+      int slot, ByteBuffer elements, int from, int length, SourceRows nulls, CellLocation cell) {
     oneDimension[0] = length;
     int at = begin(oneDimension, length, cell);
     elements.get(from << 3, data, at, length << 3);
     int end = at + (length << 3);
-    for (; at < end; at += 8) {
+    for (int i = 0; at < end; at += 8, i++) {
       long bits = LittleEndian.getLong(data, at);
-      if (ReservedValues.isInfinite(bits)) {
+      if (nulls != null && nulls.isNull(i)) {
+        LittleEndian.putLong(data, at, Double.doubleToRawLongBits(Double.NaN));
+      } else if (ReservedValues.isInfinite(bits)) {
         throw cell.infinite(Double.longBitsToDouble(bits));
       }
     }

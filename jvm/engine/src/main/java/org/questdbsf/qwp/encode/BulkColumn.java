@@ -2,6 +2,8 @@ package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
 import java.util.function.IntUnaryOperator;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Utf8;
 
@@ -37,7 +39,11 @@ public final class BulkColumn {
     cell.atSourceRow(source.number(0));
     int slot = rows.beginBulk();
     if (!rows.store().hasNull() && type != QwpType.CHAR) { // in CHAR zero reads as null
-      refuseNull(source, type + " has no null in QuestDB; provide a value, or use a nullable type");
+      refuseNull(
+          source,
+          type
+              + " has no null in QuestDB; name the column in zero_for_null, or give it a nullable"
+              + " type in types");
     }
     return slot;
   }
@@ -52,6 +58,11 @@ public final class BulkColumn {
     if (row >= 0) {
       throw cell.atSourceRow(source.number(row)).invalid("null; " + why);
     }
+  }
+
+  /** The error for a value of this column, with the row's number in the source. */
+  public SfException error(ErrorCode code, long row, String fault) {
+    return cell.atSourceRow(row).error(code, fault);
   }
 
   /** Throws if any row is null. Used for the designated timestamp. */
@@ -109,7 +120,7 @@ public final class BulkColumn {
   }
 
   /** Reads an element from an array of integers of 1, 2, 4 or 8 bytes. */
-  static long integer(ByteBuffer in, int index, int width, boolean signed) {
+  public static long integer(ByteBuffer in, int index, int width, boolean signed) {
     return switch (width) {
       case 1 -> signed ? in.get(index) : in.get(index) & 0xFF;
       case 2 -> signed ? in.getShort(index << 1) : in.getShort(index << 1) & 0xFFFF;
@@ -245,7 +256,7 @@ public final class BulkColumn {
   }
 
   /**
-   * Appends one-dimensional arrays of doubles.
+   * Appends one-dimensional arrays of doubles. A null element becomes NaN.
    *
    * @param elements the validity of the elements, indexed like the offsets
    */
@@ -262,10 +273,8 @@ public final class BulkColumn {
         continue;
       }
       cell.atSourceRow(source.number(i));
-      if (nullElements && elements.part(starts[i], length).firstNull() >= 0) {
-        throw cell.invalid("the array has a null element, which QuestDB does not support");
-      }
-      store.put(slot + i, spans.data(), starts[i], length, cell);
+      SourceRows nulls = nullElements ? elements.part(starts[i], length) : null;
+      store.put(slot + i, spans.data(), starts[i], length, nulls, cell);
     }
     end(source);
   }

@@ -60,7 +60,7 @@ public record SourceRows(ByteBuffer validity, int from, int rows, long firstNumb
     return firstNull() >= 0;
   }
 
-  boolean isNull(int row) {
+  public boolean isNull(int row) {
     int bit = from + row;
     return validity != null && (validity.get(bit >> 3) >>> (bit & 7) & 1) == 0;
   }

@@ -1,6 +1,8 @@
 package org.questdbsf.qwp.encode;
 
 import java.nio.ByteBuffer;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 
 /**
  * Variable-length values in the caller's memory, in Arrow's binary, text or list layout:
@@ -8,6 +10,9 @@ import java.nio.ByteBuffer;
  * each run of rows.
  */
 public final class SourceSpans {
+  private static final String DAMAGED =
+      "its offsets are outside the column's data; the source is damaged";
+
   private final ByteBuffer offsets;
   private final boolean wide;
   private final long base;
@@ -78,11 +83,26 @@ public final class SourceSpans {
     if (signs < 0 || starts[last] > limit) {
       for (int i = 0; i < last; i++) {
         if (starts[i] < 0 || starts[i + 1] < starts[i] || starts[i + 1] > limit) {
-          throw cell.atSourceRow(rows.number(i))
-              .invalid("its offsets are outside the column's data; the source is damaged");
+          throw cell.atSourceRow(rows.number(i)).invalid(DAMAGED);
         }
       }
     }
+  }
+
+  /** Returns a copy of one value of text or binary data. */
+  public byte[] value(int index) {
+    long from = offset(index);
+    long to = offset(index + 1);
+    if (from < 0 || to < from || to > data.limit()) {
+      throw new SfException(ErrorCode.VALUE_INVALID, DAMAGED);
+    }
+    byte[] value = new byte[(int) (to - from)];
+    data.get((int) from, value);
+    return value;
+  }
+
+  private long offset(int index) {
+    return (wide ? offsets.getLong(index << 3) : offsets.getInt(index << 2)) - base;
   }
 
   /** Copies the bytes [from, to) to the start of an array that is valid until the next call. */

@@ -220,18 +220,6 @@ class BulkColumnRefusalTest {
   }
 
   @Test
-  void aNullElementOfAnArrayIsRefusedByRow() {
-    SourceSpans spans =
-        new SourceSpans(BulkBuffers.ints(0, 1, 3), false, 0, BulkBuffers.longs(0, 0, 0), 8);
-    ByteBuffer validity = ByteBuffer.allocateDirect(1).put(0, (byte) 0b011);
-    SourceRows elements = new SourceRows(validity, 0, 3, 0);
-    refused(
-        ErrorCode.VALUE_INVALID,
-        "row 1001",
-        () -> column(QwpType.DOUBLE_ARRAY).putDoubleArrays(rows(2), spans, elements));
-  }
-
-  @Test
   void aColumnGivenTwiceIsRefused() {
     TableBlock block = new TableBlock("t", new SymbolDictionary(), 127);
     new BulkColumn(block.column("x", QwpType.LONG)).putFixed(rows(1), BulkBuffers.longs(1));

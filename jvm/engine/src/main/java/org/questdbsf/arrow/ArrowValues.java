@@ -1,0 +1,124 @@
+package org.questdbsf.arrow;
+
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.fit.NestedLists;
+import org.questdbsf.fit.ValueKind;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.SourceRows;
+import org.questdbsf.qwp.encode.SourceSpans;
+
+/** Reads a column value by value, for a {@link Conversion}. */
+record ArrowValues(ValueKind kind, Reader reader) {
+  /** Gives one value to the fit. Called once for each value that is not null, in order. */
+  interface Reader {
+    void put(int index, ColumnFit fit, ColumnBuffer out);
+  }
+
+  static ArrowValues numbers(QwpType type, ArrowNumbers numbers) {
+    return new ArrowValues(
+        ValueKind.of(type), (index, fit, out) -> put(numbers.get(index), fit, out));
+  }
+
+  private static void put(Number number, ColumnFit fit, ColumnBuffer out) {
+    if (number instanceof Long whole) {
+      fit.putInteger(whole, out);
+    } else if (number instanceof Float single) {
+      fit.putFloat(single, out);
+    } else if (number instanceof BigDecimal decimal) {
+      fit.putDecimal(decimal, out);
+    } else {
+      fit.putDouble(number.doubleValue(), out);
+    }
+  }
+
+  /** Integers, or times that are in the unit of {@code type} once multiplied by the factor. */
+  static ArrowValues integers(QwpType type, ArrowNumbers numbers, long factor) {
+    if (ValueKind.of(type) != ValueKind.TIME) {
+      return numbers(type, numbers);
+    }
+    return new ArrowValues(
+        ValueKind.TIME,
+        (index, fit, out) -> {
+          long time = numbers.get(index).longValue();
+          if (Math.multiplyHigh(time, factor) != time * factor >> 63) {
+            throw ColumnFit.invalid("time " + time + " is out of range in microseconds");
+          }
+          fit.putTime(time * factor, type, out);
+        });
+  }
+
+  static ArrowValues bits(ByteBuffer bits) {
+    return new ArrowValues(
+        ValueKind.BOOLEAN,
+        (index, fit, out) -> fit.putBoolean((bits.get(index >> 3) >> (index & 7) & 1) != 0, out));
+  }
+
+  static ArrowValues uuids(ByteBuffer values) {
+    ByteBuffer in = values.duplicate().order(ByteOrder.BIG_ENDIAN);
+    return new ArrowValues(
+        ValueKind.UUID,
+        (index, fit, out) -> fit.putUuid(in.getLong(index * 16), in.getLong(index * 16 + 8), out));
+  }
+
+  static ArrowValues spans(QwpType type, SourceSpans spans) {
+    return new ArrowValues(
+        ValueKind.of(type),
+        (index, fit, out) -> {
+          byte[] bytes = spans.value(index);
+          if (type == QwpType.BINARY) {
+            fit.putBinary(bytes, out);
+          } else {
+            fit.putText(bytes, 0, bytes.length, out);
+          }
+        });
+  }
+
+  /** See {@link ArrowBatch#arrays}. */
+  static ArrowValues arrays(ByteBuffer[] lengths, SourceRows elements, ArrowNumbers numbers) {
+    Unnested lists = new Unnested(lengths, elements, numbers);
+    return new ArrowValues(
+        ValueKind.ARRAY,
+        (index, fit, out) -> NestedLists.put(lists.row(index), lengths.length, fit, out));
+  }
+
+  /** Rebuilds lists from their lengths. A null list has no entries in the next level. */
+  private static final class Unnested {
+    private final List<ByteBuffer> lengths = new ArrayList<>();
+    private final SourceRows elements;
+    private final ArrowNumbers numbers;
+    private final int[] next; // for each level, and for the elements
+
+    Unnested(ByteBuffer[] levels, SourceRows elements, ArrowNumbers numbers) {
+      for (ByteBuffer level : levels) {
+        lengths.add(level.duplicate().order(ByteOrder.LITTLE_ENDIAN));
+      }
+      this.elements = elements;
+      this.numbers = numbers;
+      this.next = new int[levels.length + 1];
+    }
+
+    List<?> row(int index) {
+      next[0] = index;
+      return (List<?>) read(0);
+    }
+
+    private Object read(int level) {
+      int at = next[level]++;
+      if (level == lengths.size()) {
+        return elements.isNull(at) ? null : numbers.get(elements.from() + at);
+      }
+      long length = lengths.get(level).getLong(at * Long.BYTES);
+      List<Object> list = new ArrayList<>();
+      for (long i = 0; i < length; i++) {
+        list.add(read(level + 1));
+      }
+      return length < 0 ? null : list;
+    }
+  }
+}

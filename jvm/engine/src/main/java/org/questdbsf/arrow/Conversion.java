@@ -1,0 +1,58 @@
+package org.questdbsf.arrow;
+
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.fit.ValueKind;
+
+/** The type that the caller wants a column to have, if that is not the type of its layout. */
+public final class Conversion {
+  final ColumnFit fit;
+  private final String label;
+  private final boolean hasUnit;
+
+  /**
+   * Reads the caller's choice.
+   *
+   * @param unit of integers that become times, or null
+   * @param label table, column and Arrow type, for messages
+   * @throws SfException TYPE_UNSUPPORTED if QuestDB has no such type
+   */
+  public Conversion(String type, String unit, String label) {
+    this.label = label;
+    this.hasUnit = unit != null;
+    ColumnType target;
+    try {
+      target = ColumnType.parse(type, label);
+    } catch (SfException e) {
+      throw new SfException(ErrorCode.TYPE_UNSUPPORTED, e.detail(), e);
+    }
+    if (ValueKind.of(target.type()) == ValueKind.DECIMAL && target.precision() == 0) {
+      throw unsupported(type + " needs a precision and a scale here, as in DECIMAL(18,3)");
+    }
+    this.fit = new ColumnFit("", target, hasUnit ? FitRules.PLAIN.withUnit(unit) : FitRules.PLAIN);
+  }
+
+  /** Throws TYPE_UNSUPPORTED if no value of this kind can be converted. */
+  void requireFit(ValueKind kind) {
+    if (!kind.fits(fit.target().type())) {
+      throw unsupported(
+          "it cannot become " + fit.target().ddl() + "; cast it, or name another type in types");
+    }
+  }
+
+  /** Adds the argument of {@code write()} that would help, if there is one. */
+  String withRemedy(String fault, ValueKind kind, boolean isNull) {
+    if (isNull && (kind == ValueKind.BOOLEAN || kind == ValueKind.INTEGER)) {
+      return fault + ", or name the column in zero_for_null";
+    }
+    boolean guessed = !isNull && !hasUnit && kind == ValueKind.INTEGER && fit.target().isTime();
+    return guessed ? fault + "; timestamp_unit sets the unit" : fault;
+  }
+
+  private SfException unsupported(String why) {
+    return SfException.at(ErrorCode.TYPE_UNSUPPORTED, label, why);
+  }
+}

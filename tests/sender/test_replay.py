@@ -1,0 +1,149 @@
+"""Dead letters are judged against the live table when they are replayed, and a halted slot can be drained."""
+
+import json
+import shlex
+
+import pytest
+
+from questdb_sf import cli, dead_letters, doctor, slot_commands
+from questdb_sf.sender import Micros, Sender
+from tests.harness.ports import free_port
+from tests.harness.sending import START
+
+TIME = "2024-01-01T00:00:00Z"
+REFUSED = object()
+
+# The column, the value as JSON, the kind that the line records, and what the table then shows as text.
+VALUES = [
+    ("FLOAT", "0.123456789012", None, REFUSED),
+    ("FLOAT", "0.5", None, "0.5"),
+    ("FLOAT", "0.1", "FLOAT", "0.1"),
+    ("FLOAT", "0.1", "DOUBLE", REFUSED),
+    ("DOUBLE", "0.1", "DOUBLE", "0.1"),
+    ("DOUBLE", "0.1", "DECIMAL", REFUSED),
+    ("DOUBLE", "9007199254740993", None, REFUSED),
+    ("DOUBLE", '"NaN"', None, None),
+    ("INT", "true", "BOOLEAN", "1"),
+    ("INT", '"12"', "INTEGER", "12"),
+    ("INT", "1.5", None, REFUSED),
+    ("LONG", "5000", "NANOS_OF_DAY", "5"),
+    ("LONG", "5001", "NANOS_OF_DAY", REFUSED),
+    ("SHORT", "null", None, REFUSED),
+    ("DATE", '"2024-01-01T00:00:00.000123Z"', None, REFUSED),
+    ("TIMESTAMP", '"2024-01-02"', None, "2024-01-02T00:00:00.000000Z"),
+    ("TIMESTAMP", '"2024-01-02T03:04"', "TIME", "2024-01-02T03:04:00.000000Z"),
+    ("TIMESTAMP", '"2024-01-02T03:04"', "TEXT", REFUSED),
+    ("TIMESTAMP", "1704067200", None, REFUSED),
+    ("IPV4", '"0.0.0.0"', None, REFUSED),
+    ("UUID", '"80000000-0000-0000-8000-000000000000"', None, REFUSED),
+    ("UUID", '"AAAAAAAAAAAAAAAAAAAAAQ=="', None, "00000000-0000-0000-0000-000000000001"),
+    ("SYMBOL", '"a"', "TEXT", "a"),
+    ("VARCHAR", '{"a":[1.10,null,"b"]}', "JSON", '{"a":[1.10,null,"b"]}'),
+    ("VARCHAR", '{"not_utf8_base64":"/w=="}', "TEXT", REFUSED),
+    ("VARCHAR", "1e999999999999", None, REFUSED),
+    ("VARCHAR", '"x"', "SKIPPED", None),
+    ("BINARY", '"?"', None, REFUSED),
+    ("DOUBLE[]", "[9007199254740993]", None, REFUSED),
+    ("DOUBLE[]", "[[1]]", None, REFUSED),
+]
+
+
+def create(server, table, columns, more=""):
+    server.sql(
+        f"CREATE TABLE {table} ({columns}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL {more}"
+    )
+
+
+def line(table, number, row, **more):
+    letter = {"table": table, "reason": "no", "row_number": number, "timestamp": "ts"}
+    return json.dumps({**letter, **more, "row": row})
+
+
+def replay(server, directory, lines, **flags):
+    """Returns the numbers of the rows that stay in the file."""
+    file = directory / "rows-1.jsonl"
+    file.write_text("\n".join(lines))
+    (outcome,) = dead_letters.replay(directory, server.addr, **flags)
+    left = file.read_text().splitlines() if file.exists() else []
+    assert (outcome.sent, len(outcome.left)) == (len(lines) - len(left), len(left)), outcome
+    assert set(left) <= set(lines)
+    return [json.loads(text)["row_number"] for text in left]
+
+
+def test_each_value_is_stored_exactly_or_stays(server, table, tmp_path):
+    create(server, table, "n LONG, " + ", ".join(f"c{n} {v[0]}" for n, v in enumerate(VALUES)))
+    lines = [
+        line(table, n, {"n": n, f"c{n}": "VALUE", "ts": TIME}, types={f"c{n}": kind}).replace(
+            '"VALUE"', value
+        )
+        for n, (_, value, kind, _) in enumerate(VALUES)
+    ]
+    stored = {n: value[3] for n, value in enumerate(VALUES) if value[3] is not REFUSED}
+    assert replay(server, tmp_path, lines) == [n for n in range(len(VALUES)) if n not in stored]
+    server.assert_count(table, len(stored))
+    for n, expected in stored.items():
+        [[shown]] = server.sql(f"SELECT c{n} FROM {table} WHERE n = {n}")
+        assert (shown if shown is None else str(shown)) == expected, VALUES[n]
+
+
+def test_the_rules_of_the_write_and_the_unit_apply(server, table, tmp_path):
+    create(server, table, "b BINARY, s SHORT, t TIMESTAMP, a DOUBLE[]")
+    row = {"b": "AP8=", "s": None, "t": "2024-01-01T09:00", "a": [0.1, None], "ts": 1_704_067_200}
+    recorded = {"rules": {"zero_for_null": "SHORT"}, "ntz_zone": "Asia/Tokyo"}
+    skipped = {"t": "2024-03-31T02:30", "ts": TIME}
+    lines = [line(table, 1, row, **recorded), line(table, 2, skipped, ntz_zone="Europe/Paris")]
+    assert replay(server, tmp_path, lines, timestamp_unit="s") == [2]
+    midnight = "2024-01-01T00:00:00.000000Z"
+    server.assert_rows(
+        table, "base64(b, 9), s, t, a, ts", [["AP8=", 0, midnight, [0.1, None], midnight]]
+    )
+
+
+def test_a_row_without_a_key_of_the_table_stays(server, table, tmp_path):
+    create(server, table, "k LONG, n LONG", "DEDUP UPSERT KEYS(ts, k)")
+    lines = [
+        line(table, 1, {"n": 1, "ts": TIME}),
+        line(table, 2, {"n": 2, "k": 2}, timestamp=None),
+        line(table, 3, {"n": 3, "k": 3, "ts": TIME}),
+    ]
+    assert replay(server, tmp_path, lines) == [1, 2]
+    server.assert_rows(table, "n", [[3]])
+
+
+def test_many_rows_and_a_long_one_are_sent_and_one_too_long_stays(server, table, tmp_path):
+    create(server, table, "n LONG, s VARCHAR")
+    texts = {7: "x" * 300_000, 5_500: "x" * 20_000_000}
+    lines = [line(table, n, {"n": n, "s": texts.get(n, "a"), "ts": TIME}) for n in range(12_000)]
+    assert replay(server, tmp_path, lines) == [5_500]
+    server.assert_count(table, 11_999)
+    assert server.sql(f"SELECT count_distinct(n) FROM {table}") == [[11_999]]
+
+
+def test_the_command_that_doctor_names_frees_a_halted_slot(
+    server, table, tmp_path, monkeypatch, capfd
+):
+    pytest.importorskip("jpype")
+    offline = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
+    same = "target_id=one;sf_min_free_bytes=0;"
+    with Sender(f"{offline}{same}sf_dir={tmp_path};") as sender:
+        for n in (1, 40_000, 3, 2**40):
+            sender.row(table, columns={"n": n}, at=Micros(START))
+    create(server, table, "n SHORT")
+    connect_string = f"ws::addr={server.addr};{same}"
+    monkeypatch.setenv(slot_commands.CONNECT_STRING_VARIABLE, connect_string)
+    assert slot_commands.drain(tmp_path / "default") == 1
+
+    (finding,) = (one for one in doctor.examine(tmp_path).findings if one.about == "default")
+    assert finding.level == doctor.ACTION
+    capfd.readouterr()
+    assert cli.main(shlex.split(finding.todo.split("`")[-2])[1:]) == 0
+    assert json.loads(capfd.readouterr().out)["rows_dropped"] == 2
+    server.assert_rows(table, "n", [[1], [3]])
+
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN n TYPE INT")
+    server.await_applied(table)
+    (outcome,) = dead_letters.replay(tmp_path, connect_string)
+    assert (outcome.sent, len(outcome.left)) == (1, 1)
+    server.assert_count(table, 3)
+    (letter,) = dead_letters.find(tmp_path)
+    assert [one["row"]["n"] for one in dead_letters.show(letter)] == [2**40]
