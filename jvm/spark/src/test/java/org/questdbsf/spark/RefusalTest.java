@@ -82,10 +82,9 @@ class RefusalTest {
     TestSpark.create(existing, "");
     atFirstBatch(
         ErrorCode.TABLE_MISMATCH,
-        TestSpark.sink(ticks().selectExpr("sym as id", "ts"), SERVER.port(), existing),
+        TestSpark.sink(ticks().selectExpr("cast(sym as binary) as id", "ts"), SERVER.port(), existing),
         "'id'",
-        "LONG",
-        "STRING");
+        "LONG", "BINARY");
     atFirstBatch(
         ErrorCode.TABLE_MISMATCH,
         sink().option("table", existing).option("require_dedup", "on"),

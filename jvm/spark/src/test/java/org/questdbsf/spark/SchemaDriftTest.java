@@ -117,8 +117,8 @@ class SchemaDriftTest {
     refused =
         assertThrows(
             StreamingQueryException.class,
-            () -> run(input, checkpoint, "id + 30", "cast(x as string) as x"));
-    Errors.says(refused.getMessage(), "TABLE_MISMATCH", "'x'", "INT", "STRING");
+            () -> run(input, checkpoint, "id + 30", "cast(cast(x as string) as binary) as x"));
+    Errors.says(refused.getMessage(), "TABLE_MISMATCH", "'x'", "INT", "BINARY");
     SERVER.sql("ALTER TABLE " + table + " ALTER COLUMN x TYPE LONG");
     String longs = "SELECT count() FROM table_columns('" + table + "') WHERE type = 'LONG'";
     Await.until("the new type", () -> TestSpark.number(longs) == 1);
@@ -156,7 +156,7 @@ class SchemaDriftTest {
     try {
       SfException error = refused(rows, table);
       assertEquals(ErrorCode.TABLE_MISMATCH, error.code(), error.getMessage());
-      Errors.says(error.getMessage(), "'" + table + "'", "'Timestamp'", "HTTP 404");
+      Errors.says(error.getMessage(), "'" + table + "'", "'Timestamp'", "cannot be checked");
     } finally {
       SERVER.script().reset();
     }

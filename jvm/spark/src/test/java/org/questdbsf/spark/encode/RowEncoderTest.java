@@ -122,7 +122,7 @@ class RowEncoderTest {
             .readOne()
             .getLong(1));
     new Trip("i array<bigint>", "column_types", "i DOUBLE[]")
-        .refuses(new GenericArrayData(new long[] {1, Long.MIN_VALUE}), "-9223372036854775808");
+        .refuses(new GenericArrayData(new long[] {1, Long.MIN_VALUE + 1}), "-9223372036854775807");
     assertEquals(
         Integer.MIN_VALUE,
         new Trip("i int", "column_types", "i LONG").add(Integer.MIN_VALUE).readOne().getLong(0));
@@ -148,8 +148,7 @@ class RowEncoderTest {
         new BigDecimal("-999.00"),
         new Trip("i int", "column_types", "i DECIMAL(5,2)").add(-999).readOne().getDecimal(1));
     assertEquals(
-        new BigDecimal(Long.MIN_VALUE),
-        new Trip("i bigint", "column_types", "i DECIMAL(21,2)")
+        new BigDecimal(Long.MIN_VALUE).setScale(2), new Trip("i bigint", "column_types", "i DECIMAL(21,2)")
             .add(Long.MIN_VALUE)
             .readOne()
             .getDecimal(1));

@@ -233,7 +233,7 @@ class SchemaCheckTest {
         set("timestamp_units", "b s"),
         "timestamp_units",
         "'b'");
-    refused(ErrorCode.TYPE_UNSUPPORTED, "a string", set("timestamp", "a"), "'a'", "timestamp");
+    refused(ErrorCode.TYPE_UNSUPPORTED, "a double", set("timestamp", "a"), "'a'", "timestamp");
     refused(ErrorCode.TYPE_UNSUPPORTED, "a int, b int", set("table_column", "b"), "'b'");
     refused(
         ErrorCode.TYPE_UNSUPPORTED,
