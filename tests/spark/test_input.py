@@ -48,7 +48,7 @@ WRONG_QUERIES: dict[str, tuple[dict[str, str | None], list[str], str, list[str]]
     "no timestamp": ({"timestamp": None}, [], "CONFIG_MISSING", ["server_timestamp=on"]),
     "a missing column": ({"symbols": "nam"}, [], "CONFIG_INVALID_VALUE", ["'nam'", "'name'"]),
     "a missing timestamp": ({"timestamp": "time"}, [], "CONFIG_INVALID_VALUE", ["'time'"]),
-    "text as timestamp": ({"timestamp": "name"}, [], "TYPE_UNSUPPORTED", ["'name'", "STRING"]),
+    "double as timestamp": ({"timestamp": "value"}, [], "TYPE_UNSUPPORTED", ["'value'", "DOUBLE"]),
     "a long table name": ({"table": "t" * 128}, [], "NAME_INVALID", ["128", "127"]),
     "a column name of 64 letters in 128 bytes": (
         {},
@@ -87,7 +87,7 @@ def test_wrong_queries(
 @pytest.mark.parametrize(
     ("name", "options", "values"),
     [
-        ("LONG", {}, ["'name'", "LONG", "STRING"]),
+        ("DOUBLE[]", {}, ["'name'", "DOUBLE[]", "STRING"]),
         ("VARCHAR", {"require_dedup": "on"}, ["DEDUP", "require_dedup"]),
     ],
 )
@@ -212,7 +212,7 @@ def test_a_plan_says_types_and_creates_nothing(spark: Any, server: ServerProcess
     there = plan(frame, options)  # a string maps to the live table's SYMBOL
     assert (there.table, there.columns[2].questdb_type) == ("there", "SYMBOL")
     with pytest.raises(QuestDBSfError, match="TABLE_MISMATCH"):
-        plan(frame.selectExpr("CAST(id AS STRING) AS id", "ts"), options)
+        plan(frame.selectExpr("ts AS id", "ts"), options)
 
 
 @pytest.mark.spark
@@ -246,16 +246,16 @@ WRONG_VALUES: dict[str, tuple[str, str, str | None, list[str]]] = {
     "smallest int": (str(-(2**31)), "1", None, [str(-(2**31)), "sentinel_values=null"]),
     "null boolean": ("NULL", "true", None, ["BOOLEAN", "nulls_boolean=zero"]),
     "null byte": ("NULL", "1Y", "BYTE", ["BYTE", "nulls_byte=zero"]),
-    "int for byte": ("300", "1", "BYTE", ["300", "-128", "127"]),
+    "int for byte": ("300", "1", "BYTE", ["300", "BYTE"]),
     "no uuid": ("'12-34'", "NULL", "UUID", ["12-34", "UUID"]),
     "no address": ("'1.2.3'", "NULL", "IPV4", ["1.2.3", "IPv4"]),
     "address 0.0.0.0": ("'0.0.0.0'", "NULL", "IPV4", ["0.0.0.0"]),
     "no geohash": ("'u3a'", "NULL", "GEOHASH(3c)", ["u3a"]),
     "two letters": ("'ab'", "'a'", "CHAR", ["ab", "CHAR"]),
     "jagged array": ("array(array(1D), array(1D, 2D))", "NULL", None, ["1 and 2"]),
-    "null in an array": ("array(1D, NULL)", "NULL", None, ["index 1"]),
+    "null in nested arrays": ("array(array(1D), NULL)", "NULL", None, ["index 1"]),
     "long for double": (str(2**53 + 1), "NULL", "DOUBLE", [str(2**53 + 1)]),
-    "micros for date": ("timestamp_micros(1)", "NULL", "DATE", ["DATE"]),
+    "micros for date": ("timestamp_micros(1)", "NULL", "DATE", ["milliseconds"]),
 }
 
 

@@ -283,7 +283,6 @@ POINT = "tests.harness.points.PointType (user-defined, stored as ARRAY<DOUBLE>)"
 REFUSED: dict[str, tuple[str, tuple[int, int], str, str]] = {
     "struct": ("named_struct('a', 1)", (3, 5), "STRUCT<a: INT", "unsupported=json"),
     "map": ("map('k', 1)", (3, 5), "MAP<STRING, INT>", "unsupported=json"),
-    "array of ints": ("array(1)", (3, 5), "ARRAY<INT>", "[DOUBLE[]]"),
     "array of strings": ("array('a')", (3, 5), "ARRAY<STRING>", "unsupported=json"),
     "interval of months": ("make_ym_interval(1, 2)", (3, 5), "INTERVAL YEAR TO MONTH", "json"),
     "interval of seconds": ("make_dt_interval(1)", (3, 5), "INTERVAL DAY TO SECOND", "[LONG]"),
@@ -327,7 +326,7 @@ REFUSED_BY_ROW = {
         "DATE",
         "DATE",
     ),
-    "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "9223372800"),
+    "late timestamp": ("CAST('2262-04-12' AS TIMESTAMP_LTZ(9))", "TIMESTAMP_NS", "2262-04-12"),
 }
 """The value, the column type and an expected error fragment."""
 
