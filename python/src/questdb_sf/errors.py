@@ -1,13 +1,16 @@
 """The package's exceptions: one class per family, with the same stable codes as on the JVM.
 
 Every error is a :class:`QuestDBSfError` with ``code``. Messages say what went wrong, the value, where (table, column,
-row, slot, segment, FSN) and what to do next, and never hold a secret.
+row, slot, segment, FSN) and what to do next, and never hold a secret. Each is one line of bounded length, with
+control characters escaped.
 """
 
 from __future__ import annotations
 
 from enum import Enum
 from typing import ClassVar
+
+from questdb_sf._text import shown
 
 
 class ErrorCode(str, Enum):
@@ -43,6 +46,7 @@ class ErrorCode(str, Enum):
     SERVER_REJECTED = "SERVER_REJECTED"
     POISON_FRAME = "POISON_FRAME"
     PROTOCOL_VIOLATION = "PROTOCOL_VIOLATION"
+    ROWS_ABANDONED = "ROWS_ABANDONED"
 
     TABLE_MISSING = "TABLE_MISSING"
     TABLE_MISMATCH = "TABLE_MISMATCH"
@@ -71,6 +75,7 @@ class QuestDBSfError(Exception):
     codes: ClassVar[frozenset[ErrorCode]] = frozenset()
 
     def __init__(self, code: ErrorCode, message: str, rows_written: int | None = None) -> None:
+        message = shown.message(message)
         # All arguments go to the base class, so that the error can be pickled.
         super().__init__(code, message, rows_written)
         self.code = code
@@ -141,6 +146,7 @@ class DeliveryError(QuestDBSfError):
             ErrorCode.SERVER_REJECTED,
             ErrorCode.POISON_FRAME,
             ErrorCode.PROTOCOL_VIOLATION,
+            ErrorCode.ROWS_ABANDONED,
         }
     )
 

@@ -8,9 +8,12 @@ import sys
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, TextIO
 
+from questdb_sf._text import shown
+
 _CODES: Final = {"good": "32", "warning": "33", "bad": "31", "faint": "2"}
 _LEVEL_COLOURS: Final = {"ok": "good", "warning": "warning", "action": "bad", "error": "bad"}
 _LEVEL_WIDTH: Final = 9
+_MAX_CELL: Final = 200
 
 
 def coloured(file: TextIO) -> bool:
@@ -25,7 +28,7 @@ def paint(text: str, kind: str, colours: bool) -> str:
 
 def aligned(rows: Sequence[Sequence[object]], *, numbers: bool = False) -> list[str]:
     """Pads cells into columns. With ``numbers``, all columns but the first are right-aligned."""
-    cells = [[str(cell) for cell in row] for row in rows]
+    cells = [[shown.message(str(cell)) for cell in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
     specs = [f"{'>' if numbers and i else '<'}{width}" for i, width in enumerate(widths)]
     return ["  ".join(map(format, row, specs)).rstrip() for row in cells]
@@ -36,6 +39,17 @@ def html_rows(rows: Iterable[Sequence[str]]) -> str:
     return "".join(
         "<tr>" + "".join(f"<td>{html.escape(cell)}</td>" for cell in row) + "</tr>" for row in rows
     )
+
+
+def say(line: str, file: TextIO | None = None) -> None:
+    """Prints one line for people. Text in it cannot end the line or control the terminal."""
+    print(shown.message(line), file=file)
+
+
+def say_row(row: Mapping[str, object]) -> None:
+    """Prints the values of a row on one indented line. JSON output has long values in full."""
+    cells = (f"{shown.text(name)}={shown.value(value, _MAX_CELL)}" for name, value in row.items())
+    print("    " + ", ".join(cells))
 
 
 def print_table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
@@ -50,6 +64,6 @@ def print_findings(found: Iterable[Mapping[str, Any]]) -> None:
         level = paint(
             finding["level"].ljust(_LEVEL_WIDTH), _LEVEL_COLOURS[finding["level"]], colours
         )
-        print(f"{level}{finding['about']}: {finding['what']}")
+        print(level + shown.message(f"{finding['about']}: {finding['what']}"))
         if finding["todo"]:
-            print(f"{'':{_LEVEL_WIDTH}}-> {finding['todo']}")
+            say(f"{'':{_LEVEL_WIDTH}}-> {finding['todo']}")

@@ -17,6 +17,8 @@ from typing import Any, NoReturn
 
 import questdb_sf
 from questdb_sf import errors, frames, slot_commands
+from questdb_sf._text import shown
+from questdb_sf._text.output import say
 from questdb_sf.cli import _server, _slots
 
 _Command = Callable[[argparse.Namespace], int]
@@ -68,7 +70,7 @@ def _failed(as_json: bool, code: str, message: str, status: int) -> int:
     if as_json:
         print(json.dumps({"error": {"code": code, "message": message}}))
     else:
-        print(f"questdb-sf: {message}", file=sys.stderr)
+        say(f"questdb-sf: {message}", file=sys.stderr)
     return status
 
 
@@ -94,7 +96,7 @@ class _Parser(argparse.ArgumentParser):
             raise argparse.ArgumentError(None, f"unknown {what} {value!r}; {hint}")
 
     def error(self, message: str) -> NoReturn:
-        raise _UsageError(f"{self.format_usage()}{self.prog}: {message}", message)
+        raise _UsageError(f"{self.format_usage()}{self.prog}: {shown.message(message)}", message)
 
 
 class _UsageError(Exception):

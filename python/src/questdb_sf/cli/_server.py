@@ -10,7 +10,7 @@ from typing import Any
 
 from questdb_sf import dead_letters, doctor
 from questdb_sf._engine import commands
-from questdb_sf._text.output import print_findings, print_table
+from questdb_sf._text.output import print_findings, print_table, say, say_row
 from questdb_sf.errors import ConfigError, ErrorCode
 
 _NO_TABLE = "(no table named)"
@@ -62,7 +62,7 @@ def diagnose(options: argparse.Namespace) -> int:
             unknown = (
                 f", not counting {unreadable} unreadable or refused slots" if unreadable else ""
             )
-            print(
+            say(
                 f"{diagnosis.sf_dir}: {diagnosis.file_system}, {diagnosis.free_bytes >> 20} MiB free, "
                 f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames pending{unknown}"
             )
@@ -76,7 +76,7 @@ def list_letters(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps([letter.to_json() for letter in letters]))
     elif not letters:
-        print(f"no dead letters in {options.directory}")
+        say(f"no dead letters in {options.directory}")
     else:
         print_table(
             ("file", "kind", "rows", "tables", "at", "why"),
@@ -105,8 +105,8 @@ def show_letters(options: argparse.Namespace) -> int:
             table = line["table"] or _NO_TABLE
             place = f"{table}.{line['column']}" if line.get("column") else table
             where = f" row {line['row_number']}" if "row_number" in line else ""
-            print(f"{letter.file.name}{where}: {place}: {line['reason']}")
-            print("    " + ", ".join(f"{name}={value}" for name, value in line["row"].items()))
+            say(f"{letter.file.name}{where}: {place}: {line['reason']}")
+            say_row(line["row"])
     return 0
 
 
@@ -124,9 +124,9 @@ def replay_letters(options: argparse.Namespace) -> int:
         print(json.dumps([asdict(one) for one in outcomes]))
     else:
         for one in outcomes:
-            print(f"{Path(one.file).name}: {one.sent} rows sent")
+            say(f"{Path(one.file).name}: {one.sent} rows sent")
             for why in one.left:
-                print(f"    not sent: {why}")
+                say(f"    not sent: {why}")
         if not outcomes:
-            print(f"no dead letters in {options.directory}")
+            say(f"no dead letters in {options.directory}")
     return 1 if any(one.left for one in outcomes) else 0

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from questdb_sf import doctor, frames, slot_commands, slots
 from questdb_sf._engine import commands
-from questdb_sf._text.output import print_table
+from questdb_sf._text.output import print_table, say, say_row
 from questdb_sf._text.times import TIMESTAMP, readable
 from questdb_sf.slots import _side_files
 
@@ -22,7 +22,7 @@ def list_slots(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps([r.to_json() for r in reports]))
     elif not reports:
-        print(f"no slots in {options.sf_dir}{doctor.sf_dir_hint(options.sf_dir)}")
+        say(f"no slots in {options.sf_dir}{doctor.sf_dir_hint(options.sf_dir)}")
     else:
         print_table(
             ("slot", "format", "verdict", "unacked frames", "bytes torn", "held by", "failed"),
@@ -47,7 +47,7 @@ def list_slots(options: argparse.Namespace) -> int:
 def _print_outage(slot: Path, report: slots.SlotReport) -> None:
     outage = _side_files.properties(slot / ".outage")
     if outage and (report.held or report.waiting):
-        print(
+        say(
             f"outage     {report.slot} recorded an outage of {outage.get('host', 'its server')}; "
             f"run questdb-sf doctor {slot.resolve().parent}"
         )
@@ -58,20 +58,21 @@ def show(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps(report.to_json()))
         return _status([report])
-    print(f"slot       {report.slot} (format {report.format})")
-    print(f"verdict    {report.verdict}" + (f": {report.reason}" if report.reason else ""))
+    say(f"slot       {report.slot} (format {report.format})")
+    say(f"verdict    {report.verdict}" + (f": {report.reason}" if report.reason else ""))
     if report.verdict == slots.UNREADABLE:
         return _status([report])
     if report.newer:
-        print(
+        say(
             f"newer      {report.newer}: this version cannot send it; drain it with the program that wrote it"
         )
     if report.failed is not None:
-        print(f"failed     {report.failed}")
-    print(f"lock       {f'held by PID {report.pid}' if report.held else 'free'}")
-    print(f"frames     {_describe_frames(report)}")
+        say(f"failed     {report.failed}")
+    say(f"lock       {f'held by PID {report.pid}' if report.held else 'free'}")
+    say(f"frames     {_describe_frames(report)}")
     _print_outage(Path(options.slot), report)
-    print(f"symbols    {report.symbols}\n")
+    say(f"symbols    {report.symbols}")
+    print()
     print_table(
         ("segment", "base FSN", "frames", "valid end", "torn bytes"),
         [(s.file, s.base_fsn, s.frames, s.valid_end, s.torn_bytes) for s in report.segments],
@@ -98,8 +99,8 @@ def verify(options: argparse.Namespace) -> int:
     else:
         for what, named in bad.items():
             for slot, reason in named.items():
-                print(f"{what}: {slot}: {reason}")
-        print(
+                say(f"{what}: {slot}: {reason}")
+        say(
             f"{len(reports)} slots checked, {len(bad['refused'])} refused, {len(bad['newer'])} in a newer format that "
             f"this version cannot send, {len(bad['unreadable'])} unreadable"
         )
@@ -113,12 +114,12 @@ def dump(options: argparse.Namespace) -> int:
             continue
         tables = ", ".join(f"{t['table']} ({t['rows']} rows)" for t in line.get("tables", []))
         what = tables or line.get("malformed", "no tables")
-        print(
+        say(
             f"FSN {line['fsn']}  {line['segment']}+{line['offset']}  {line['length']} bytes  {what}"
         )
         for block in line.get("tables", []) if options.rows else []:
             for row in readable(block):
-                print("    " + ", ".join(f"{name}={value}" for name, value in row.items()))
+                say_row(row)
     return _status([slots.inspect(options.slot)])
 
 
@@ -130,7 +131,7 @@ def extract(options: argparse.Namespace) -> int:
         with os.fdopen(descriptor, "w", encoding="utf-8") as out:
             count, rows = slot_commands.extract(options.slot, out)
     report = slots.inspect(options.slot)
-    print(f"{count} frames with {rows} rows; the slot is {report.verdict}", file=sys.stderr)
+    say(f"{count} frames with {rows} rows; the slot is {report.verdict}", file=sys.stderr)
     if options.json and options.file != "-":
         print(json.dumps({"frames": count, "rows": rows, "verdict": report.verdict}))
     return _status([report])
@@ -162,21 +163,21 @@ def repair(options: argparse.Namespace) -> int:
             if newer
             else "recovery accepts it"
         )
-        print(f"nothing to repair: {reason}")
+        say(f"nothing to repair: {reason}")
     else:
-        print(f"{'kept' if options.yes else 'would keep'}: {plan.kept_frames} frames")
+        say(f"{'kept' if options.yes else 'would keep'}: {plan.kept_frames} frames")
         for what in plan.given_up:
-            print(f"{'discarded' if options.yes else 'would discard'}: {what}")
+            say(f"{'discarded' if options.yes else 'would discard'}: {what}")
     if not plan.given_up:
         return 0
     if options.yes:
-        print("the original segments are kept in the slot as .corrupt", file=sys.stderr)
+        say("the original segments are kept in the slot as .corrupt", file=sys.stderr)
         if slots.inspect(options.slot).failed is not None:
-            print(
+            say(
                 f"to allow sending: questdb-sf slots clear-failed {options.slot}", file=sys.stderr
             )
         return 0
-    print(
+    say(
         f"Nothing was changed. First save the readable frames: questdb-sf slots extract {options.slot} FILE. Then run "
         "this again with --yes.",
         file=sys.stderr,
@@ -186,7 +187,7 @@ def repair(options: argparse.Namespace) -> int:
 
 def quarantine(options: argparse.Namespace) -> int:
     renamed = slot_commands.quarantine(options.slot)
-    print(json.dumps({"slot": str(renamed)}) if options.json else f"quarantined as {renamed}")
+    say(json.dumps({"slot": str(renamed)}) if options.json else f"quarantined as {renamed}")
     return 0
 
 
@@ -195,7 +196,7 @@ def clear_failed(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps({"cleared": reason is not None, "reason": reason}))
     else:
-        print("the slot has no .failed" if reason is None else f"cleared failure: {reason}")
+        say("the slot has no .failed" if reason is None else f"cleared failure: {reason}")
     return 0
 
 
@@ -209,9 +210,10 @@ def decode(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps(decoded))
         return 0
-    print(f"flags 0x{decoded['flags']:02x}")
+    say(f"flags 0x{decoded['flags']:02x}")
     for block in decoded["tables"]:
-        print(f"\n{block['table']}: {block['rows']} rows")
+        print()
+        say(f"{block['table']}: {block['rows']} rows")
         rows = readable(block)
         names = [c["name"] or TIMESTAMP for c in block["columns"]]
         print_table(

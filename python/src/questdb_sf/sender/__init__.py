@@ -267,7 +267,8 @@ class Sender:
         With ``sf_dir``, unacknowledged frames stay for the next sender with the same ``sender_id``. A second call
         does nothing. Neither does a call in a forked child, because the parent owns the sender.
 
-        :raises ~questdb_sf.errors.QuestDBSfError: the error that stopped the sender, unless it was already reported
+        :raises ~questdb_sf.errors.QuestDBSfError: the error that stopped the sender, unless it was already reported;
+            otherwise ``ROWS_ABANDONED`` if rows in memory are lost, unless the timeout is 0 or -1
         """
         if self._jvm.in_forked_child:
             return

@@ -93,7 +93,8 @@ public enum ConnectKey {
   CLOSE_FLUSH_TIMEOUT_MILLIS(
       millis(Integer.MIN_VALUE),
       is("5000"),
-      "How long close() waits for acknowledgements. 0 means no wait."),
+      "How long close() waits for acknowledgements. If rows are then left in memory, it raises"
+          + " ROWS_ABANDONED. 0 or -1 means no wait and no such error."),
 
   // Store and forward
   SF_DIR(of(PATH), none(), "Directory for slots. If unset, frames are buffered in memory."),

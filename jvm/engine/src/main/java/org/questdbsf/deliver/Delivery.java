@@ -4,10 +4,12 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.replay.FramePeek;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
@@ -185,24 +187,26 @@ public final class Delivery implements AutoCloseable {
   /** Stops immediately and releases all resources. Never throws. */
   public void discard() {
     if (closing.compareAndSet(false, true)) {
-      SfException failure = release(StopSignal.Stop.DISCARD);
+      SfException failure = release(stop(StopSignal.Stop.DISCARD));
       if (failure != null) {
         LOG.warn("sender '{}': cleanup failed during discard", context.name(), failure);
       }
     }
   }
 
-  /** As {@link #close(FinalFlush)}, with nothing to publish. */
+  /** As {@link #close(FinalFlush, IntSupplier)}, with nothing to publish. */
   @Override
   public void close() {
-    close(() -> {});
+    close(() -> {}, () -> 0);
   }
 
   /**
    * Drains, stops the loop, notifies the handler, releases the ring and slot, and throws any
-   * unreported error. Only the first call has an effect.
+   * unreported error, or ROWS_ABANDONED. Only the first call has an effect.
+   *
+   * @param unpublished the number of rows that the producer still holds
    */
-  public void close(FinalFlush finalFlush) {
+  public void close(FinalFlush finalFlush, IntSupplier unpublished) {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
@@ -216,12 +220,49 @@ public final class Delivery implements AutoCloseable {
     } catch (RuntimeException | Error e) { // still release the thread, ring and slot
       failure = closeFailure(e);
     }
-    SfException atRelease = release(StopSignal.Stop.CLOSE);
+    boolean stopped = stop(StopSignal.Stop.CLOSE);
+    long abandoned = unpublished.getAsInt() + (stopped ? unackedRowsInMemory() : 0);
+    SfException atRelease = release(stopped);
     warnOfDropped();
-    context.progress().checkUnseenError();
-    if (failure != null || atRelease != null) {
-      throw failure != null ? failure : atRelease;
+    try {
+      context.progress().checkUnseenError();
+    } catch (SfException terminal) {
+      failure = terminal;
     }
+    failure = failure != null ? failure : atRelease;
+    if (abandoned > 0 && context.config().closeFlushTimeoutMillis() > 0) {
+      throw abandoned(abandoned, failure);
+    }
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  /** Reads the frames, so the loop must have stopped and the ring must be open. */
+  private long unackedRowsInMemory() {
+    long rows = 0;
+    for (long fsn = ring.ackedFsn() + 1; storage == ring && fsn <= ring.publishedFsn(); fsn++) {
+      rows += FramePeek.of(ring, fsn).rows();
+    }
+    return rows;
+  }
+
+  /** An error that the caller has not seen yet keeps its code, since it says what to fix. */
+  private SfException abandoned(long rows, SfException failure) {
+    String loss =
+        ("closed with %s %s in memory that no server acknowledged; write %s again. To keep rows on"
+                + " disk, set sf_dir; to wait longer, call drain() first or raise"
+                + " close_flush_timeout_millis")
+            .formatted(rows, rows == 1 ? "row" : "rows", rows == 1 ? "it" : "them");
+    if (failure != null) {
+      String text = failure.detail().replaceFirst("\\.$", "") + ". The sender was " + loss;
+      return new SfException(failure.code(), text, failure.getCause());
+    }
+    String cause = context.progress().state().cause();
+    return new SfException(
+        ErrorCode.ROWS_ABANDONED,
+        "sender '%s' was %s%s"
+            .formatted(context.name(), loss, cause == null ? "" : ". Last problem: " + cause));
   }
 
   /** Rows that cannot be published must not cost the published ones their drain. */
@@ -265,10 +306,14 @@ public final class Delivery implements AutoCloseable {
     }
   }
 
-  /** Stops and releases everything. Returns the first failure. */
-  private SfException release(StopSignal.Stop how) {
+  /** Returns whether the loop has stopped. */
+  private boolean stop(StopSignal.Stop how) {
     loop.stop(how);
-    boolean stopped = loop.join();
+    return loop.join();
+  }
+
+  /** Releases everything after {@link #stop}. Returns the first failure. */
+  private SfException release(boolean stopped) {
     context.inbox().close();
     SfException failure = alsoClosed == null ? null : closeAndCatch(alsoClosed);
     if (!stopped) {

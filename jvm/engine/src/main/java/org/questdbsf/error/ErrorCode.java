@@ -106,6 +106,11 @@ public enum ErrorCode {
       "The server sent an invalid reply, or closed the connection with a protocol error.",
       "Check that `addr` points to a QuestDB that supports QWP, and that no proxy alters WebSocket"
           + " traffic. If the error persists, report it."),
+  ROWS_ABANDONED(
+      "A `Sender` was closed with rows in memory that no server had acknowledged.",
+      "Write them again; the message says how many. Set `sf_dir` to keep such rows on disk, or call"
+          + " `drain` before `close`. With `close_flush_timeout_millis=0`, `close` does not raise"
+          + " it."),
 
   // Tables
   TABLE_MISSING(

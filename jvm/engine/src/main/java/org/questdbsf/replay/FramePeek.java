@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.Varint;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.slot.log.SegmentRing;
@@ -150,6 +151,24 @@ public final class FramePeek {
     System.arraycopy(bytes, start, whole, 0, lengthAt);
     LittleEndian.putInt(whole, lengthAt, whole.length - MessageHeader.SIZE);
     return whole;
+  }
+
+  /** Returns a copy of the message for another table; unchanged unless it has exactly one. */
+  public byte[] withTable(String table) {
+    if (!hasOneTable()) {
+      return Arrays.copyOfRange(bytes, start, end);
+    }
+    byte[] name = table.getBytes(StandardCharsets.UTF_8);
+    int head = bodyAt - start;
+    int tail = end - nameAt - nameLength;
+    byte[] renamed = new byte[head + Varint.size(name.length) + name.length + tail];
+    System.arraycopy(bytes, start, renamed, 0, head);
+    Varint.put(renamed, head, name.length);
+    System.arraycopy(name, 0, renamed, renamed.length - tail - name.length, name.length);
+    System.arraycopy(bytes, end - tail, renamed, renamed.length - tail, tail);
+    int payload = renamed.length - MessageHeader.SIZE;
+    LittleEndian.putInt(renamed, MessageHeader.SIZE - Integer.BYTES, payload);
+    return renamed;
   }
 
   private void readSymbols(Symbols symbols) {

@@ -189,6 +189,11 @@ final class RowWriter {
     }
   }
 
+  /** The number of completed rows that are not published. */
+  int unpublished() {
+    return rows;
+  }
+
   /** Publishes all completed rows on close, and discards an open row. */
   void publishRest() throws InterruptedException {
     cancel();

@@ -366,10 +366,11 @@ public final class Sender implements AutoCloseable {
    * does nothing.
    *
    * @throws SfException the terminal error, if it has not been reported yet, or the failure to
-   *     publish the buffered rows
+   *     publish the buffered rows; otherwise ROWS_ABANDONED if rows in memory are lost, unless the
+   *     timeout is 0 or -1. Everything is released first.
    */
   @Override
   public void close() {
-    delivery.close(rows::publishRest);
+    delivery.close(rows::publishRest, rows::unpublished);
   }
 }

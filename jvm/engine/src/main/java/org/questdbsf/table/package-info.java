@@ -9,7 +9,7 @@
  * org.questdbsf.table.RetentionFloor} (the results); {@code TableDdl}; then {@code
  * TableChangeDetector}, {@code SharedTableLookup} and {@code DedupKeyRepair} for tables that are
  * dropped while rows are in flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
- * org.questdbsf.table.TableTruncation} for a write that replaces all rows.
+ * org.questdbsf.table.TableOverwrite} for a write that replaces all rows.
  *
  * <p>May depend on: {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code
  * qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on: settings, slots, a

@@ -369,7 +369,7 @@ class AckAuditTest {
       assertEquals(ErrorCode.POISON_FRAME, e.code());
       assertTrue(e.getMessage().contains("names no transaction"), e.getMessage());
       assertFalse(sender.counters().acksRejected() < 5, "rejected before it was poison");
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 

@@ -262,7 +262,7 @@ class CapsTest {
       assertEquals(ErrorCode.FRAME_TOO_LARGE, thrown.code());
       assertTrue(System.nanoTime() - began >= 200_000_000L, "not before the window");
       assertEquals(List.of(0L), shrinking.all(), "only where it was below the cap");
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 

@@ -124,7 +124,7 @@ class ClosesTest {
         assertEquals(0, error.fromFsn());
         assertEquals(0, error.toFsn());
         assertEquals(1, script.connections.size());
-        sender.close();
+        Senders.assertCloseAbandons(sender);
       }
     }
   }
@@ -156,7 +156,7 @@ class ClosesTest {
           ErrorCode.POISON_FRAME,
           assertThrows(SfException.class, () -> sender.awaitAcked(0)).code());
       assertEquals(3, script.connections.size());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 

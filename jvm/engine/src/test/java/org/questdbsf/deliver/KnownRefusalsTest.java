@@ -87,7 +87,7 @@ class KnownRefusalsTest {
       }
       assertEquals(1, script.connections.size());
       assertEquals(-1, sender.ackedFsn(), "the frame stays");
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -105,7 +105,7 @@ class KnownRefusalsTest {
       assertEquals(ErrorCode.POISON_FRAME, end.code());
       assertNames(end.getMessage(), "view");
       assertEquals(3, script.connections.size());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -177,7 +177,7 @@ class KnownRefusalsTest {
       assertTrue(end.getMessage().contains("reconnect_max_duration_millis"), end.getMessage());
       assertTrue(end.getMessage().contains(FULL), end.getMessage());
       assertEquals(-1, sender.ackedFsn());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -191,7 +191,7 @@ class KnownRefusalsTest {
       Senders.publish(sender, "t", 0, 3);
       assertEquals(ErrorCode.SERVER_REJECTED, thrown(sender).code());
       assertEquals(0, sender.counters().rowsDropped());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -236,7 +236,7 @@ class KnownRefusalsTest {
         other.awaitAcked(Senders.publish(other, "trades", 0, 1));
       }
       assertEquals(ErrorCode.POISON_FRAME, thrown(stuck).code());
-      stuck.close();
+      Senders.assertCloseAbandons(stuck);
     }
   }
 }

@@ -28,7 +28,7 @@ class OutageClockTest {
         assertThrows(
             SfException.class, () -> sender.awaitAcked(Senders.publish(sender, "t", 0, 1)));
     assertEquals(ErrorCode.OUTAGE_BUDGET_EXHAUSTED, e.code());
-    sender.close();
+    Senders.assertCloseAbandons(sender);
     return e.getMessage().replaceAll(".*, since (\\S+), after.*", "$1");
   }
 

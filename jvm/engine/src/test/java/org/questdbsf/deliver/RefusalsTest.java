@@ -215,7 +215,7 @@ class RefusalsTest {
           ErrorCode.SERVER_REJECTED,
           assertThrows(SfException.class, () -> Senders.publish(sender, "t", 1, 2)).code());
       assertEquals(-1, sender.ackedFsn());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -234,7 +234,7 @@ class RefusalsTest {
       Sender told = builder(server, "").build();
       Senders.publish(told, "t", 0, 1);
       assertTrueEventually(() -> !errors.isEmpty(), "told");
-      told.close();
+      Senders.assertCloseAbandons(told);
     }
   }
 
@@ -247,7 +247,7 @@ class RefusalsTest {
         Sender sender = builder(server, "").build();
         Senders.publish(sender, "t", 0, 1);
         assertThrows(SfException.class, () -> sender.awaitAcked(0), "status " + status);
-        sender.close();
+        Senders.assertCloseAbandons(sender);
       }
     }
   }
@@ -291,7 +291,7 @@ class RefusalsTest {
       SenderError last = sender.terminalError().orElseThrow();
       assertEquals(Category.PROTOCOL_VIOLATION, last.category());
       assertTrue(last.message().contains("WRITE_ERROR"), last.message());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -352,7 +352,7 @@ class RefusalsTest {
       assertEquals(
           ErrorCode.POISON_FRAME,
           assertThrows(SfException.class, () -> stuck.awaitAcked(0)).code());
-      stuck.close();
+      Senders.assertCloseAbandons(stuck);
     }
   }
 

@@ -90,6 +90,7 @@ class UnacknowledgedTest {
       Senders.publish(sender, "t", 0, 1);
       Database.assertTrueEventually(() -> recorder.connections.size() > 1, "another connection");
       assertEquals(-1, sender.ackedFsn());
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -123,7 +124,7 @@ class UnacknowledgedTest {
       assertTrue(
           silent.all().size() >= UnansweredDisconnects.FIRST_REPORT, silent.all().toString());
       assertEquals(Category.OUTAGE, sender.terminalError().orElseThrow().category());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 }

@@ -93,6 +93,7 @@ class DeprecatedFormsTest {
         assertTrue(sender.terminalError().isPresent());
         SfException e = assertThrows(SfException.class, sender::settle);
         assertEquals(ErrorCode.SERVER_REJECTED, e.code());
+        Senders.assertCloseAbandons(sender);
       }
     }
   }

@@ -158,7 +158,7 @@ class LifecycleTest {
       producer.join(10_000);
       assertTrue(thrown.get() instanceof SfException, "" + thrown.get());
       assertEquals(ErrorCode.SERVER_REJECTED, ((SfException) thrown.get()).code());
-      sender.close();
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -209,7 +209,7 @@ class LifecycleTest {
       Senders.publish(sender, "t", 0, 1);
       assertTrueEventually(() -> !server.open.isEmpty(), "connected");
       server.run(() -> server.open.forEach(Session::stopReading));
-      sender.close();
+      Senders.assertCloseAbandons(sender);
       assertEquals(-1, sender.ackedFsn());
       assertEquals(0, threads("questdb-sf-send-" + sender.name()));
     }
@@ -225,7 +225,7 @@ class LifecycleTest {
           null,
           interrupted(
               () -> {
-                sender.close();
+                Senders.assertCloseAbandons(sender);
                 kept[0] = Thread.currentThread().isInterrupted();
               }));
       assertTrue(kept[0]);

@@ -10,6 +10,7 @@ import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.options.SfOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +35,8 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
     job = BatchJob.begin(context, registry, run);
-    if (run.settings().emptied()) {
-      job.truncate();
+    if (run.settings().overwrite()) {
+      job.stage();
     }
     return new SfWriterFactory(run.settings(), schema);
   }
@@ -55,7 +56,7 @@ final class SfBatchWrite implements BatchWrite {
     }
   }
 
-  /** Never throws. Written rows stay: a batch write is not rolled back. */
+  /** Never throws. The rows of an append stay: it is not rolled back. */
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
@@ -66,7 +67,7 @@ final class SfBatchWrite implements BatchWrite {
   }
 
   private LogContext logContext() {
-    return LogContext.ofQuery(run.queryId(), run.settings().plan().table());
+    return LogContext.ofQuery(run.queryId(), run.options().text(SfOption.TABLE).orElse(null));
   }
 
   @Override

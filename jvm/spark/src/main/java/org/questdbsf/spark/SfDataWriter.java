@@ -16,6 +16,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
@@ -112,8 +113,16 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       if (deadLetters == null) {
         throw withRowNumber(e);
       }
-      deadLetters.add(row, seen, e);
+      deadLetters.add(row, seen, forUser(e));
     }
+  }
+
+  private SfException forUser(SfException e) {
+    if (!settings.overwrite() || !(e instanceof RowFault fault)) {
+      return settings.forUser(e);
+    }
+    String table = settings.forUser(fault.table());
+    return new RowFault(e.code(), table, fault.column(), settings.forUser(e.detail()), null);
   }
 
   /** Commits and returns a lane that has too many symbols. The next row borrows another. */
@@ -144,19 +153,21 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     };
   }
 
-  private SfException withRowNumber(SfException e) {
-    lanes.reportError(SfErrorEvent.of(e, task, settings.plan().table(), seen));
+  private SfException withRowNumber(SfException error) {
+    SfException e = settings.forUser(error);
+    lanes.reportError(SfErrorEvent.of(e, task, settings.forUser(settings.plan().table()), seen));
     String batch = task.batch() == SfWriterFactory.NO_EPOCH ? "" : ", batch " + task.batch() + ",";
     String row = "row %s of partition %s%s".formatted(seen, task.partition(), batch);
     return new SfException(e.code(), row + " cannot be written: " + e.detail(), e);
   }
 
-  private SfException withContext(SfException e) {
+  private SfException withContext(SfException error) {
+    SfException e = settings.forUser(error);
     if (rows == null) {
       return e;
     }
-    String where = rows.failedRows() + rows.lane().failedSlotHint();
-    if (!settings.streaming() && rows.partlyAcknowledged()) {
+    String where = settings.forUser(rows.failedRows()) + rows.lane().failedSlotHint();
+    if (!settings.streaming() && !settings.overwrite() && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
     }
     return where.isEmpty() ? e : new SfException(e.code(), sentence(e.detail()) + where, e);

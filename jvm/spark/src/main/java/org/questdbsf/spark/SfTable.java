@@ -2,6 +2,7 @@ package org.questdbsf.spark;
 
 import java.util.Map;
 import java.util.Set;
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.Table;
@@ -10,12 +11,15 @@ import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.lane.HaltedSlots;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.report.Health;
 
 /**
  * The target of writes: options and a schema. The constructor checks both, so {@code start()}
@@ -32,6 +36,7 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
 
   private final StructType schema;
   private final SfOptions options;
+  private HaltedSlots halted; // created on first use
   private final SparkSession session;
 
   SfTable(StructType schema, Map<String, String> properties) {
@@ -78,7 +83,20 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
    */
   @Override
   public Map<String, String> metrics() {
-    return QueryRegistry.shared().metrics(this, options);
+    return QueryRegistry.shared().metrics(this, options, this::idleHealth);
+  }
+
+  /**
+   * Spark starts no task for a restarted stream until it has new rows, so no executor reports. In
+   * local mode the driver can look at the slots itself.
+   */
+  private synchronized Health idleHealth() {
+    SparkContext context = session().sparkContext();
+    if (halted == null && context.isLocal()) {
+      String senderId = options.senderId(context.getLocalProperty("sql.streaming.queryId"));
+      halted = new HaltedSlots(EngineContext.shared(), options, senderId);
+    }
+    return halted == null ? Health.OK : halted.scan();
   }
 
   /** Shown as the sink's description in the query's progress. */

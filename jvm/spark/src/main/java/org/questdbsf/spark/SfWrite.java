@@ -93,7 +93,7 @@ final class SfWrite implements Write {
         pools.reporter().connect(registry::receive);
       }
       registry.listenForRemovedExecutors(context);
-      return registry.newRun(overwrite ? checked.forEmptied() : checked, stream, pools::report);
+      return registry.newRun(overwrite ? checked.forOverwrite() : checked, stream, pools::report);
     } catch (InterruptedException e) {
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
     }

@@ -1,23 +1,29 @@
 package org.questdbsf.spark.driver;
 
 import java.io.UncheckedIOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.JobFailed;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerJobEnd;
 import org.apache.spark.scheduler.SparkListenerJobStart;
+import org.apache.spark.scheduler.SparkListenerStageSubmitted;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
+import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
-import org.questdbsf.table.TableTruncation;
+import org.questdbsf.table.TableOverwrite;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,8 +42,13 @@ public final class BatchJob {
   /** The job property that holds the id of the write. */
   private static final String WRITE_ID = "questdb-sf.write";
 
+  private static final String UNCHANGED = "The table is unchanged.";
+
   /** How long to wait for the job's end event, which may be lost or never come. */
   private static final long CAUSE_TIMEOUT_SECONDS = 30;
+
+  /** How long an overwrite waits for killed tasks, which may be stuck in the user's code. */
+  private static final long TASKS_TIMEOUT_SECONDS = 10;
 
   private final SparkContext context;
   private final QueryRegistry registry;
@@ -47,6 +58,8 @@ public final class BatchJob {
   private final long batch;
   private final long began;
   private final JobListener listener = new JobListener();
+  private TableOverwrite overwrite; // null for an append
+  private String commitFailure;
 
   private BatchJob(SparkContext context, QueryRegistry registry, WriteRun run) {
     this.context = context;
@@ -69,8 +82,14 @@ public final class BatchJob {
     return begun;
   }
 
-  /** Reports success after all tasks have committed. */
+  /**
+   * Completes an overwrite and reports success, after all tasks have committed. If it throws, Spark
+   * aborts the write.
+   */
   public void committed(List<TaskReport> reports) {
+    if (overwrite != null) {
+      replaceTable();
+    }
     run.ledger().commit(reports);
     ended();
     context.removeSparkListener(listener);
@@ -85,34 +104,57 @@ public final class BatchJob {
     run.ledger().commit(reports);
     ended();
     WriteSummary summary = summary();
-    LOG.warn(
-        "{} failed. {} rows of finished tasks are {}, and possibly rows of unfinished tasks. A"
-            + " rerun duplicates them unless the table has DEDUP UPSERT KEYS.",
-        this,
-        summary.rows(),
-        run.options().commitOn().onDisk() ? "in slots or in the table" : "in the table");
+    if (overwrite != null) {
+      listener.awaitTasks();
+      overwrite.dropStaging();
+      LOG.warn("{} failed. {}", this, commitFailure == null ? UNCHANGED : commitFailure);
+    } else {
+      LOG.warn(
+          "{} failed. {} rows of finished tasks are {}, and possibly rows of unfinished tasks. A"
+              + " rerun duplicates them unless the table has DEDUP UPSERT KEYS.",
+          this,
+          summary.rows(),
+          run.options().commitOn().onDisk() ? "in slots or in the table" : "in the table");
+    }
     listener.cause.completeOnTimeout(
         "failed for an unknown reason; see Spark's error", CAUSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     // Run off the listener bus: its thread cannot remove a listener while Spark stops.
-    listener.cause.thenAcceptAsync(cause -> failed(cause, summary));
+    listener.cause.thenAcceptAsync(
+        cause -> failed(commitFailure == null ? cause : commitFailure, summary));
   }
 
-  /**
-   * Empties the table for {@code mode("overwrite")} before the job begins. Blocking. If the server
-   * refuses, the table is unchanged and the write fails.
-   */
-  public void truncate() {
-    LaneSettings settings = run.settings();
+  /** Creates the staging table of {@code mode("overwrite")} before the job begins. Blocking. */
+  public void stage() {
+    SenderConfig config = run.settings().config();
+    overwrite =
+        new TableOverwrite(
+            new SqlOverHttp(config.connectSettings()),
+            run.settings().plan().table(),
+            config.reconnectMaxDurationMillis());
     try {
-      SenderConfig config = settings.config();
-      TableTruncation.run(
-          new SqlOverHttp(config.connectSettings()), config.endpoints(), settings.plan().table());
-    } catch (InterruptedException e) {
-      throw failedBeforeJob(
-          new UncheckedIOException(SinkException.interrupted(e, "interrupted during TRUNCATE")));
-    } catch (RuntimeException e) {
-      throw failedBeforeJob(e instanceof SfException known ? SinkException.of(known) : e);
+      overwrite.begin(config.endpoints(), run.options().get(SfOption.TABLE));
+    } catch (InterruptedException | RuntimeException e) {
+      overwrite.dropStaging();
+      throw failedBeforeJob(forSpark(e));
     }
+  }
+
+  private void replaceTable() {
+    try {
+      listener.awaitTasks(); // a speculative copy may still be sending
+      overwrite.commit();
+      overwrite.dropStaging();
+    } catch (InterruptedException | RuntimeException e) {
+      commitFailure = FailureCause.of(e.toString());
+      throw forSpark(e);
+    }
+  }
+
+  private static RuntimeException forSpark(Exception e) {
+    if (e instanceof InterruptedException stop) {
+      return new UncheckedIOException(SinkException.interrupted(stop, "overwrite interrupted"));
+    }
+    return e instanceof SfException known ? SinkException.of(known) : (RuntimeException) e;
   }
 
   private RuntimeException failedBeforeJob(RuntimeException error) {
@@ -124,8 +166,11 @@ public final class BatchJob {
   private void failed(String cause, WriteSummary summary) {
     context.removeSparkListener(listener);
     String text = cause.endsWith(".") ? cause : cause + ".";
-    String message = text + " Written before the failure: " + summary.describe();
-    registry.end(run, SfEvent.Kind.FAILED, message, summary);
+    String outcome =
+        overwrite == null
+            ? " Written before the failure: " + summary.describe()
+            : commitFailure == null ? " " + UNCHANGED : "";
+    registry.end(run, SfEvent.Kind.FAILED, text + outcome, summary);
   }
 
   private void ended() {
@@ -151,10 +196,50 @@ public final class BatchJob {
         + (streamId == null ? "" : " (micro-batch " + batch + " of query " + streamId + ")");
   }
 
-  /** Finds out why the job failed. Spark does not pass the reason to the sink. */
+  /** Finds out why the job failed, and when its last task ends. Spark tells the sink neither. */
   private final class JobListener extends SparkListener {
     final CompletableFuture<String> cause = new CompletableFuture<>();
+    private final CountDownLatch tasksEnded = new CountDownLatch(1);
+    private final Set<Integer> stages = new HashSet<>();
+    private final Set<Long> running = new HashSet<>();
     private int job = -1; // none yet; the bus calls from one thread
+
+    /** Waits, for a bounded time, until the job has ended and none of its tasks runs. */
+    void awaitTasks() {
+      try {
+        if (!tasksEnded.await(TASKS_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+          LOG.info("{} goes on without waiting for its killed tasks.", BatchJob.this);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
+    @Override
+    public void onStageSubmitted(SparkListenerStageSubmitted stage) {
+      if (stage.properties() != null && queryId.equals(stage.properties().get(WRITE_ID))) {
+        stages.add(stage.stageInfo().stageId());
+      }
+    }
+
+    @Override
+    public void onTaskStart(SparkListenerTaskStart start) {
+      if (stages.contains(start.stageId())) {
+        running.add(start.taskInfo().taskId());
+      }
+    }
+
+    @Override
+    public void onTaskEnd(SparkListenerTaskEnd end) {
+      running.remove(end.taskInfo().taskId());
+      checkTasks();
+    }
+
+    private void checkTasks() {
+      if (cause.isDone() && running.isEmpty()) {
+        tasksEnded.countDown();
+      }
+    }
 
     @Override
     public void onJobStart(SparkListenerJobStart start) {
@@ -173,6 +258,7 @@ public final class BatchJob {
       } else {
         cause.complete("all tasks committed, but the driver's commit failed");
       }
+      checkTasks();
     }
   }
 }

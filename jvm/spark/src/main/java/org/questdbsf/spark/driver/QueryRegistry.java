@@ -26,6 +26,7 @@ import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RunId;
@@ -139,13 +140,22 @@ public final class QueryRegistry implements AutoCloseable {
     return Optional.ofNullable(runs.get(queryId)).filter(run -> stream.equals(run.stream()));
   }
 
-  /** Returns the metrics of the newest stream to this table; all 0 if none has begun. */
-  public Map<String, String> metrics(Table table, SfOptions options) {
+  /**
+   * Returns the metrics of the newest stream to this table; all 0 if none has begun.
+   *
+   * @param idle the health of a stream that has not begun
+   */
+  public Map<String, String> metrics(Table table, SfOptions options, Supplier<Health> idle) {
     return all().stream()
         .filter(run -> run.stream() != null && run.stream().table() == table)
         .reduce((older, newer) -> newer)
         .map(WriteRun::metrics)
-        .orElseGet(() -> ledger(new RunId("", 0), options).metrics());
+        .orElseGet(
+            () -> {
+              Map<String, String> zero = ledger(new RunId("", 0), options).metrics();
+              zero.put("health", idle.get().text());
+              return zero;
+            });
   }
 
   private synchronized List<WriteRun> all() {

@@ -87,6 +87,7 @@ public interface SinkException extends SparkThrowable {
       case BACKPRESSURE_TIMEOUT -> "53000";
       case CONNECT_FAILED -> "08001";
       case OUTAGE_BUDGET_EXHAUSTED -> "08006";
+      case ROWS_ABANDONED -> "08007";
       case PROTOCOL_VIOLATION -> "08P01";
       case SERVER_REJECTED, POISON_FRAME -> "58000";
       case TABLE_MISSING -> "42P01";

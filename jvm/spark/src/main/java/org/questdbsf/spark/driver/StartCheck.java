@@ -177,7 +177,7 @@ public final class StartCheck {
   }
 
   private String senderId() {
-    return options.text(SfOption.SENDER_ID).orElse("spark-" + queryId);
+    return options.senderId(queryId);
   }
 
   private OnMissingTable onMissing() {

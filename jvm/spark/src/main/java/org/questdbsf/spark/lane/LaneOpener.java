@@ -169,7 +169,7 @@ final class LaneOpener {
   private Lane openInLogContext() throws InterruptedException {
     // The send loop keeps this context. Batch writes share lanes, so theirs name no query.
     String query = settings.streaming() ? settings.queryId() : null;
-    try (var scope = LogContext.ofQuery(query, settings.plan().table()).open()) {
+    try (var scope = LogContext.ofQuery(query, settings.forUser(settings.plan().table())).open()) {
       return openLane();
     }
   }

@@ -38,6 +38,7 @@ final class LanePool {
   private final boolean hasAdopter;
   private final LaneOpener opener;
   private final Listener listener;
+  private final HaltedSlots halted;
   private final Housekeeper housekeeper;
   private final Clock clock;
 
@@ -67,6 +68,7 @@ final class LanePool {
       LaneOpener.Shared shared,
       LaneOpener opener,
       Listener listener,
+      HaltedSlots halted,
       int maxLanes,
       boolean onDisk,
       boolean hasAdopter) {
@@ -74,6 +76,7 @@ final class LanePool {
     this.clock = shared.engine().clock();
     this.opener = opener;
     this.listener = listener;
+    this.halted = halted;
     this.maxLanes = maxLanes;
     this.onDisk = onDisk;
     this.hasAdopter = hasAdopter;
@@ -235,7 +238,12 @@ final class LanePool {
               .formatted(lane.slot(), error.detail());
       unreportedFailures.addLast(new SfException(error.code(), message, error));
     }
-    closeAsync(lane, lane::closeFailed);
+    closeAsync(
+        lane,
+        () -> {
+          lane.closeFailed();
+          halted.scan(); // before the lane leaves, so that health is not ok in between
+        });
   }
 
   /** Closes a lane on a worker thread. The caller holds the lock and takes the lane out of use. */

@@ -136,6 +136,7 @@ public final class LanePools implements AutoCloseable {
         options
             .text(SfOption.DEAD_LETTER_DIR)
             .map(dir -> DeadLetterFile.frameSink(dir, settings.queryId(), clock()))
+            .map(settings::forUser)
             .orElse(null);
     Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes, deadLetters) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
@@ -171,6 +172,7 @@ public final class LanePools implements AutoCloseable {
     pools.forEach(
         (key, pool) -> {
           pool.lanes().evict();
+          pool.halted().scanSoon(housekeeper);
           if (pool.history().failedSlots() > 0) {
             housekeeper.runAsync(pool.history()::checkMarks);
           }

@@ -11,12 +11,14 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.target.SlotTarget;
 
@@ -31,6 +33,7 @@ final class MeteredPool {
   private final LanePool lanes;
   private final UpdateModeGuard guard;
   private final PoolHistory history = new PoolHistory();
+  private final HaltedSlots halted;
   private final EventQueue<SfEvent> events = new EventQueue<>();
   private final CounterDeltas sqlTab = new CounterDeltas();
   private final CounterDeltas runs = new CounterDeltas();
@@ -55,20 +58,24 @@ final class MeteredPool {
     usedBy(run(settings));
     LaneOpener.ErrorListener errors =
         (error, slot, rows) -> {
-          events.add(SfEvent.of(SfErrorEvent.of(error, slot, rows, user.queryId())));
+          events.add(
+              SfEvent.of(SfErrorEvent.of(settings.forUser(error), slot, rows, user.queryId())));
           publish.accept(this);
         };
     Consumer<String> notices = // on the thread of a send loop, which must not wait
         text -> {
-          events.add(SfEvent.ofTable(shared.engine().clock().now(), user.queryId(), text));
+          events.add(
+              SfEvent.ofTable(
+                  shared.engine().clock().now(), user.queryId(), settings.forUser(text)));
           shared.housekeeper().soon(() -> publish.accept(this));
         };
     SuspendedTables suspended =
         adopter == null ? new SuspendedTables(notices) : adopter.suspended();
     this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended, deadLetters);
     int maxLanes = TaskSlots.lanes(settings.options());
-    boolean onDisk = settings.options().commitOn().onDisk();
-    this.lanes = new LanePool(shared, opener, history, maxLanes, onDisk, adopter != null);
+    this.halted = new HaltedSlots(shared.engine(), settings.options(), settings.senderId());
+    halted.scanSoon(shared.housekeeper());
+    this.lanes = new LanePool(shared, opener, history, halted, maxLanes, onDisk(), adopter != null);
     SlotTarget target = LaneOpener.target(config, List.of());
     this.guard = new UpdateModeGuard(settings, target, shared.housekeeper(), shared.engine());
   }
@@ -106,6 +113,10 @@ final class MeteredPool {
 
   LanePool lanes() {
     return lanes;
+  }
+
+  HaltedSlots halted() {
+    return halted;
   }
 
   PoolHistory history() {
@@ -161,6 +172,31 @@ final class MeteredPool {
 
   List<Lane> openLanes() {
     return lanes.inspect((open, closing) -> open);
+  }
+
+  /** The states of the lanes that have tried to connect, and of the halted slots. */
+  List<Health> health() {
+    List<Lane> reporting =
+        lanes.inspect(
+            (open, closing) -> {
+              // A slot's lane speaks for it until the scan has seen its mark.
+              closing.stream().filter(Lane::failed).filter(lane -> onDisk()).forEach(open::add);
+              return open;
+            });
+    List<Health> states = new ArrayList<>(List.of(halted.health()));
+    for (Lane lane : reporting) {
+      SenderState state = lane.sender().state();
+      if (state.kind() != SenderState.Kind.RECONNECTING || state.host() != null) {
+        String cause = settings.forUser(state.cause());
+        boolean halts = state.kind() == SenderState.Kind.FAILED && onDisk();
+        states.add(Health.of(state, halts ? HaltedSlots.describe(lane.slot(), cause) : cause));
+      }
+    }
+    return states;
+  }
+
+  private boolean onDisk() {
+    return settings.options().commitOn().onDisk();
   }
 
   /** The progress of each lane, recently closed ones included. */

@@ -22,7 +22,6 @@ import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
-import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -129,7 +128,7 @@ public final class Reporter {
             series.id,
             Lane.nextIncarnation(engine), // also grows across JVMs, whose executor ids may repeat
             gauges(sources).add(series.counters),
-            worst(each(sources, MeteredPool::openLanes)),
+            worst(each(sources, MeteredPool::health)),
             each(sources, MeteredPool::progress),
             each(sources, MeteredPool::adopted).stream().distinct().toList());
     return new TaskReport(output, snapshot, each(sources, MeteredPool::takeEvents));
@@ -170,14 +169,8 @@ public final class Reporter {
     return all;
   }
 
-  /** The worst state among the lanes that have tried to connect. */
-  private static Health worst(List<Lane> lanes) {
-    return lanes.stream()
-        .map(lane -> lane.sender().state())
-        .filter(state -> state.kind() != SenderState.Kind.RECONNECTING || state.host() != null)
-        .max(Comparator.comparing(SenderState::kind))
-        .map(Health::of)
-        .orElse(Health.OK);
+  private static Health worst(List<Health> states) {
+    return states.stream().max(Comparator.comparing(Health::kind)).orElse(Health.OK);
   }
 
   /** Reports on every query that has open lanes or something new. Never waits. */

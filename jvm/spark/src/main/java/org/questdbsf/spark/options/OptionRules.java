@@ -87,19 +87,19 @@ public final class OptionRules {
   public static void checkOverwrite(SfOptions options) {
     if (!options.on(SfOption.ALLOW_TRUNCATE)) {
       throw unsupported(
-          ("Cannot overwrite %s: mode(\"overwrite\") empties the table first (TRUNCATE"
-                  + " TABLE). Set allow_truncate=on to allow that, or use mode(\"append\").")
+          ("Cannot overwrite %s: mode(\"overwrite\") removes all rows that the table"
+                  + " has. Set allow_truncate=on to allow that, or use mode(\"append\").")
               .formatted(options.target()));
     }
     if (options.isSet(SfOption.TABLE_COLUMN)) {
       throw conflict(
-          "mode(\"overwrite\") cannot be used with table_column: the tables to empty are not known"
-              + " in advance. Write each table separately, using the table option.");
+          "mode(\"overwrite\") cannot be used with table_column: the tables to replace are not"
+              + " known in advance. Write each table separately, using the table option.");
     }
     if (options.isSet(SfOption.SF_DIR)) {
       throw conflict(
           "mode(\"overwrite\") cannot be used with sf_dir: rows left in a slot by an earlier run"
-              + " could arrive after the table is emptied. Remove sf_dir from this write.");
+              + " could arrive after the table is replaced. Remove sf_dir from this write.");
     }
   }
 

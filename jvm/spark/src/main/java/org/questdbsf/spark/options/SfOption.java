@@ -140,8 +140,8 @@ public enum SfOption {
       bool(),
       "off",
       Where.BATCH,
-      "Allow mode(\"overwrite\") to empty the table (TRUNCATE TABLE) before writing. If the write"
-          + " then fails, the old rows are not restored."),
+      "Allow mode(\"overwrite\") to replace all rows of the table. The old rows are removed only"
+          + " after the server has applied all new ones."),
   UPDATE_KEYS(
       of(LIST),
       null,

@@ -214,6 +214,11 @@ public final class SfOptions implements Serializable {
     return keys;
   }
 
+  /** The family of a query's slots. */
+  public String senderId(String queryId) {
+    return text(SfOption.SENDER_ID).orElse("spark-" + queryId);
+  }
+
   /** The table, or the column that names it, for display. */
   public String target() {
     return text(SfOption.TABLE)

@@ -3,8 +3,14 @@ package org.questdbsf.spark.plan;
 import java.io.Serializable;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
+import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.SenderError;
+import org.questdbsf.replay.FramePeek;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableOverwrite;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
@@ -21,7 +27,7 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  * @param onMissing what lanes do if a table is missing
  * @param ttlFloorMicros oldest time that the table's TTL kept when the query started; {@code
  *     RetentionFloor.NONE} if there is none or it is not known
- * @param emptied whether the table was emptied for this write
+ * @param overwrite whether {@code plan} names the staging table of an overwrite
  */
 public record LaneSettings(
     SfOptions options,
@@ -33,32 +39,76 @@ public record LaneSettings(
     String senderId,
     OnMissingTable onMissing,
     long ttlFloorMicros,
-    boolean emptied)
+    boolean overwrite)
     implements Serializable {
 
   /**
    * The key under which tasks share lanes: those of one streaming query, or of batch writes with
-   * the same options. An overwrite gets its own lanes, because earlier lanes hold a TTL floor based
-   * on the table's old rows. Contains secrets; never display it.
+   * the same options. Contains secrets; never display it.
    */
   public String identity() {
-    String owner = streaming || emptied ? queryId : options.commitOn().onDisk() ? senderId : "";
+    String owner = streaming ? queryId : options.commitOn().onDisk() ? senderId : "";
     return streaming + "|" + owner + "|" + options.identity() + "|" + onMissing + "|" + plan;
   }
 
-  /** Returns these settings for a truncated table, whose old TTL floor no longer applies. */
-  public LaneSettings forEmptied() {
+  /** Returns these settings for an empty staging table, which lanes must never create. */
+  public LaneSettings forOverwrite() {
     return new LaneSettings(
         options,
         config,
-        plan,
+        plan.withTable(TableOverwrite.stagingName(plan.table(), queryId)),
         streaming,
         queryId,
         run,
         senderId,
-        onMissing,
+        OnMissingTable.FAIL,
         RetentionFloor.NONE,
         true);
+  }
+
+  /** Puts the user's table in place of an overwrite's staging table in a name or a message. */
+  public String forUser(String text) {
+    return overwrite && text != null
+        ? text.replace(plan.table(), options.get(SfOption.TABLE))
+        : text;
+  }
+
+  /** As {@link #forUser(String)}, for an error. */
+  public SfException forUser(SfException error) {
+    if (!overwrite) {
+      return error;
+    }
+    SfException renamed = new SfException(error.code(), forUser(error.detail()));
+    renamed.setStackTrace(error.getStackTrace());
+    return renamed;
+  }
+
+  /** As {@link #forUser(String)}, for a refusal. */
+  public SenderError forUser(SenderError error) {
+    return new SenderError(
+        error.category(),
+        error.policy(),
+        error.status(),
+        error.messageSequence(),
+        error.fromFsn(),
+        error.toFsn(),
+        forUser(error.table()),
+        error.rows(),
+        forUser(error.message()),
+        error.endpoint(),
+        error.at(),
+        error.deadLetter());
+  }
+
+  /** As {@link #forUser(String)}, for dead letters, which outlive the staging table. */
+  public DeadLetterSink forUser(DeadLetterSink sink) {
+    if (!overwrite) {
+      return sink;
+    }
+    return (slot, fsn, frame, error) -> {
+      byte[] renamed = FramePeek.at(frame, 0, frame.length).withTable(forUser(plan.table()));
+      return sink.store(slot, fsn, renamed, forUser(error));
+    };
   }
 
   /** The engine's settings, with segments sized for this executor's number of lanes. */

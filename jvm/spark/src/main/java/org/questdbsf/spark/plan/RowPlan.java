@@ -47,6 +47,11 @@ public record RowPlan(
     return all;
   }
 
+  /** Returns the same plan for another table. */
+  RowPlan withTable(String other) {
+    return new RowPlan(other, tableOrdinal, designated, columns, skipped);
+  }
+
   /** Lists the columns and their types in one line. */
   public String describe() {
     return inOrder().stream()

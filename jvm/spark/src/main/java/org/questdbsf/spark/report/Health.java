@@ -3,18 +3,23 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Locale;
+import org.questdbsf.error.Shown;
 import org.questdbsf.status.SenderState;
 
-/** The state of an executor's worst lane. The components are those of {@link SenderState}. */
+/**
+ * The state of an executor's worst lane or slot. The components are those of {@link SenderState}.
+ */
 public record Health(SenderState.Kind kind, Instant since, String cause, String host, int attempts)
     implements Serializable {
   public static final Health OK = new Health(SenderState.Kind.OK, null, null, null, 0);
 
-  /** Converts a lane's state. All healthy states become {@link #OK}. */
-  public static Health of(SenderState state) {
+  /**
+   * Converts a lane's state, with its cause as users see it. All healthy states become {@link #OK}.
+   */
+  public static Health of(SenderState state, String cause) {
     return state.kind() == SenderState.Kind.OK
         ? OK
-        : new Health(state.kind(), state.since(), state.cause(), state.host(), state.attempts());
+        : new Health(state.kind(), state.since(), cause, state.host(), state.attempts());
   }
 
   public boolean isOk() {
@@ -34,6 +39,6 @@ public record Health(SenderState.Kind kind, Instant since, String cause, String 
     if (attempts > 0) {
       text.append(", ").append(attempts).append(" attempts");
     }
-    return cause == null ? text.toString() : text + ": " + cause;
+    return cause == null ? text.toString() : text + ": " + Shown.message(cause);
   }
 }

@@ -6,6 +6,7 @@ import java.time.Instant;
 import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.Shown;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
@@ -146,7 +147,7 @@ public record SfErrorEvent(
       text.append(", host ").append(server());
     }
     text.append(", policy ").append(policy()).append(": ").append(message());
-    return deadLetter() == null ? text.toString() : text + " [kept in " + deadLetter() + "]";
+    return Shown.message(text + (deadLetter() == null ? "" : " [kept in " + deadLetter() + "]"));
   }
 
   ObjectNode json() {

@@ -1,0 +1,104 @@
+package org.questdbsf.spark.lane;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.dir.SlotInfo;
+import org.questdbsf.slot.files.MetadataFile;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.status.SenderState;
+
+/**
+ * Finds the slots of a query whose sender stopped with frames left. Reads the disk, so it does not
+ * matter which process stopped, nor which one drains the slot. Thread-safe.
+ */
+public final class HaltedSlots {
+  private static final List<String> MARKS = List.of(MetadataFile.FAILED, MetadataFile.LAST_ERROR);
+  private static final int MAX_MARK_BYTES = 1 << 20;
+
+  private final EngineContext engine;
+  private final Path sfDir; // null without slots
+  private final String senderId;
+  private final boolean all;
+  private final ReentrantLock scanning = new ReentrantLock();
+  private volatile Health health = Health.OK;
+
+  /** Watches the slots of a {@code sender_id}, or all with {@code drain_orphans=all}. */
+  public HaltedSlots(EngineContext engine, SfOptions options, String senderId) {
+    this.engine = engine;
+    this.sfDir = options.text(SfOption.SF_DIR).map(Path::of).orElse(null);
+    this.senderId = senderId;
+    this.all = options.is(SfOption.DRAIN_ORPHANS, "all");
+  }
+
+  /** The result of the last scan: the first halted slot and its cause. Never waits. */
+  Health health() {
+    return health;
+  }
+
+  /** Scans on a worker thread, unless a scan is running: a stuck disk must not take them all. */
+  void scanSoon(Housekeeper housekeeper) {
+    if (sfDir != null && !scanning.isLocked()) {
+      housekeeper.runAsync(this::scan);
+    }
+  }
+
+  /** Scans now and returns the result. May block on the disk. */
+  public Health scan() {
+    scanning.lock();
+    try {
+      List<String> halted = sfDir == null ? List.of() : causes();
+      if (halted.isEmpty()) {
+        health = Health.OK;
+      } else {
+        Instant since = health.isOk() ? engine.clock().now() : health.since();
+        String more = halted.size() == 1 ? "" : " (" + halted.size() + " slots are halted)";
+        health = new Health(SenderState.Kind.FAILED, since, halted.get(0) + more, null, 0);
+      }
+      return health;
+    } catch (IOException | SfException e) {
+      return health; // a slot was emptied meanwhile, or lanes and adopter report the disk
+    } finally {
+      scanning.unlock();
+    }
+  }
+
+  private List<String> causes() throws IOException {
+    List<String> causes = new ArrayList<>();
+    if (engine.disk().list(sfDir).stream().allMatch(name -> mark(sfDir.resolve(name)).isEmpty())) {
+      return causes; // the usual case, without reading any slot
+    }
+    for (SlotInfo slot : SlotDirectory.list(sfDir, engine.disk())) {
+      Optional<Path> mark = mark(slot.directory());
+      if (mark.isPresent() && isInScope(slot)) {
+        byte[] cause = engine.disk().read(mark.get(), MAX_MARK_BYTES);
+        String text = new String(cause, StandardCharsets.UTF_8).strip();
+        causes.add(describe(slot.directory().toString(), text));
+      }
+    }
+    return causes;
+  }
+
+  static String describe(String slot, String cause) {
+    return "slot " + slot + " is halted: " + cause;
+  }
+
+  private Optional<Path> mark(Path slot) {
+    return MARKS.stream().map(slot::resolve).filter(Files::exists).findFirst();
+  }
+
+  private boolean isInScope(SlotInfo slot) {
+    return slot.hasSegments() && !slot.quarantined() && (all || slot.isOf(senderId));
+  }
+}

@@ -1,0 +1,157 @@
+"""``mode("overwrite")`` replaces all rows or none, and the table keeps its definition."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Any
+
+import pytest
+import requests
+
+from questdb_sf import dead_letters
+from questdb_sf.errors import ErrorCode
+from questdb_sf.spark import failure
+from tests.harness.server import ServerProcess
+from tests.harness.waiting import eventually
+
+pytestmark = pytest.mark.spark
+
+OLD = [[0], [1], [2]]
+
+
+def create(server: ServerProcess, table: str, ttl: str = "") -> None:
+    server.sql(
+        f"CREATE TABLE '{table}' (id INT, kind SYMBOL CAPACITY 4096 NOCACHE INDEX CAPACITY 512,"
+        f" u UUID, price DECIMAL(10,2), ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY HOUR {ttl} WAL"
+        " WITH maxUncommittedRows=1234 DEDUP UPSERT KEYS(ts, id)"
+    )
+    server.sql(f"INSERT INTO '{table}' (id, ts) VALUES (0, 0), (1, 1), (2, 2)")
+    server.assert_rows(table, "id", OLD)
+
+
+def overwrite(
+    server: ServerProcess, table: str, frame: Any, *columns: str, **options: str
+) -> None:
+    rows = frame.selectExpr("int(id) AS id", "timestamp_micros(id) AS ts", *columns)
+    writer = rows.write.format("questdb-sf").mode("overwrite").options(**options)
+    writer.options(addr=server.addr, table=table, timestamp="ts", allow_truncate="on").save()
+
+
+def tables(server: ServerProcess, prefix: str) -> list[str]:
+    names = server.sql("SELECT table_name FROM tables() ORDER BY 1")
+    return [name for (name,) in names if name.startswith(prefix)]
+
+
+def after_sql(spark: Any, server: ServerProcess, statement: str) -> Any:
+    """Ten rows whose task first runs a statement, in which ``{}`` is the staging table."""
+    url = f"{server.http}/exec"
+
+    def rows(_: int) -> list[tuple[int]]:
+        def sql(query: str) -> Any:
+            answer = requests.get(url, params={"query": query}, timeout=30)
+            answer.raise_for_status()
+            return answer.json().get("dataset")
+
+        ((staging,),) = sql("SELECT table_name FROM tables() WHERE table_name ~ '_staging_'")
+        sql(statement.format(staging))
+        return [(number,) for number in range(10, 20)]
+
+    return spark.createDataFrame(spark.sparkContext.parallelize([0], 1).flatMap(rows), "id LONG")
+
+
+@pytest.mark.parametrize("table", ["ow kept é", "ow_" + "n" * 120])
+def test_the_definition_stays(spark: Any, server: ServerProcess, table: str) -> None:
+    create(server, table, "TTL 3 DAYS")
+    before = server.sql(f"SHOW CREATE TABLE '{table}'")
+    overwrite(server, table, spark.range(10, 12))
+    # No waiting: the rows are applied when the write returns.
+    assert server.sql(f"SELECT id, u FROM '{table}'") == [[10, None], [11, None]]
+    assert server.sql(f"SHOW CREATE TABLE '{table}'") == before
+    assert tables(server, table[:7]) == [table]
+
+
+def test_no_rows_empty_the_table(spark: Any, server: ServerProcess) -> None:
+    create(server, "ow_empty")
+    overwrite(server, "ow_empty", spark.range(0))
+    assert server.sql("SELECT count() FROM ow_empty") == [[0]]
+
+
+def test_a_job_may_read_its_table(spark: Any, server: ServerProcess) -> None:
+    create(server, "ow_self")
+    url = f"{server.http}/exec?query=SELECT+id+FROM+ow_self"
+    lazy = spark.sparkContext.parallelize([0], 1).flatMap(
+        lambda _: requests.get(url, timeout=30).json()["dataset"]
+    )
+    overwrite(server, "ow_self", spark.createDataFrame(lazy, "id LONG").where("id > 0"))
+    server.assert_rows("ow_self", "id", [[1], [2]])
+
+
+def test_a_failed_task_changes_nothing(spark: Any, server: ServerProcess) -> None:
+    """The other task is still sending when the job fails."""
+    create(server, "ow_failed")
+    with pytest.raises(Exception, match="'ow_failed'") as caught:
+        frame = spark.range(0, 20_000_000, 1, 2)
+        overwrite(server, "ow_failed", frame, "if(id = 50000, 'bad', null) AS u", "1 AS added")
+    assert "staging" not in str(caught.value)
+    server.assert_rows("ow_failed", "id", OLD)
+    assert len(server.sql("SHOW COLUMNS FROM ow_failed")) == 5
+    assert tables(server, "ow_failed") == ["ow_failed"]
+
+
+def test_a_table_altered_meanwhile_is_not_replaced(spark: Any, server: ServerProcess) -> None:
+    create(server, "ow_altered")
+    frame = after_sql(spark, server, "ALTER TABLE ow_altered ADD COLUMN more INT")
+    with pytest.raises(Exception, match="TABLE_MISMATCH.*'ow_altered'"):
+        overwrite(server, "ow_altered", frame)
+    server.assert_rows("ow_altered", "id", OLD)
+    assert tables(server, "ow_altered") == ["ow_altered"]
+
+
+def test_rows_that_are_not_applied_replace_nothing(spark: Any, server: ServerProcess) -> None:
+    create(server, "ow_stuck")
+    with pytest.raises(Exception, match="TABLE_MISMATCH.*'ow_stuck'"):
+        overwrite(server, "ow_stuck", after_sql(spark, server, "ALTER TABLE {} SUSPEND WAL"))
+    server.assert_rows("ow_stuck", "id", OLD)
+    assert tables(server, "ow_stuck") == ["ow_stuck"]
+
+
+def test_a_failed_rename_says_how_to_finish(spark: Any, server: ServerProcess) -> None:
+    create(server, "ow_last")
+    with pytest.raises(Exception, match="RENAME TABLE") as caught:
+        overwrite(server, "ow_last", after_sql(spark, server, "CREATE TABLE {}_old (x INT)"))
+    error = failure(caught.value)
+    assert error is not None and error.code is ErrorCode.TABLE_MISMATCH
+    server.assert_rows("ow_last", "id", OLD)
+    server.sql(f"DROP TABLE {tables(server, 'ow_last')[-1]}")  # what was in the way
+    for statement in re.findall(r'(?:RENAME|DROP) TABLE "[^;]*;', error.message):
+        server.sql(statement)
+    server.assert_rows("ow_last", "id", [[number] for number in range(10, 20)])
+    assert tables(server, "ow_last") == ["ow_last"]
+
+
+def test_dead_letters_name_the_table(spark: Any, server: ServerProcess, tmp_path: Path) -> None:
+    create(server, "ow_letters")
+    options = {"on_row_error": "dead_letter", "dead_letter_dir": str(tmp_path)}
+    overwrite(server, "ow_letters", spark.range(5, 7), "if(id = 5, 'bad', null) AS u", **options)
+    server.assert_rows("ow_letters", "id", [[6]])
+    (letter,) = dead_letters.find(tmp_path)
+    assert list(letter.tables) == ["ow_letters"]
+    assert "staging" not in letter.file.read_text()
+
+
+def test_materialized_views_follow(spark: Any, server: ServerProcess) -> None:
+    create(server, "ow_base")
+    server.sql(
+        "CREATE MATERIALIZED VIEW ow_view AS (SELECT ts, sum(id) total FROM ow_base SAMPLE BY 1h)"
+        " PARTITION BY DAY"
+    )
+
+    def shows(total: int) -> None:
+        eventually(f"sum {total}", lambda: server.sql("SELECT total FROM ow_view") == [[total]])
+
+    shows(3)
+    overwrite(server, "ow_base", spark.range(10, 12))
+    shows(21)
+    server.sql("INSERT INTO ow_base (id, ts) VALUES (100, 100)")
+    shows(121)
