@@ -1,15 +1,15 @@
 package org.questdbsf.config;
 
 import java.util.List;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.WarnOnce;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Warns once per context if a password or token is sent to another host without TLS. */
 public final class ClearCredentials {
-  private static final Logger LOG = LoggerFactory.getLogger(ClearCredentials.class);
+  private static final Logger LOG = ShownLog.of(ClearCredentials.class);
 
   private ClearCredentials() {}
 

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Parses connect strings: {@code ws::key=value;key=value;} or {@code wss::…}. {@code ;;} escapes a
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * characters are refused. Values remain text; {@link SenderConfig} converts them.
  */
 public final class ConnectString {
-  private static final Logger LOG = LoggerFactory.getLogger(ConnectString.class);
+  private static final Logger LOG = ShownLog.of(ConnectString.class);
   private static final String FORM = "use ws::addr=HOST:PORT;key=value; or wss::… for TLS";
 
   /** Keys of other clients, accepted with a warning so that their connect strings still work. */

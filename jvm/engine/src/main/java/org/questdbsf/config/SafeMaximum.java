@@ -1,10 +1,10 @@
 package org.questdbsf.config;
 
 import java.util.List;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.runtime.WarnOnce;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The keys that accept more than is safe with a server. A higher value is clamped. */
 public enum SafeMaximum {
@@ -13,7 +13,7 @@ public enum SafeMaximum {
   /** Leaves room below {@link QwpLimits#MAX_SYMBOLS} for the rows that are already buffered. */
   MAX_SYMBOLS_PER_SLOT(900_000);
 
-  private static final Logger LOG = LoggerFactory.getLogger(SafeMaximum.class);
+  private static final Logger LOG = ShownLog.of(SafeMaximum.class);
 
   private final int most;
 

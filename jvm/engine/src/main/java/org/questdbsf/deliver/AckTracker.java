@@ -7,6 +7,7 @@ import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.config.Policy;
 import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.DurableAckLedger;
 import org.questdbsf.net.ws.ServerReply;
@@ -19,7 +20,6 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Advances the ring's watermark from the server's cumulative acknowledgements. The watermark covers
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * durable mode it covers only durable frames. Loop's thread only.
  */
 final class AckTracker {
-  private static final Logger LOG = LoggerFactory.getLogger(AckTracker.class);
+  private static final Logger LOG = ShownLog.of(AckTracker.class);
 
   /** A dropped table explains one rejection, or two if it races with the replay, but no more. */
   private static final int EXPLAINED_BY_DROPS = 2;

@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
@@ -24,14 +25,13 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Establishes the next connection. Tries hosts in order of health, paces attempts, sleeps only
  * between rounds, and stays within the outage budget. Loop's thread only.
  */
 final class Connector {
-  private static final Logger LOG = LoggerFactory.getLogger(Connector.class);
+  private static final Logger LOG = ShownLog.of(Connector.class);
   private static final int SINK_AUTH_ROUNDS = 3;
 
   private final SendLoopContext context;

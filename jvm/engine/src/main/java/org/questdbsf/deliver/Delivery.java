@@ -8,6 +8,7 @@ import java.util.function.IntSupplier;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.FramePeek;
 import org.questdbsf.slot.log.SegmentRing;
@@ -16,7 +17,6 @@ import org.questdbsf.status.SenderState;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.target.SlotTargetFile;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A ring and the loop that sends its frames. A delivery does not fill the ring: a producer appends
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * method except {@link #start}.
  */
 public final class Delivery implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
+  private static final Logger LOG = ShownLog.of(Delivery.class);
   private static final long STALL_MILLIS = 100;
 
   /** Publishes the producer's buffered rows. */

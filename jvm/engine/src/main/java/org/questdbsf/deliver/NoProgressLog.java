@@ -5,9 +5,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.time.Instant;
 import java.util.Map;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Warns while frames are pending and none is acknowledged, whether the server is down, refusing or
@@ -19,7 +19,7 @@ final class NoProgressLog {
   static final long FIRST = SECONDS.toNanos(10);
   static final long AGAIN = SECONDS.toNanos(60);
 
-  private static final Logger LOG = LoggerFactory.getLogger(NoProgressLog.class);
+  private static final Logger LOG = ShownLog.of(NoProgressLog.class);
 
   private final SendLoopContext context;
   private boolean wasPending;

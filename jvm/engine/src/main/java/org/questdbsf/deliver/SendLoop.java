@@ -3,12 +3,12 @@ package org.questdbsf.deliver;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.status.TerminalFailure;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Drains a ring to QuestDB; one daemon thread per running sender or drainer.
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * </ol>
  */
 final class SendLoop {
-  private static final Logger LOG = LoggerFactory.getLogger(SendLoop.class);
+  private static final Logger LOG = ShownLog.of(SendLoop.class);
   private static final long JOIN_MILLIS = 30_000;
 
   private final SendLoopContext context;

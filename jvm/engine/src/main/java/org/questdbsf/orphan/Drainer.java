@@ -6,6 +6,7 @@ import java.util.function.UnaryOperator;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.EngineContext;
@@ -17,7 +18,6 @@ import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends one adopted slot. One thread opens it and one thread closes it; any thread may query it.
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * @param check null if the slot has no usable target
  */
 record Drainer(Slot slot, Delivery delivery, TableCheck check) {
-  private static final Logger LOG = LoggerFactory.getLogger(Drainer.class);
+  private static final Logger LOG = ShownLog.of(Drainer.class);
 
   /**
    * The settings and services that the drainers of a pool share.

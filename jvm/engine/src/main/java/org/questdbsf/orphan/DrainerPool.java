@@ -15,13 +15,13 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Adopts orphaned slots: scans at startup and every 30 s, and sends what it finds, at most {@code
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * .last_error} and are retried with back-off.
  */
 public final class DrainerPool implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(DrainerPool.class);
+  private static final Logger LOG = ShownLog.of(DrainerPool.class);
   private static final long POLL_MILLIS = 100;
   private static final long NO_THREAD_MILLIS = 1000;
   private static final long CLOSE_MILLIS = 60_000;

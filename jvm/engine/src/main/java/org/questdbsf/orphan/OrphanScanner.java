@@ -10,12 +10,12 @@ import java.util.function.Predicate;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds unowned slots that contain frames. A slot is a candidate if it is in scope by its name, has
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  */
 final class OrphanScanner {
-  private static final Logger LOG = LoggerFactory.getLogger(OrphanScanner.class);
+  private static final Logger LOG = ShownLog.of(OrphanScanner.class);
   private static final String RETRY_ADVICE = "To retry its frames: questdb-sf slots clear-failed ";
   private static final String DRAIN_ADVICE =
       "To send its frames to a server of your choice:"

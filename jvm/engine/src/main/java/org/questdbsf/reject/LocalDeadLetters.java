@@ -6,9 +6,9 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.io.DiskIo;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores dropped frames beside the slots, in {@code <sf_dir>/.rejected}: {@code <slot>-<fsn>.qwp}
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * since 1970>.qwp}.
  */
 public final class LocalDeadLetters implements DeadLetterSink {
-  private static final Logger LOG = LoggerFactory.getLogger(LocalDeadLetters.class);
+  private static final Logger LOG = ShownLog.of(LocalDeadLetters.class);
 
   private final DiskIo io = DiskIo.PRODUCTION;
   private final Path directory;

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.questdbsf.config.Policy;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A bounded queue of errors for the handler. On overflow it drops the oldest, since watermarks only
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * other sender.
  */
 public final class ErrorInbox {
-  private static final Logger LOG = LoggerFactory.getLogger(ErrorInbox.class);
+  private static final Logger LOG = ShownLog.of(ErrorInbox.class);
   private static final long CLOSE_MILLIS = 100;
   private static final PerContext<ThreadPoolExecutor> DISPATCHERS =
       PerContext.of(ErrorInbox::dispatchers);

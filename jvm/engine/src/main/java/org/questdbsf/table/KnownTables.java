@@ -3,13 +3,13 @@ package org.questdbsf.table;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What a producer knows of its tables, so that it can refuse a row before the log has it. The send
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * what is sent, so an entry that is stale or absent never changes a value. Any thread.
  */
 public final class KnownTables {
-  private static final Logger LOG = LoggerFactory.getLogger(KnownTables.class);
+  private static final Logger LOG = ShownLog.of(KnownTables.class);
 
   private static final long ANSWER_MILLIS = 1000;
 

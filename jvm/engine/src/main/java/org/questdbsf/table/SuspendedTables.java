@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks suspended tables for a group of senders. The WAL of such a table acknowledges rows, but
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * once. The newest lookup applies to all senders. Thread-safe.
  */
 public final class SuspendedTables {
-  private static final Logger LOG = LoggerFactory.getLogger(SuspendedTables.class);
+  private static final Logger LOG = ShownLog.of(SuspendedTables.class);
 
   /** The last status and when it was observed. */
   private record Status(boolean suspended, long observedAt) {}

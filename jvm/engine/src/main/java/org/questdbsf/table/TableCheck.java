@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -18,7 +19,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds back a table's frames until the table is known, or has been created as requested, on the
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * server creates. A table that SQL cannot read is an error: rows sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(TableCheck.class);
+  private static final Logger LOG = ShownLog.of(TableCheck.class);
 
   private record Required(TableSpec spec, long version) {}
 

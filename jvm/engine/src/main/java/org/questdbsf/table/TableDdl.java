@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -23,7 +24,6 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Builds and runs the DDL that creates a table, with every name quoted. A statement travels in the
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * one by one.
  */
 final class TableDdl {
-  private static final Logger LOG = LoggerFactory.getLogger(TableDdl.class);
+  private static final Logger LOG = ShownLog.of(TableDdl.class);
 
   /**
    * The maximum encoded statement size. Servers allow 64 KB headers by default, some proxies 16 KB.

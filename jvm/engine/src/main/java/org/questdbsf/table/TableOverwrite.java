@@ -9,13 +9,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Replaces all rows of a table. The new rows go to a staging table of the same definition, which
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * unlike TRUNCATE it can be undone. Blocking and interruptible; one thread at a time.
  */
 public final class TableOverwrite {
-  private static final Logger LOG = LoggerFactory.getLogger(TableOverwrite.class);
+  private static final Logger LOG = ShownLog.of(TableOverwrite.class);
   private static final long PAUSE_MILLIS = 50;
   private static final int RENAME_ATTEMPTS = 20;
   private static final int DROP_ATTEMPTS = 10;

@@ -4,17 +4,17 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The {@code .target} of a sender's own slot. Records the frames' destination and the smallest
  * batch cap of a server, so that the next owner writes no frame that is too large.
  */
 public final class SlotTargetFile {
-  private static final Logger LOG = LoggerFactory.getLogger(SlotTargetFile.class);
+  private static final Logger LOG = ShownLog.of(SlotTargetFile.class);
 
   private final Slot slot;
   private final boolean readable;

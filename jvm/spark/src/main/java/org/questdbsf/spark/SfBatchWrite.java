@@ -6,17 +6,17 @@ import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.options.SfOption;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One batch write on the driver. */
 final class SfBatchWrite implements BatchWrite {
-  private static final Logger LOG = LoggerFactory.getLogger(SfBatchWrite.class);
+  private static final Logger LOG = ShownLog.of(SfBatchWrite.class);
 
   private final SparkContext context;
   private final QueryRegistry registry;

@@ -13,6 +13,7 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.TaskCompletionListener;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
@@ -30,14 +31,13 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes the rows of one task. Borrows a lane at the first row and returns it however the task
  * ends. Not thread-safe.
  */
 final class SfDataWriter implements DataWriter<InternalRow> {
-  private static final Logger LOG = LoggerFactory.getLogger(SfDataWriter.class);
+  private static final Logger LOG = ShownLog.of(SfDataWriter.class);
   private static final String BATCH_ID = "streaming.sql.batchId";
 
   private final LaneSettings settings;

@@ -5,13 +5,13 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.spark.driver.WriteRun;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
 record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWrite {
-  private static final Logger LOG = LoggerFactory.getLogger(SfStreamingWrite.class);
+  private static final Logger LOG = ShownLog.of(SfStreamingWrite.class);
 
   @Override
   public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.files.DiskStorage;
 import org.questdbsf.slot.files.DiskStorage.SegmentFile;
@@ -27,14 +28,13 @@ import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.slot.recovery.RecoveryReport;
 import org.questdbsf.slot.recovery.SlotRecovery;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A locked, recovered slot on disk and its ring. All disk work is done by the keeper's threads, so
  * that an interrupted caller closes no file.
  */
 public final class Slot implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Slot.class);
+  private static final Logger LOG = ShownLog.of(Slot.class);
   private static final long CLOSE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final String name;

@@ -14,13 +14,13 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.WarnOnce;
 import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Names, inspects and creates the directories under one {@code sf_dir}.
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class SlotDirectory {
-  private static final Logger LOG = LoggerFactory.getLogger(SlotDirectory.class);
+  private static final Logger LOG = ShownLog.of(SlotDirectory.class);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}");
   private static final String UNREPLAYABLE = ".unreplayable-";
   static final String MARKER = ".questdb-sf";

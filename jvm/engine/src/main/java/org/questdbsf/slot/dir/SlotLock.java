@@ -11,9 +11,9 @@ import java.util.Deque;
 import java.util.OptionalLong;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.io.DiskIo;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The exclusive locks of a slot. Takes {@code .slot-locks/<slot>.lock} first, like the Java and Go
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * .pid} file for operators. A refused slot keeps none of our files.
  */
 public final class SlotLock implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SlotLock.class);
+  private static final Logger LOG = ShownLog.of(SlotLock.class);
   public static final String FILE = ".lock";
   static final String SIBLINGS = ".slot-locks";
   private static final int MAX_PID_BYTES = 64;

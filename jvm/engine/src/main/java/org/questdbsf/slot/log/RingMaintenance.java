@@ -3,17 +3,17 @@ package org.questdbsf.slot.log;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The keeper's work for one ring, in order: trim, create a spare, force, write marks. Keeper thread
  * only.
  */
 final class RingMaintenance implements SegmentKeeper.Task {
-  private static final Logger LOG = LoggerFactory.getLogger(RingMaintenance.class);
+  private static final Logger LOG = ShownLog.of(RingMaintenance.class);
   private static final long FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
   private static final long MARKS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.RingState.Shortage;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The log of frames between one producer and one consumer, in memory or on disk. Frame sequence
@@ -39,7 +39,7 @@ public final class SegmentRing implements AutoCloseable {
   /** Delay before the first warning about a stalled producer, and the interval between warnings. */
   private static final long WARN_MILLIS = 5000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentRing.class);
+  private static final Logger LOG = ShownLog.of(SegmentRing.class);
 
   private final RingState state;
   private final SegmentKeeper.Registration registration;

@@ -17,6 +17,7 @@ import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfEvent;
@@ -25,14 +26,13 @@ import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
 import org.questdbsf.table.TableOverwrite;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the job of a batch write and reports its outcome to the log and to handlers. Used by the
  * thread that runs the job.
  */
 public final class BatchJob {
-  private static final Logger LOG = LoggerFactory.getLogger(BatchJob.class);
+  private static final Logger LOG = ShownLog.of(BatchJob.class);
 
   /** Local properties that Spark sets on the thread of a {@code foreachBatch}. */
   private static final String STREAM_ID = "sql.streaming.queryId";

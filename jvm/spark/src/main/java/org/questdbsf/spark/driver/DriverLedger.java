@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.options.CommitOn;
@@ -25,14 +26,13 @@ import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The driver's view of one query run, from the newest snapshot of each executor and the output of
  * committed tasks: counters, health, and the {@link Backlog} of its lanes. Thread-safe.
  */
 public final class DriverLedger {
-  private static final Logger LOG = LoggerFactory.getLogger(DriverLedger.class);
+  private static final Logger LOG = ShownLog.of(DriverLedger.class);
 
   /** Identifies a series of snapshots. */
   private record SeriesKey(ExecutorId executor, long series) {}

@@ -19,6 +19,7 @@ import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
@@ -35,14 +36,13 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A driver's running and recently ended queries that use the sink, and the handlers of their
  * events. Routes reports that executors send between commits to the right ledger. Thread-safe.
  */
 public final class QueryRegistry implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(QueryRegistry.class);
+  private static final Logger LOG = ShownLog.of(QueryRegistry.class);
   private static final PerContext<QueryRegistry> SHARED =
       PerContext.with(engine -> new QueryRegistry(engine.clock(), QueryRegistry::applicationId));
 

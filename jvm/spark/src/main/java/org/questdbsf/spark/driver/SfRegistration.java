@@ -3,9 +3,9 @@ package org.questdbsf.spark.driver;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.questdbsf.Stable;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.spark.report.SfEvent;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One handler with its queue and daemon thread. A full queue drops its oldest event, since counters
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  */
 @Stable
 public final class SfRegistration implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SfRegistration.class);
+  private static final Logger LOG = ShownLog.of(SfRegistration.class);
 
   /** Receives the outcome of an event, in addition to this registration's own counters. */
   interface OutcomeCounter {

@@ -7,6 +7,7 @@ import java.util.function.Predicate;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
@@ -14,11 +15,10 @@ import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Refuses unsupported uses of Spark, each with a message that says what to do. */
 public final class SparkRules {
-  private static final Logger LOG = LoggerFactory.getLogger(SparkRules.class);
+  private static final Logger LOG = ShownLog.of(SparkRules.class);
 
   private SparkRules() {}
 

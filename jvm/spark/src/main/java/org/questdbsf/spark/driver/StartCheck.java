@@ -11,6 +11,7 @@ import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -37,7 +38,6 @@ import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs on the driver before the first row of a query run: checks the options and the schema, and
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * #preview} takes the same steps, but creates nothing. An instance serves one call.
  */
 public final class StartCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(StartCheck.class);
+  private static final Logger LOG = ShownLog.of(StartCheck.class);
 
   private final FlatSchema flat;
   private final StructType schema;

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.orphan.DrainerPoolBuilder;
@@ -26,14 +27,13 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.table.SuspendedTables;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Drains and tracks the slots that ended processes left in {@code sf_dir}. Keeps their errors until
  * a pool reports them to the driver. Thread-safe.
  */
 final class Adopter implements DrainListener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Adopter.class);
+  private static final Logger LOG = ShownLog.of(Adopter.class);
   private static final int MAX_REMEMBERED = 256;
 
   private final EngineContext engine;

@@ -9,8 +9,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ShownLog;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The background threads of {@link LanePools}. One runs periodic work and never blocks. Opening a
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * gets its own thread, so no lane waits for another.
  */
 final class Housekeeper implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Housekeeper.class);
+  private static final Logger LOG = ShownLog.of(Housekeeper.class);
   private static final long RETRY_MILLIS = 500;
 
   private final ScheduledThreadPoolExecutor timer =

@@ -4,6 +4,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.sender.Sender;
@@ -14,7 +15,6 @@ import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.table.TableCheck;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One sender with its ring, lent to one task at a time. Outlives tasks: the next one reuses its
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * and the state may be read by any thread.
  */
 public final class Lane {
-  private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
+  private static final Logger LOG = ShownLog.of(Lane.class);
 
   /** Errors that only an operator can fix. */
   private static final Set<ErrorCode> REFUSED =

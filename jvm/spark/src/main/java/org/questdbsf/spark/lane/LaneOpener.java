@@ -12,6 +12,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.OutageClock;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
@@ -31,11 +32,10 @@ import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Opens lanes of one pool: a ring in memory, or the first slot that is free and empty. */
 final class LaneOpener {
-  private static final Logger LOG = LoggerFactory.getLogger(LaneOpener.class);
+  private static final Logger LOG = ShownLog.of(LaneOpener.class);
 
   /** The budget is polled, because a borrowed lane frees none of it when it becomes idle. */
   private static final long POLL_MILLIS = 100;

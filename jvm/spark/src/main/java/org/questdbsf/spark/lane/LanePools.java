@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
@@ -25,7 +26,6 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The lane pools of an executor, keyed by settings, and what they share: budgets, adopters, threads
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * #shared}. Thread-safe.
  */
 public final class LanePools implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(LanePools.class);
+  private static final Logger LOG = ShownLog.of(LanePools.class);
   private static final PerContext<LanePools> SHARED = PerContext.with(LanePools::new);
   private static final long EVICT_MILLIS = 1000;
   private static final long PUBLISH_MILLIS = 3000;

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkEnv;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.ExecutorId;
@@ -23,7 +24,6 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Builds an executor's reports, one {@link Snapshot} over all pools of a query: a stream that
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * one. Thread-safe.
  */
 public final class Reporter {
-  private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
+  private static final Logger LOG = ShownLog.of(Reporter.class);
 
   /** How long the counters of a run without a pool are kept. */
   private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);

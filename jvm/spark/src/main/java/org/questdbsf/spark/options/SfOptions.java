@@ -17,8 +17,8 @@ import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.Setting;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The parsed options of one query. Validates each value; {@link OptionRules} validates
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SfOptions implements Serializable {
   private static final long serialVersionUID = 1L;
-  private static final Logger LOG = LoggerFactory.getLogger(SfOptions.class);
+  private static final Logger LOG = ShownLog.of(SfOptions.class);
 
   /** Keys that Spark adds to a sink's options, in lower case. */
   private static final Set<String> SPARK_KEYS =
