@@ -96,7 +96,9 @@ def test_without_a_place_to_keep_them_refused_rows_end_the_sender(
     assert ended.value.code is ErrorCode.SERVER_REJECTED
     assert "table 'refused', 3 rows" in str(ended.value)
     assert sender.counters().rows_dropped == 0
-    sender.close()
+    with pytest.raises(DeliveryError, match=" 3 rows ") as closed:
+        sender.close()
+    assert closed.value.code is ErrorCode.ROWS_ABANDONED
 
 
 @pytest.mark.scripted
@@ -133,7 +135,7 @@ def test_a_handler_that_raises_is_counted_and_harms_nothing(
 @pytest.mark.scripted
 def test_a_halt_is_raised_by_whoever_uses_the_sender_next(server: ServerProcess) -> None:
     server.script(nack={"status": 3, "message": "never"})
-    sender = open_sender(server, on_schema_error="halt")
+    sender = open_sender(server, on_schema_error="halt", close_flush_timeout_millis=0)
     sender.write(pa.table({"x": [1], "ts": times(1)}), table="halted", timestamp="ts")
     with pytest.raises(DeliveryError, match="never") as halted:
         sender.drain(DRAIN_SECONDS)

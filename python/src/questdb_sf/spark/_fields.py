@@ -161,8 +161,8 @@ class OptionFields:
     """Fail if the table has no DEDUP UPSERT KEYS. Default: off."""
 
     allow_truncate: bool | None = None
-    """Allow mode("overwrite") to empty the table (TRUNCATE TABLE) before writing. If the write
-    then fails, the old rows are not restored. Batch writes only. Default: off.
+    """Allow mode("overwrite") to replace all rows of the table. The old rows are removed only
+    after the server has applied all new ones. Batch writes only. Default: off.
     """
 
     update_keys: str | Sequence[str] | None = None
