@@ -95,6 +95,8 @@ public final class DrainerPool implements AutoCloseable {
   private final Set<Thread> opening = new HashSet<>();
   private final Set<String> ending = new HashSet<>();
   private ScheduledFuture<?> nextTurn;
+  private long turns;
+  private boolean turning;
   private long nextScan;
   private boolean closed;
 
@@ -118,7 +120,7 @@ public final class DrainerPool implements AutoCloseable {
             builder.suspended,
             builder.keeper,
             context,
-            builder.own::amend);
+            builder.amendment);
     this.clock = context.clock();
     this.nextScan = clock.nanoTime();
     this.workers = builder.workers;
@@ -168,14 +170,32 @@ public final class DrainerPool implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  /** Schedules the next turn. Turns run sequentially, each on a thread that may block. */
-  synchronized void scheduleTurn(long millis) {
-    if (!closed) {
-      nextTurn = threads.schedule(this::beginTurn, millis);
+  /** Scans at once and forgets all back-off, because the cause of a failure may be fixed. */
+  public synchronized void retryNow() {
+    retries.forgetAll();
+    scanSoon();
+    if (!turning) {
+      nextTurn.cancel(false);
+      scheduleTurn(0);
     }
   }
 
-  private void beginTurn() {
+  /** Schedules the next turn. Turns run sequentially, each on a thread that may block. */
+  synchronized void scheduleTurn(long millis) {
+    if (!closed) {
+      turning = false;
+      long turn = ++turns;
+      nextTurn = threads.schedule(() -> beginTurn(turn), millis);
+    }
+  }
+
+  private void beginTurn(long turn) {
+    synchronized (this) {
+      if (turn != turns) {
+        return; // replaced by retryNow
+      }
+      turning = true;
+    }
     try {
       workers.execute(this::turn);
     } catch (RejectedExecutionException | OutOfMemoryError e) { // no thread available

@@ -2,6 +2,7 @@ package org.questdbsf.orphan;
 
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.reject.DeadLetterSink;
@@ -10,6 +11,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.status.SenderErrorHandler;
 import org.questdbsf.table.SuspendedTables;
+import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 
 /** Builds a {@link DrainerPool}. Everything has a default. */
@@ -21,6 +23,7 @@ public final class DrainerPoolBuilder {
   DrainListener listener = new DrainListener() {};
   SuspendedTables suspended = new SuspendedTables();
   EngineContext context = EngineContext.shared();
+  UnaryOperator<TableSpec> amendment = UnaryOperator.identity();
   SegmentKeeper keeper;
   Executor workers;
   long scanMillis = 30_000;
@@ -44,6 +47,12 @@ public final class DrainerPoolBuilder {
 
   public DrainerPoolBuilder listener(DrainListener listener) {
     this.listener = listener;
+    return this;
+  }
+
+  /** Sets a function that adds to a slot's table what the user has allowed since. */
+  public DrainerPoolBuilder amendment(UnaryOperator<TableSpec> amendment) {
+    this.amendment = amendment;
     return this;
   }
 

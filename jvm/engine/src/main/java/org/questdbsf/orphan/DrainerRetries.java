@@ -46,4 +46,8 @@ final class DrainerRetries {
   synchronized void forget(String slot) {
     retries.remove(slot);
   }
+
+  synchronized void forgetAll() {
+    retries.clear();
+  }
 }

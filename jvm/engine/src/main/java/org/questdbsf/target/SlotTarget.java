@@ -20,7 +20,6 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
@@ -92,15 +91,6 @@ public record SlotTarget(
     }
     boolean common = hosts.stream().anyMatch(other::hasHost);
     return common ? Optional.empty() : Optional.of("hosts " + hosts + ", none of " + other.hosts);
-  }
-
-  /** Adds what this target's rules allow for the same table to those of an older slot. */
-  public TableSpec amend(TableSpec stored) {
-    return tables.stream()
-        .filter(own -> Names.fold(own.table()).equals(Names.fold(stored.table())))
-        .findFirst()
-        .map(own -> stored.with(stored.rules().amendedBy(own.rules())))
-        .orElse(stored);
   }
 
   private boolean hasHost(Endpoint other) {

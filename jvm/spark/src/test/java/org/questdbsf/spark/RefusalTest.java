@@ -82,9 +82,11 @@ class RefusalTest {
     TestSpark.create(existing, "");
     atFirstBatch(
         ErrorCode.TABLE_MISMATCH,
-        TestSpark.sink(ticks().selectExpr("cast(sym as binary) as id", "ts"), SERVER.port(), existing),
+        TestSpark.sink(
+            ticks().selectExpr("cast(sym as binary) as id", "ts"), SERVER.port(), existing),
         "'id'",
-        "LONG", "BINARY");
+        "LONG",
+        "BINARY");
     atFirstBatch(
         ErrorCode.TABLE_MISMATCH,
         sink().option("table", existing).option("require_dedup", "on"),

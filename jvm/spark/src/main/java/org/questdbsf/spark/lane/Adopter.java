@@ -15,10 +15,14 @@ import org.questdbsf.error.ShownLog;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.orphan.DrainerPoolBuilder;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.SfErrorEvent;
@@ -26,6 +30,7 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.table.SuspendedTables;
+import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**
@@ -52,19 +57,29 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** Identifies the pool that was used last. It alone counts this adopter's work. */
   private volatile Object owner;
 
+  /** The newest run that has used this adopter. */
+  private volatile LaneSettings newest;
+
   /**
    * Starts draining immediately.
    *
    * @param onEvent called when an event was queued; must not block
    */
-  Adopter(EngineContext engine, SenderConfig config, DeadLetterSink deadLetters, Runnable onEvent) {
+  Adopter(
+      EngineContext engine,
+      LaneSettings first,
+      SenderConfig config,
+      DeadLetterSink deadLetters,
+      Runnable onEvent) {
     this.engine = engine;
+    this.newest = first;
     this.onEvent = onEvent;
     this.sfDir = config.sfDir().orElseThrow().toAbsolutePath().normalize();
     DrainerPoolBuilder builder =
         DrainerPool.builder(config, LaneOpener.target(config, List.of()))
             .context(engine)
             .listener(this)
+            .amendment(this::amend)
             .suspended(suspended)
             .errorHandlers(slot -> error -> refused(slot, error));
     if (deadLetters != null) {
@@ -140,6 +155,32 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   boolean isDraining() {
     return drainers.active() > 0;
+  }
+
+  /** Lets a new run's options apply to the slots, and retries those that have halted. */
+  void usedBy(LaneSettings run) {
+    LaneSettings before = newest;
+    if (run.run() > before.run()) {
+      newest = run;
+      // foreachBatch makes a batch write of every micro-batch.
+      if (run.streaming() || !run.identity().equals(before.identity())) {
+        drainers.retryNow();
+      }
+    }
+  }
+
+  /** Options apply to their own table; with {@code table_column}, to the query's own slots. */
+  private TableSpec amend(TableSpec stored) {
+    LaneSettings run = newest;
+
+    String table = run.plan().table();
+    boolean own =
+        table == null
+            ? !run.options().is(SfOption.DRAIN_ORPHANS, "all")
+            : Names.fold(table).equals(Names.fold(stored.table()));
+    return own
+        ? stored.with(stored.rules().amendedBy(SenderSettings.rules(run.options())))
+        : stored;
   }
 
   void assignTo(Object pool) {

@@ -155,7 +155,8 @@ public final class LanePools implements AutoCloseable {
     SenderConfig config = SenderSettings.ofAdopter(settings, lanes);
     Runnable publish = () -> housekeeper.soon(reporter::publishAll);
     return adopters.computeIfAbsent(
-        config.asMap().toString(), key -> new Adopter(engine, config, deadLetters, publish));
+        config.asMap().toString(),
+        key -> new Adopter(engine, settings, config, deadLetters, publish));
   }
 
   private boolean closeIdleLane(SegmentBudget budget) throws InterruptedException {

@@ -129,8 +129,8 @@ final class LaneTables {
     if (!columns.equals(declared.getOrDefault(name, before))) {
       check.require(spec.with(List.copyOf(columns), spec.designatedType()));
       sender.requireTables(check.required());
-      }
-declared.put(name, columns);
+    }
+    declared.put(name, columns);
   }
 
   /** Discards unpublished rows. */

@@ -88,6 +88,9 @@ final class MeteredPool {
   Lane borrow(LaneSettings task) throws InterruptedException {
     guard.check();
     opener.usedBy(task.run());
+    if (adopter != null) {
+      adopter.usedBy(task);
+    }
     Lane lane = lanes.borrow();
     if (lane != null) {
       usedBy(run(task));

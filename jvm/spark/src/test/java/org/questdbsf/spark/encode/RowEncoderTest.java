@@ -148,7 +148,8 @@ class RowEncoderTest {
         new BigDecimal("-999.00"),
         new Trip("i int", "column_types", "i DECIMAL(5,2)").add(-999).readOne().getDecimal(1));
     assertEquals(
-        new BigDecimal(Long.MIN_VALUE).setScale(2), new Trip("i bigint", "column_types", "i DECIMAL(21,2)")
+        new BigDecimal(Long.MIN_VALUE).setScale(2),
+        new Trip("i bigint", "column_types", "i DECIMAL(21,2)")
             .add(Long.MIN_VALUE)
             .readOne()
             .getDecimal(1));

@@ -56,8 +56,9 @@ class DeadLetterFilesTest {
     assertEquals(
         "\"table\":\"t\",\"column\":null,\"code\":\"VALUE_INVALID\",\"reason\":\"no\","
             + "\"query_id\":\"q\",\"batch\":5,\"partition\":3,\"row_number\":1,"
-            + "\"timestamp\":\"x\",\"table_column\":null,\"types\":{\"x\":\"INTEGER\"},", line.substring(line.indexOf("\"table\""), line.indexOf("\"rules\"")));
-assertTrue(line.endsWith(",\"row\":{\"x\":7}}\n"), line);
+            + "\"timestamp\":\"x\",\"table_column\":null,\"types\":{\"x\":\"INTEGER\"},",
+        line.substring(line.indexOf("\"table\""), line.indexOf("\"rules\"")));
+    assertTrue(line.endsWith(",\"row\":{\"x\":7}}\n"), line);
     String told = letters.event().orElseThrow().message();
     assertTrue(told.startsWith("1 row of partition 3, batch 5 went to " + dir), told);
   }
