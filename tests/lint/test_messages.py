@@ -29,6 +29,8 @@ OTHERS = {
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("assert_count", "await_count", "start_server"),  # fixtures
+    *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
+    "zero_for_null",  # an argument of Sender.write
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
     *("posix_fallocate", "batch_cap", "written_on", "noted_at", "waiting_since", "row_number"),
 }
