@@ -64,4 +64,5 @@ def test_health_names_a_halted_slot(spark: Any, server: ServerProcess, tmp_path:
     eventually("a run with new lanes says so", lambda: says_halted(counters(query).health))
     slot_commands.drain(slots / "app-0", f"ws::addr={server.addr};")
     eventually("health is ok", lambda: counters(query).health == "ok")
+    query.stop()
     assert_written(server, "halted", 20)

@@ -42,7 +42,7 @@ class PackagesTest {
       table          error fit net net.sql qwp qwp.encode qwp.frame runtime
       check          config error net net.sql net.ws runtime table
       target         config error fit net qwp slot.dir slot.io table
-      reject         config net net.ws runtime slot.io
+      reject         config error net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode slot.log
       ack            net.ws qwp replay

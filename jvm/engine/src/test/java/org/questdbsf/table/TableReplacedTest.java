@@ -140,6 +140,7 @@ class TableReplacedTest extends WithTestServer {
       assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "'" + table + "'", "does not exist"));
       assertEquals(
           List.of(), server.query("SELECT id FROM tables() WHERE table_name='" + table + "'"));
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -227,6 +228,7 @@ class TableReplacedTest extends WithTestServer {
           ended(
               sender, "'" + table + "'", "was dropped", "without the dedup keys", "create_table"));
       assertRows(210, 220);
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -238,6 +240,7 @@ class TableReplacedTest extends WithTestServer {
       dropUnderTwoFrames(sender, 20);
       server.script().reset();
       assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "was dropped"));
+      Senders.assertCloseAbandons(sender);
     }
   }
 
@@ -251,6 +254,7 @@ class TableReplacedTest extends WithTestServer {
       Senders.publish(sender, table, 200, 210);
       assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "'" + table + "'", "does not exist"));
       assertEquals(1, sender.counters().acksRejected());
+      Senders.assertCloseAbandons(sender);
     }
   }
 

@@ -17,7 +17,6 @@ import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
-import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
@@ -113,16 +112,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       if (deadLetters == null) {
         throw withRowNumber(e);
       }
-      deadLetters.add(row, seen, forUser(e));
+      deadLetters.add(row, seen, RowDeadLetters.forUser(settings, e));
     }
-  }
-
-  private SfException forUser(SfException e) {
-    if (!settings.overwrite() || !(e instanceof RowFault fault)) {
-      return settings.forUser(e);
-    }
-    String table = settings.forUser(fault.table());
-    return new RowFault(e.code(), table, fault.column(), settings.forUser(e.detail()), null);
   }
 
   /** Commits and returns a lane that has too many symbols. The next row borrows another. */

@@ -18,6 +18,7 @@ import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
@@ -156,5 +157,14 @@ public final class RowDeadLetters {
       file.delete();
       file = null;
     }
+  }
+
+  /** As {@link LaneSettings#forUser(SfException)}, but a row's fault keeps its table and column. */
+  public static SfException forUser(LaneSettings settings, SfException e) {
+    if (!settings.overwrite() || !(e instanceof RowFault fault)) {
+      return settings.forUser(e);
+    }
+    String table = settings.forUser(fault.table());
+    return new RowFault(e.code(), table, fault.column(), settings.forUser(e.detail()), null);
   }
 }
