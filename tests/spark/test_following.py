@@ -15,7 +15,7 @@ DESIGNATED = "ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
 
 
 def refusal(frame, server, table, **options):
-    with pytest.raises(Exception, match="[A-Z]+_[A-Z]+: ") as caught:
+    with pytest.raises(Exception, match=r"[A-Z]+_[A-Z]+: ") as caught:
         save(frame, server, table, **options)
     return caught.value
 

@@ -30,9 +30,7 @@ def create(server: ServerProcess, table: str, ttl: str = "") -> None:
     server.assert_rows(table, "id", OLD)
 
 
-def overwrite(
-    server: ServerProcess, table: str, frame: Any, *columns: str, **options: str
-) -> None:
+def overwrite(server: ServerProcess, table: str, frame: Any, *columns: str, **options: str) -> None:
     rows = frame.selectExpr("int(id) AS id", "timestamp_micros(id) AS ts", *columns)
     writer = rows.write.format("questdb-sf").mode("overwrite").options(**options)
     writer.options(addr=server.addr, table=table, timestamp="ts", allow_truncate="on").save()
@@ -102,7 +100,7 @@ def test_a_failed_task_changes_nothing(spark: Any, server: ServerProcess) -> Non
 def test_a_table_altered_meanwhile_is_not_replaced(spark: Any, server: ServerProcess) -> None:
     create(server, "ow_altered")
     frame = after_sql(spark, server, "ALTER TABLE ow_altered ADD COLUMN more INT")
-    with pytest.raises(Exception, match="TABLE_MISMATCH.*'ow_altered'"):
+    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*'ow_altered'"):
         overwrite(server, "ow_altered", frame)
     server.assert_rows("ow_altered", "id", OLD)
     assert tables(server, "ow_altered") == ["ow_altered"]
@@ -110,7 +108,7 @@ def test_a_table_altered_meanwhile_is_not_replaced(spark: Any, server: ServerPro
 
 def test_rows_that_are_not_applied_replace_nothing(spark: Any, server: ServerProcess) -> None:
     create(server, "ow_stuck")
-    with pytest.raises(Exception, match="TABLE_MISMATCH.*'ow_stuck'"):
+    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*'ow_stuck'"):
         overwrite(server, "ow_stuck", after_sql(spark, server, "ALTER TABLE {} SUSPEND WAL"))
     server.assert_rows("ow_stuck", "id", OLD)
     assert tables(server, "ow_stuck") == ["ow_stuck"]

@@ -173,9 +173,7 @@ def repair(options: argparse.Namespace) -> int:
     if options.yes:
         say("the original segments are kept in the slot as .corrupt", file=sys.stderr)
         if slots.inspect(options.slot).failed is not None:
-            say(
-                f"to allow sending: questdb-sf slots clear-failed {options.slot}", file=sys.stderr
-            )
+            say(f"to allow sending: questdb-sf slots clear-failed {options.slot}", file=sys.stderr)
         return 0
     say(
         f"Nothing was changed. First save the readable frames: questdb-sf slots extract {options.slot} FILE. Then run "

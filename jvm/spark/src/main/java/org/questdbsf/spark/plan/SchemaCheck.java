@@ -148,7 +148,7 @@ public final class SchemaCheck {
         names.add(
             "'%s' %s (clean: '%s')"
                 .formatted(name, fault.get(), Names.cleanColumn(name, maxBytes)));
-        refused |= mayCreate || fit.column() != designated;
+        refused |= mayCreate || !fit.column().equals(designated);
       }
     }
     if (!refused) {
@@ -175,7 +175,7 @@ public final class SchemaCheck {
       if (fit.column().dataType() instanceof StructType struct && struct.fields().length > 0) {
         flatten = " To write the fields of a struct as columns, set unsupported=flatten.";
         boolean isWindow = List.of(struct.fieldNames()).equals(List.of("start", "end"));
-        if (isWindow && (designated == null || designated == fit.column())) {
+        if (isWindow && (designated == null || designated.equals(fit.column()))) {
           window =
               (" For a windowed aggregation, set timestamp=%s.start, and with"
                    + " outputMode(\"update\") set update_keys to the other columns that it groups"
