@@ -105,14 +105,14 @@ MISTAKES: tuple[Mistake, ...] = (
     ("keys without create_table", "CONFIG_CONFLICT", lambda b: b.save(dedup_keys="ts,city")),
     ("a number as symbol", "TYPE_UNSUPPORTED", lambda b: b.save(symbols="fare")),
     (
-        "text for a DOUBLE column",
+        "bytes for a DOUBLE column",
         "TABLE_MISMATCH",
-        lambda b: b.save(b.rows("string(id) AS fare")),
+        lambda b: b.save(b.rows("binary(string(id)) AS fare")),
     ),
     ("a map", "TYPE_UNSUPPORTED", lambda b: b.save(b.rows("map('a', 1) AS m"))),
     (
-        "text as timestamp",
-        "TYPE_UNSUPPORTED",
+        "a timestamp without an offset",
+        "VALUE_INVALID",
         lambda b: b.save(b.rows("'2024-01-01' AS ts")),
     ),
     (
@@ -126,7 +126,11 @@ MISTAKES: tuple[Mistake, ...] = (
         lambda b: b.save(b.rows("timestamp'0202-01-01 00:00:00' AS ts")),
     ),
     ("a stream without timestamp", "CONFIG_MISSING", lambda b: b.stream(timestamp=None)),
-    ("a batch without timestamp", "TABLE_MISMATCH", lambda b: b.save(timestamp=None)),
+    (
+        "a batch without timestamp",
+        "TABLE_MISMATCH",
+        lambda b: b.save(timestamp=None, server_timestamp="on"),
+    ),
     ("a dot in a column", "NAME_INVALID", lambda b: b.save(b.rows("id AS `fa.re`"))),
     ("a slash in a table", "NAME_INVALID", lambda b: b.save(table="a/b")),
     ("columns city and City", "NAME_INVALID", lambda b: b.save(b.rows("'x' AS City"))),
