@@ -6,8 +6,9 @@
  * from a transient failure), {@link org.questdbsf.reject.DeadLetterSink} (where dropped frames are
  * kept; {@code LocalDeadLetters}: beside the slots).
  *
- * <p>Rules and values only. May depend on: {@code config}, {@code error}, {@code runtime}, {@code slot.io}, values
- * of {@code net} and {@code net.ws}. Must not depend on: a ring, a connection, a loop.
+ * <p>Rules and values only. May depend on: {@code config}, {@code error}, {@code runtime}, {@code
+ * slot.io}, values of {@code net} and {@code net.ws}. Must not depend on: a ring, a connection, a
+ * loop.
  */
 @org.questdbsf.Internal
 package org.questdbsf.reject;

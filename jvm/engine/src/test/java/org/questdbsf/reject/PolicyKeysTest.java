@@ -92,8 +92,9 @@ class PolicyKeysTest {
     List<SenderError> told = new CopyOnWriteArrayList<>();
     try (ScriptServer server = new ScriptServer(self[0])) {
       SenderBuilder builder =
-          Senders.builder(server.address(), 
- one.key.key() + "=" + one.value + ";close_flush_timeout_millis=0;")
+          Senders.builder(
+                  server.address(),
+                  one.key.key() + "=" + one.value + ";close_flush_timeout_millis=0;")
               .policyDefaults(one.preset)
               .errorHandler(told::add);
       try (Sender sender = builder.build()) {
