@@ -60,7 +60,7 @@ def test_check_looks_at_server_table_and_columns(
     server.sql("ALTER TABLE checked DEDUP ENABLE UPSERT KEYS(ts, city)")
     server.await_applied("checked")
     server.sql("ALTER TABLE checked SUSPEND WAL")
-    fields = [("ts", "timestamp"), ("city", "string"), ("fare", "string"), ("tip", "double")]
+    fields = [("ts", "timestamp"), ("city", "string"), ("fare", "binary"), ("tip", "double")]
     schema = tmp_path / "schema.json"
     schema.write_text(
         json.dumps(
