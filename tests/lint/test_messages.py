@@ -26,6 +26,7 @@ OTHERS = {
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
     *("table_name", "wal_tables", "current_timestamp", "acked_fsn", "published_fsn"),
+    *("base_table_name", "view_name", "view_status"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("assert_count", "await_count", "start_server"),  # fixtures

@@ -68,6 +68,7 @@ public final class ColumnFit {
     }
   }
 
+  /** A number takes it as 1 or 0. */
   public void putBoolean(boolean value, ColumnBuffer out) {
     switch (kind) {
       case BOOLEAN -> out.putBoolean(value);
@@ -76,6 +77,7 @@ public final class ColumnFit {
     }
   }
 
+  /** A column of times reads it in the unit that the rules give. */
   public void putInteger(long value, ColumnBuffer out) {
     switch (kind) {
       case INTEGER -> putInRange(value, out);
@@ -166,6 +168,7 @@ public final class ColumnFit {
     }
   }
 
+  /** Rounds only for a DOUBLE column that the rules name. */
   public void putDecimal(BigDecimal value, ColumnBuffer out) {
     switch (kind) {
       case DECIMAL -> out.putDecimal(rescaled(value, target.precision(), target.scale()));
@@ -209,6 +212,7 @@ public final class ColumnFit {
     return shortest.setScale(scale, RoundingMode.UNNECESSARY);
   }
 
+  /** Writes text, or the value that it spells. */
   public void putText(String text, ColumnBuffer out) {
     if (kind == ValueKind.TEXT) {
       out.putText(text);
@@ -294,6 +298,7 @@ public final class ColumnFit {
     }
   }
 
+  /** Writes a time, or its ISO text. */
   public void putTime(Instant time, ColumnBuffer out) {
     if (kind == ValueKind.TIME) {
       out.putLong(time(time));
@@ -346,6 +351,7 @@ public final class ColumnFit {
         : TimeValues.convert(number, numberUnit, columnUnit);
   }
 
+  /** Writes a UUID, or its text. */
   public void putUuid(long high, long low, ColumnBuffer out) {
     if (kind == ValueKind.UUID) {
       out.putUuid(high, low);
@@ -363,6 +369,7 @@ public final class ColumnFit {
     }
   }
 
+  /** The first octet is the most significant. */
   public void putIpv4(long address, ColumnBuffer out) {
     if (kind == ValueKind.IPV4) {
       putUnlessZero(address, "0.0.0.0", out);
@@ -374,6 +381,7 @@ public final class ColumnFit {
     }
   }
 
+  /** The column must have the same precision: a server would cut a longer one. */
   public void putGeohash(long bits, int precision, ColumnBuffer out) {
     if (kind != ValueKind.GEOHASH || precision != target.precision()) {
       throw doesNotFit("0x%x, a geohash of %s bits,".formatted(bits, precision));

@@ -103,6 +103,7 @@ public final class StoredColumn {
     return bitmapAt != NO_BITMAP;
   }
 
+  /** Whether a server would store null for a row. */
   public boolean isNull(int row) {
     if (hasBitmap()) {
       return (bytes[bitmapAt + (row >> 3)] >> (row & 7) & 1) != 0;
@@ -157,6 +158,7 @@ public final class StoredColumn {
     return LittleEndian.getLong(bytes, valuesAt + value(row) * width + Long.BYTES * limb);
   }
 
+  /** A decimal of any width. */
   public BigDecimal decimal(int row) {
     byte[] bigEndian = new byte[width];
     int last = valuesAt + value(row) * width + width - 1;
