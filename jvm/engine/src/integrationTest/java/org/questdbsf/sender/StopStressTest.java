@@ -291,6 +291,10 @@ class StopStressTest {
         } else {
           sender.discard();
         }
+      } catch (SfException e) {
+        if (e.code() != ErrorCode.ROWS_ABANDONED) {
+          throw e;
+        }
       } finally {
         if (other != null) {
           interrupted();
