@@ -234,7 +234,7 @@ def test_doctor_says_why_frames_wait(tmp_path: Path, capsys: pytest.CaptureFixtu
         )
         assert (
             "reconnecting, server qdb:9000, since 2026-01-01 10:00:00 UTC, 31 attempts: cannot connect to qdb:9000: "
-            "Connection refused\ntwice (as of "
+            "Connection refused\\ntwice (as of "
         ) in said
         assert "questdb-sf check qdb:9000" in said
         (slot / ".outage").unlink()

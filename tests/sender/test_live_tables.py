@@ -29,14 +29,14 @@ def arrow(**columns: Any) -> Write:
     return write
 
 
-def refused(server: ServerProcess, write: Write, table: str) -> str:
-    """Returns the sender's error and asserts that nothing was sent."""
+def refused(server: ServerProcess, write: Write, table: str, code=ErrorCode.TABLE_MISMATCH) -> str:
+    """Returns the sender's error and asserts that nothing was sent and that the sender goes on."""
     sender = open_sender(server, close_flush_timeout_millis=0)
     try:
         with pytest.raises(QuestDBSfError) as error:
             write(sender, table)
-            sender.drain(DRAIN_SECONDS)
-        assert error.value.code is ErrorCode.TABLE_MISMATCH
+        assert sender.drain(DRAIN_SECONDS)
+        assert error.value.code is code
         assert sender.counters().frames_sent == 0
         assert f"'{table}'" in str(error.value)
         return str(error.value)
@@ -73,7 +73,7 @@ def test_without_sql_it_is_refused_too(
 ) -> None:
     server.script(http_status=404)
     said = refused(server, make(timestamp=1), "live_no_sql")
-    assert "HTTP 404" in said
+    assert "'timestamp'" in said
     with open_sender(server) as sender:
         make(x=1)(sender, "live_no_sql")
         assert sender.drain(DRAIN_SECONDS)
@@ -90,29 +90,27 @@ def test_a_column_with_the_name_of_the_tables_time_is_not_sent(
 
 
 @pytest.mark.parametrize(
-    ("column", "value", "carried"),
+    ("column", "value"),
     [
-        ("DOUBLE", 2**53 + 1, "LONG"),
-        ("INT", -(2**31), "LONG"),
-        ("CHAR", "yes", "VARCHAR"),
-        ("FLOAT", 0.5, "DOUBLE"),
+        ("DOUBLE", 2**53 + 1),
+        ("INT", -(2**31)),
+        ("INT", 2**31),
+        ("BYTE", 128),
+        ("SHORT", -32769),
+        ("CHAR", "yes"),
+        ("FLOAT", 0.1),
     ],
 )
 @WAYS
 def test_what_the_server_would_change_is_not_sent(
-    server: ServerProcess,
-    way: str,
-    make: Callable[..., Write],
-    column: str,
-    value: Any,
-    carried: str,
+    server: ServerProcess, way: str, make: Callable[..., Write], column: str, value: Any
 ) -> None:
     table = f"live_{column}_{way}"
     server.sql(
         f"CREATE TABLE {table} (x {column}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
     )
-    said = refused(server, make(x=value), table)
-    assert [word for word in ("'x'", column, carried) if word not in said] == []
+    said = refused(server, make(x=value), table, ErrorCode.VALUE_INVALID)
+    assert [word for word in ("'x'", column, str(value)) if word not in said] == []
 
 
 @pytest.mark.parametrize("column", ["BYTE", "SHORT", "INT", "LONG", "DOUBLE"])
@@ -129,31 +127,12 @@ def test_whole_numbers_fit_every_number_that_holds_them(server: ServerProcess, c
     assert [int(x) for (x,) in server.sql(f"SELECT x FROM {table} ORDER BY x")] == [-128, 5, 127]
 
 
-@pytest.mark.parametrize(("column", "value"), [("BYTE", 128), ("SHORT", -32769), ("INT", 2**31)])
-def test_whole_numbers_beyond_the_column_are_refused_aloud(
-    server: ServerProcess, column: str, value: int
-) -> None:
-    table = f"live_beyond_{column}"
-    server.sql(
-        f"CREATE TABLE {table} (x {column}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
-    )
-    sender = open_sender(server, close_flush_timeout_millis=0)
-    try:
-        row(x=value)(sender, table)
-        with pytest.raises(QuestDBSfError) as error:
-            sender.drain(DRAIN_SECONDS)
-        assert str(value) in str(error.value)
-        assert f"'{table}'" in str(error.value)
-    finally:
-        sender.close()
-
-
 def test_nanoseconds_are_not_cut(server: ServerProcess) -> None:
     table = "live_nanos"
     server.sql(f"CREATE TABLE {table} (x LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
 
     def write(sender: Sender, name: str) -> None:
-        sender.row(name, columns={"x": 1}, at=Nanos(START * 1000))
+        sender.row(name, columns={"x": 1}, at=Nanos(START * 1000 + 1))
 
-    said = refused(server, write, table)
-    assert "TIMESTAMP_NS" in said
+    said = refused(server, write, table, ErrorCode.VALUE_INVALID)
+    assert "designated timestamp" in said

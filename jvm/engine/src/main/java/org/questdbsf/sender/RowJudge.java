@@ -51,10 +51,11 @@ final class RowJudge {
     // The table may have been corrected since it was last seen.
     Refit.Fault fault = fault(block, from, to, origin, tables.lookUp(block.table(), 0));
     if (fault != null) {
-      String row = firstNumber < 0 ? "" : ", row " + (firstNumber + from + fault.row());
+      String row = firstNumber < 0 ? ", " : ", row " + (firstNumber + from + fault.row()) + ", ";
+      String place = fault.column() == null ? " cannot take the rows: " : row;
       throw new SfException(
           fault.error().code(),
-          "table '%s'%s, %s".formatted(block.table(), row, TableFit.describe(fault)));
+          "table '%s'%s%s".formatted(block.table(), place, TableFit.describe(fault)));
     }
   }
 

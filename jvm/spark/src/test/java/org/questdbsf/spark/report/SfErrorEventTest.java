@@ -44,7 +44,7 @@ class SfErrorEventTest {
     SfErrorEvent event = SfErrorEvent.of(error(8, 8, null), "lane-1", ROWS, "other");
     assertEquals(
         "SCHEMA_MISMATCH (status 0x03), frame 8, table 't', rows 11 to 15 of partition 2 of batch"
-            + " 4, host h:9000, policy DROP: say \"no\"\u0001 [kept in /letters/f]",
+            + " 4, host h:9000, policy DROP: say \"no\"\\u0001 [kept in /letters/f]",
         event.describe());
     assertEquals("q", event.queryId(), "that of the rows");
   }
