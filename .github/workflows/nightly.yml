@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance, integration, kills, drops, hostile, torture, audit, docs]
+        target: [conformance, integration, kills, drops, fit, hostile, torture, audit, docs]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4

@@ -2,6 +2,7 @@
 
 Each run has a seed, uses ``commit_on=ack`` or ``store``, and repeatedly kills one kind of process: the ``driver``
 (``local[2]``), an ``executor`` (``local-cluster[2,1,1024]``) or the ``server``. See :mod:`integration.kills.scenario`.
+``refit`` kills a drain that converts frames; see :mod:`integration.kills.refit`.
 
 Results are cached in ``build/kills.json`` (``kills-real.json`` with SERVER=real). A passed run is skipped until the
 code it covers changes; the table shows the commit it ran on.
@@ -26,6 +27,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
+from integration.kills import refit
 from integration.kills.scenario import KILLS, MODES, SCENARIOS, Blow, Outcome, Plan, run
 from tests.harness import class_archives, real, servers
 from tests.harness.server import ServerProcess
@@ -33,10 +35,11 @@ from tests.harness.server import ServerProcess
 REPOSITORY = Path(__file__).resolve().parents[2]
 STATE = REPOSITORY / f"build/kills{'' if servers.scriptable() else '-' + servers.kind()}.json"
 KEPT = REPOSITORY / "build/kills"
-RUNS = {"driver": 2, "executor": 2, "server": 2}
+RUNS = {"driver": 2, "executor": 2, "server": 2, "refit": 2}
 COVERED = (
     "gradle.properties",
     "tests/harness",
+    "integration/kills/refit.py",
     "integration/kills/scenario.py",
     "integration/kills/server.py",
     "integration/rows.py",
@@ -76,7 +79,7 @@ def main(arguments: list[str] | None = None) -> int:
         for number in range(chosen.runs or max(RUNS.values()))
         for scenario in chosen.scenario or SCENARIOS
         for mode in chosen.mode or MODES
-        if number < (chosen.runs or RUNS[scenario])
+        if number < (chosen.runs or RUNS[scenario]) and (scenario, mode) != ("refit", "ack")
     ]
     with alone(STATE.with_suffix(".lock")):
         return run_all(plans, chosen.again, chosen.patience)
@@ -136,11 +139,14 @@ def one(
     work = kept / f"{plan.scenario}-{plan.mode}-{plan.seed}"
     shutil.rmtree(work, ignore_errors=True)
     work.mkdir(parents=True)
-    outcome = run(plan, server, work, patience, package)
+    if plan.scenario == "refit":
+        outcome = refit.run(plan, server, work, patience)
+    else:
+        outcome = run(plan, server, work, patience, package)
     if outcome.good:
         shutil.rmtree(work)
         for kind in ("keyed", "plain"):
-            server.sql(f"DROP TABLE '{kind}_{plan.scenario}_{plan.mode}_{plan.seed}'")
+            server.sql(f"DROP TABLE IF EXISTS '{kind}_{plan.scenario}_{plan.mode}_{plan.seed}'")
     else:
         text = json.dumps({"plan": asdict(plan), "outcome": asdict(outcome)}, indent=1)
         (work / "outcome.json").write_text(text, encoding="utf-8")

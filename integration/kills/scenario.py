@@ -31,7 +31,7 @@ from tests.harness.driver import Driver, DriverEnded
 from tests.harness.server import ServerProcess
 from tests.harness.spark import files_logged
 
-SCENARIOS = ("driver", "executor", "server")
+SCENARIOS = ("driver", "executor", "server", "refit")
 MODES = ("ack", "store")
 KEYED, PLAIN = "keyed", "plain"
 KILLS = 5
@@ -83,7 +83,9 @@ class Plan:
             Blow(
                 after=after,
                 wait=dice.uniform(0, 0.4),
-                cut=dice.uniform(0.2, 1.2) if scenario != "server" and dice.random() < 0.5 else 0,
+                cut=dice.uniform(0.2, 1.2)
+                if scenario in ("driver", "executor") and dice.random() < 0.5
+                else 0,
                 heal=dice.uniform(0, 1),
                 pause=dice.uniform(0.1, 1) if scenario == "server" and dice.random() < 0.5 else 0,
                 down=dice.uniform(0, 1),

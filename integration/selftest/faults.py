@@ -34,13 +34,21 @@ class Drops:
 
 
 @dataclass(frozen=True)
+class Fit:
+    """A sample of ``make fit``."""
+
+    cases: int
+    seed: int
+
+
+@dataclass(frozen=True)
 class JUnit:
     """Engine test classes, of which at least one must fail."""
 
     classes: tuple[str, ...]
 
 
-Proof = Plan | Scenario | Demo | Drops | JUnit
+Proof = Plan | Scenario | Demo | Drops | Fit | JUnit
 
 
 @dataclass(frozen=True)
@@ -71,6 +79,7 @@ CONTAINER_KILLED_LATE = Scenario("sigkill", "store")
 SPARK_KILLED = Scenario("spark_killed_in_outage", "store")
 # The server discards acknowledged rows in these rounds.
 TABLES_DROPPED = Drops(rounds=200, seed=1)
+VALUES_FITTED = Fit(cases=200, seed=1)
 
 FAULTS = (
     Fault(
@@ -208,5 +217,19 @@ FAULTS = (
         "        case REPLACED -> {\n          if (!stopSignal.stopping()) {\n            onUnchanged.run();\n"
         "            return;\n          }\n",
         (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
+    ),
+    Fault(
+        "no refit: frames are sent as they were stored",
+        f"{ENGINE}/deliver/FrameRefitter.java",
+        "Refit refit = fit.refit(frame).orElse(null);",
+        "Refit refit = null;",
+        (VALUES_FITTED,),
+    ),
+    Fault(
+        "no key check: rows may lack a DEDUP key",
+        f"{ENGINE}/table/TableFit.java",
+        "facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));",
+        "",
+        (VALUES_FITTED,),
     ),
 )

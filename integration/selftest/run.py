@@ -1,7 +1,7 @@
 """``make selftest``: injects faults into the engine and checks that the tests detect them.
 
 Each fault is applied to a copy of one source file under ``build/selftest``. The compiled classes replace the originals
-in copies of the jars (kill runs, scenarios, demo, drops) or precede them on the class path (JUnit). Nothing else
+in copies of the jars (kill runs, scenarios, demo, drops, fit) or precede them on the class path (JUnit). Nothing else
 changes. Every proof (test run) must first pass without a fault, then fail with each fault that lists it.
 
 Prints progress to stderr and one JSON line to stdout. Exits 0 only if every fault is caught.
@@ -28,14 +28,14 @@ from typing import Any
 
 from integration.kills import run as kills
 from integration.kills.scenario import Plan
-from integration.selftest.faults import FAULTS, Demo, Drops, Fault, JUnit, Proof, Scenario
+from integration.selftest.faults import FAULTS, Demo, Drops, Fault, Fit, JUnit, Proof, Scenario
 from tests.harness.server import ServerProcess
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGE = REPOSITORY / "python/src/questdb_sf"
 WORK = REPOSITORY / "build/selftest"
 KILL_PATIENCE, DEMO_PATIENCE, SCENARIO_PATIENCE, JUNIT_PATIENCE = 120, 240, 400, 180
-DROPS_PATIENCE = 360
+SAMPLE_PATIENCE = 360
 EVENT_SECONDS = 15
 """How long a JUnit test waits for an event. With a fault, some events never come."""
 END_SECONDS = 60
@@ -135,7 +135,11 @@ class Selftest:
         if isinstance(proof, Scenario):
             return scenario(proof, package)
         if isinstance(proof, Drops):
-            return drops(proof, package)
+            options = [f"--rounds={proof.rounds}", f"--seed={proof.seed}", "--fail-fast"]
+            return sample(proof, ["integration.drops.run", *options], package)
+        if isinstance(proof, Fit):
+            options = [f"--cases={proof.cases}", f"--seed={proof.seed}"]
+            return sample(proof, ["integration.fit.run", *options], package)
         return self._kill(proof, package)
 
     def _kill(self, plan: Plan, package: Path | None) -> str | None:
@@ -175,7 +179,8 @@ def plant(faults: Iterable[Fault], root: Path, classpath: str) -> Path:
 
 def wrong_rows(proof: Proof, told: Mapping[str, Any], problem: str) -> str:
     """Formats the counts of wrong rows. Raises :class:`NoVerdict` with ``problem`` if there are none."""
-    counts = {name: told.get(name, 0) for name in ("lost", "altered", "unexpected_duplicates")}
+    names = ("lost", "altered", "unexpected_duplicates", "stranded", "differing")
+    counts = {name: told[name] for name in names if name in told}
     if not any(counts.values()):
         raise NoVerdict(f"{label(proof)} failed, and no row was wrong: {problem[-500:]}")
     return ", ".join(f"{name.replace('_', ' ')} {count}" for name, count in counts.items())
@@ -203,6 +208,8 @@ def label(proof: Proof) -> str:
         return f"integration {proof.name} {proof.commit_on}"
     if isinstance(proof, Drops):
         return f"{proof.rounds} rounds of drops"
+    if isinstance(proof, Fit):
+        return f"{proof.cases} cases of fit"
     return f"kill run {proof.scenario} {proof.mode}"
 
 
@@ -331,18 +338,12 @@ def scenario(proof: Scenario, package: Path | None) -> str | None:
     return wrong_rows(proof, lines[0], "\n".join(errors))
 
 
-def drops(proof: Drops, package: Path | None) -> str | None:
-    """Runs rounds of ``make drops``."""
+def sample(proof: Drops | Fit, module: Sequence[str], package: Path | None) -> str | None:
+    """Runs a part of ``make drops`` or ``make fit``. ``module`` is its module and arguments."""
     path = {} if package is None else {"PYTHONPATH": str(package)}
-    status, output = bounded(
-        [sys.executable, "-m", "integration.drops.run",
-         f"--rounds={proof.rounds}", f"--seed={proof.seed}", "--fail-fast"],
-        REPOSITORY,
-        path,
-        DROPS_PATIENCE,
-    )  # fmt: skip
+    status, output = bounded([sys.executable, "-m", *module], REPOSITORY, path, SAMPLE_PATIENCE)
     if status is None:
-        raise NoVerdict(f"{label(proof)}: not done within {DROPS_PATIENCE} s")
+        raise NoVerdict(f"{label(proof)}: not done within {SAMPLE_PATIENCE} s")
     if status == 0:
         return None
     told = [line for line in output.splitlines() if line.startswith("{")]

@@ -1,0 +1,1 @@
+"""``make fit``: every pair of source type and column type, through every way in."""

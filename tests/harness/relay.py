@@ -1,0 +1,69 @@
+"""A loopback port in front of a server, for outages that leave the server itself running."""
+
+from __future__ import annotations
+
+import contextlib
+import socket
+import threading
+
+from tests.harness.database import QuestDb
+from tests.harness.ports import free_port
+
+
+class Relay:
+    """Refuses connections until :meth:`open`, then passes them on to the server. A context manager."""
+
+    def __init__(self, server: QuestDb) -> None:
+        self._server = server
+        self._port = free_port()
+        self._sockets: list[socket.socket] = []
+        self.addr = f"127.0.0.1:{self._port}"
+        self.allowance: int | None = None
+        """How many bytes each new connection may send. The rest is swallowed, as by a network that failed."""
+        self.exhausted = threading.Event()
+        """Set when a connection has used up its allowance."""
+
+    def open(self) -> None:
+        """Ends the outage."""
+        listener = socket.create_server(("127.0.0.1", self._port))
+        self._sockets.append(listener)
+        threading.Thread(target=self._accept, args=(listener,), daemon=True).start()
+
+    def _accept(self, listener: socket.socket) -> None:
+        with contextlib.suppress(OSError):
+            while True:
+                client, _ = listener.accept()
+                server = socket.create_connection(("127.0.0.1", self._server.port))
+                self._sockets += [client, server]
+                for source, sink, limit in (
+                    (client, server, self.allowance),
+                    (server, client, None),
+                ):
+                    sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    threading.Thread(
+                        target=self._pump, args=(source, sink, limit), daemon=True
+                    ).start()
+
+    def _pump(self, source: socket.socket, sink: socket.socket, left: int | None) -> None:
+        with contextlib.suppress(OSError):
+            while data := source.recv(1 << 16):
+                sink.sendall(data[:left])
+                if left:
+                    left = max(0, left - len(data))
+                    if not left:
+                        self.exhausted.set()
+        _hang_up(sink)
+
+    def __enter__(self) -> Relay:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for one in self._sockets:
+            _hang_up(one)
+            one.close()
+
+
+def _hang_up(connection: socket.socket) -> None:
+    """Also wakes the thread that reads it, which closing does not."""
+    with contextlib.suppress(OSError):
+        connection.shutdown(socket.SHUT_RDWR)
