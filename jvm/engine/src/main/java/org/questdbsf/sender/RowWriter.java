@@ -68,7 +68,9 @@ final class RowWriter {
   }
 
   ColumnBuffer column(String name, QwpType type) {
-    return current().column(name, type);
+    ColumnBuffer column = current().column(name, type);
+    column.keepUnjudged(); // or a refit would turn an unset BOOLEAN into 0 or "false"
+    return column;
   }
 
   ColumnBuffer designated(QwpType type) {

@@ -77,9 +77,9 @@ final class DecimalStore extends FixedStore {
               .invalid("a decimal of more than " + maxPrecision + " digits");
         }
         values++;
-        this.scale = scale;
       }
     }
+    this.scale = scale; // also without values: the table may have no null for them
   }
 
   private void copy(int at, ByteBuffer numbers, int from, int srcWidth) {
