@@ -30,7 +30,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="fit", description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10_000))
     parser.add_argument("--cases", type=int, help="draw about this many cases (default: all)")
-    parser.add_argument("--show", type=int, default=10, help="wrong rows to print per step and kind")
+    parser.add_argument(
+        "--show", type=int, default=10, help="wrong rows to print per step and kind"
+    )
     chosen = parser.parse_args(arguments)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     class_archives.use_in_children()
