@@ -104,3 +104,16 @@ def test_a_corrected_option_frees_a_halted_slot(spark, server, table, tmp_path):
     assert server.sql(f"SELECT seen::LONG / 1000000 - 1709287200, flag, wide FROM {table}") == [
         [n, 1 if n == 1 else None, -(2**31)] for n in range(3)
     ]
+
+
+def test_a_stored_column_of_nulls_does_not_become_zeros(spark, server, table, tmp_path):
+    server.sql(f"CREATE TABLE {table} (small SHORT, {DESIGNATED}")
+    frame = spark.sql("SELECT timestamp_seconds(1) ts, CAST(NULL AS DECIMAL(4,1)) small")
+    options = {"commit_on": "store", "sf_dir": str(tmp_path / "sf"), "sender_id": "app"}
+    server.script(refuse_status=503, http_status=503)
+    save(frame, server, table, **options, sf_min_free_bytes="1m", drain_on_stop_millis="0")
+    server.script(reset=True)
+    error = tmp_path / "sf" / "app-0" / ".last_error"
+    eventually("the slot halts", error.exists)
+    assert "'small'" in error.read_text()
+    server.assert_count(table, 0)

@@ -230,6 +230,11 @@ public final class ColumnBuffer {
     putFixed(bits);
   }
 
+  /** Keeps a decimal column in frames in which it has only nulls, for a later refit to judge. */
+  public void expectScale(int scale) {
+    decimals().expect(scale);
+  }
+
   /** Sets a SYMBOL value by its id in a dictionary that the caller encodes. */
   public void putSymbolId(int id) {
     require(QwpType.SYMBOL, "a symbol");

@@ -30,6 +30,12 @@ final class DecimalStore extends FixedStore {
     this.longBound = width == 8 ? 1_000_000_000_000_000_000L : Long.MAX_VALUE;
   }
 
+  /** Makes the column writable before it has a value. */
+  void expect(int likelyScale) {
+    scale = likelyScale;
+    hadValues = true;
+  }
+
   void put(int slot, long unscaled, int valueScale, CellLocation cell) {
     boolean fits = unscaled < longBound && unscaled > -longBound;
     if (!fits

@@ -4,6 +4,7 @@ import java.util.List;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -71,6 +72,9 @@ public final class RowEncoder {
       columns[i] = block.column(column.name(), column.target().type());
       if (column.isUnjudged()) {
         columns[i].keepUnjudged();
+      } else if (column.choice() == RowPlan.Choice.GUESSED
+          && ColumnType.digits(column.target().type()) > 0) {
+        columns[i].expectScale(column.target().scale());
       }
     }
     ColumnBuffer time =
