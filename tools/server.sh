@@ -6,7 +6,9 @@ set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
 
-ls jvm/testserver/build/libs/*-all.jar >/dev/null 2>&1 || tools/build.sh >/dev/null
+version=$(sed -n 's/^version *= *//p' gradle.properties)
+jar=jvm/testserver/build/libs/questdb-sf-testserver-$version-all.jar
+[ -f "$jar" ] || tools/build.sh >/dev/null
 addr=${QUESTDB_ADDR:-localhost:9000}
 mkdir -p build/server
-exec java -Xmx1g -jar jvm/testserver/build/libs/*-all.jar --host "${addr%:*}" --port "${addr##*:}" --root build/server "$@"
+exec java -Xmx1g -jar "$jar" --host "${addr%:*}" --port "${addr##*:}" --root build/server "$@"
