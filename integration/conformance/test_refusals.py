@@ -84,14 +84,9 @@ def test_what_takes_no_rows(session: Any, server: ServerProcess, name: str, way:
 OTHER_TYPES = {
     "text for a number": ("LONG", "five"),
     "text for a time": ("TIMESTAMP", "now"),
-    "text for a BOOLEAN": ("BOOLEAN", "true"),
-    "text for a BINARY": ("BINARY", "abc"),
-    "number for a text": ("VARCHAR", 5),
-    "number for a SYMBOL": ("SYMBOL", 5),
     "number for a UUID": ("UUID", 5),
     "number for a BOOLEAN": ("BOOLEAN", 1),
     "floating number for a LONG": ("LONG", 1.5),
-    "BOOLEAN for a number": ("INT", True),
     "bytes for a text": ("VARCHAR", b"abc"),
     "array for a number": ("DOUBLE", [1.5]),
     "array of another depth": ("DOUBLE[][]", [1.5]),
@@ -105,9 +100,8 @@ def test_a_column_of_another_type(session: Any, server: ServerProcess, name: str
     table = table_name("other_type", way.__name__, name)
     server.sql(f"CREATE TABLE {table} (x {kind}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     error = way(session, server, table, {"x": value})
-    assert error.code in (ErrorCode.TABLE_MISMATCH, ErrorCode.SERVER_REJECTED), error
-    assert f"'{table}'" in str(error) and kind in str(error), error
-    assert "'x'" in str(error) or "[column=x" in str(error), error  # our wording or the server's
+    assert error.code in (ErrorCode.TABLE_MISMATCH, ErrorCode.VALUE_INVALID), error
+    assert f"'{table}'" in str(error) and "'x'" in str(error), error
     assert server.count(table) == 0
 
 
@@ -143,15 +137,14 @@ def test_a_value_that_the_column_does_not_have(
 
 @pytest.mark.parametrize("kind", ["BYTE", "SHORT", "INT", "FLOAT", "DOUBLE"])
 def test_arrow_numbers_of_a_wider_type(server: ServerProcess, kind: str) -> None:
-    """Arrow columns are checked by type, even if their values would fit."""
     table = table_name("wider", kind)
     server.sql(f"CREATE TABLE {table} (x {kind}, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
-    data = pa.table({"x": pa.array([1], pa.int64()), "ts": times(1)})
+    data = pa.table({"x": pa.array([2**53 + 1], pa.int64()), "ts": times(1)})
     with pytest.raises(QuestDBSfError) as told, open_sender(server) as sender:
         sender.write(data, table=table, timestamp="ts")
         sender.drain(DRAIN_SECONDS)
-    assert told.value.code == ErrorCode.TABLE_MISMATCH, told.value
-    assert f"'{table}'" in str(told.value) and "LONG" in str(told.value), told.value
+    assert told.value.code == ErrorCode.VALUE_INVALID, told.value
+    assert f"'{table}'" in str(told.value) and kind in str(told.value), told.value
     assert server.count(table) == 0
 
 
