@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +68,15 @@ class BulkColumnTest {
       Rows rows,
       BiConsumer<BulkColumn, SourceRows> bulk,
       BiConsumer<ColumnBuffer, Integer> single) {
+    compare(type, rows, bulk, single, ColumnBuffer::putNull);
+  }
+
+  private void compare(
+      QwpType type,
+      Rows rows,
+      BiConsumer<BulkColumn, SourceRows> bulk,
+      BiConsumer<ColumnBuffer, Integer> single,
+      Consumer<ColumnBuffer> singleNull) {
     SymbolDictionary bulkSymbols = new SymbolDictionary();
     SymbolDictionary singleSymbols = new SymbolDictionary();
     TableBlock inBulk = new TableBlock("t", bulkSymbols, 127);
@@ -87,7 +97,7 @@ class BulkColumnTest {
     for (int i = 0; i < rows.count; i++) {
       ColumnBuffer column = oneByOne.column("x", type);
       if (rows.isNull[i]) {
-        column.putNull();
+        singleNull.accept(column);
       } else {
         single.accept(column, i);
       }
@@ -364,7 +374,8 @@ class BulkColumnTest {
             type,
             rows,
             (column, part) -> column.putDecimals(part, numbers, width, scale),
-            (column, i) -> column.putDecimal(new BigDecimal(values[i], scale)));
+            (column, i) -> column.putDecimal(new BigDecimal(values[i], scale)),
+            column -> column.expectScale(scale)); // a bulk column of nulls has a scale too
       }
     }
   }
