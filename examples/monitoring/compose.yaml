@@ -6,9 +6,7 @@
 #   docker compose stop questdb    rows wait on Spark's disk
 #   docker compose start questdb   they arrive
 #
-# What was run: questdb, spark and prometheus, with local stand-ins for the last two images (Spark 4.3.0, Prometheus 2.42).
-# Grafana 12.2.0 was run outside Docker, with the files mounted below.
-# The public images below were not pulled. See docs/monitoring.md, "Try it with Compose".
+# The public images of Spark, Prometheus and Grafana below are untested. docs/monitoring.md explains the metrics.
 name: questdb-sf
 
 services:

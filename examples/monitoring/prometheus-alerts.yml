@@ -15,7 +15,7 @@ groups:
           description: >-
             The oldest frame has waited for more than 5 minutes for an acknowledgement. No server is connected, or the
             server refuses or does not answer. Set the limit to the delay that your data tolerates.
-          runbook: docs/monitoring.md#rows-do-not-arrive
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfServerErrors
         expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_server_errors_Count[5m]) > 0
@@ -26,7 +26,7 @@ groups:
           description: >-
             Frames were refused in the last 5 minutes. The driver's log has the server's text and the table. A refusal
             that may pass is sent again; any other ends the query or, with a policy "drop", sets the frame aside.
-          runbook: docs/monitoring.md#the-server-refuses-frames
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfRowsDropped
         expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_rows_dropped_Count[15m]) > 0
@@ -37,7 +37,7 @@ groups:
           description: >-
             About {{ $value | humanize }} rows in the last 15 minutes. They are kept in dead_letter_dir and are in no
             table until somebody writes them again.
-          runbook: docs/monitoring.md#rows-are-dropped
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfFailedSlots
         expr: metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_failed_slots_Value > 0
@@ -48,7 +48,7 @@ groups:
           summary: "{{ $value }} slots of {{ $labels.instance }} were given up."
           description: >-
             The rows in these slots are committed in Spark and are not sent until somebody repairs the cause.
-          runbook: docs/monitoring.md#slots-have-failed
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfStrandedSlots
         expr: metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_stranded_slots_Value > 0
@@ -59,7 +59,7 @@ groups:
           summary: "{{ $value }} slots of {{ $labels.instance }} are stranded."
           description: >-
             They hold rows for another server, or do not say for which. No executor sends them.
-          runbook: docs/monitoring.md#slots-are-stranded
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfSuspendedTable
         expr: max_over_time(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_suspended_tables_Value[10m]) > 0
@@ -70,7 +70,7 @@ groups:
           description: >-
             QuestDB acknowledges their rows and shows none of them until ALTER TABLE ... RESUME WAL. The sink looks only
             while rows flow, so this alert goes 10 minutes after the last look that found one.
-          runbook: docs/monitoring.md#a-table-is-suspended
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfBackpressure
         expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_backpressure_stalls_Count[5m]) > 0
@@ -81,7 +81,7 @@ groups:
           summary: Tasks of {{ $labels.instance }} have waited for room for 10 minutes.
           description: >-
             sf_max_total_bytes fills up again and again. Nothing is lost, and the stream runs at the speed of QuestDB.
-          runbook: docs/monitoring.md#tasks-wait-for-room
+          runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfReconnects
         expr: increase(metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_reconnects_succeeded_Count[5m]) > 0
@@ -92,4 +92,4 @@ groups:
           summary: Connections of {{ $labels.instance }} to QuestDB are lost and made again, for 15 minutes now.
           description: >-
             Each new connection sends again what was not acknowledged, so a table without keys gets rows twice.
-          runbook: docs/monitoring.md#connections-are-lost-again-and-again
+          runbook: docs/monitoring.md#alerts

@@ -25,7 +25,7 @@ def example(
     """Runs an example, which picks up the tests' Spark session. Returns its globals."""
     monkeypatch.setenv("QUESTDB_ADDR", server.addr)
     ran = runpy.run_path(str(EXAMPLES / name), run_name="__main__")
-    assert ran["spark"].sparkContext is spark.sparkContext
+    assert spark is None or ran["spark"].sparkContext is spark.sparkContext
     return ran
 
 
@@ -39,6 +39,28 @@ def test_every_example_has_a_test_and_a_row_in_the_index() -> None:
     for name in there - {"README.md"}:
         assert f"[{name}]({name})" in index, name
     assert len(ANY_BLOCK.findall(index)) == 4, "each block is run below; the first as its example"
+
+
+@pytest.mark.spark
+def test_a_csv_file(spark: Any, server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
+    example("load_csv.py", spark, server, monkeypatch)
+    server.assert_count("csv_trades", 2)
+    at = "2026-01-05T09:30:00.000000Z"
+    assert server.sql('SELECT "Time", Pair, Price_USD FROM csv_trades ORDER BY Pair') == [
+        [at, "BTC-USD", 39269.98],
+        [at, "ETH-USD", 2615.54],
+    ]
+
+
+@pytest.mark.spark
+def test_parquet_files(spark: Any, server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
+    example("load_parquet.py", spark, server, monkeypatch)
+    server.assert_rows("parquet_sales", "sale, amount", [[n, f"{n / 4:.2f}"] for n in range(1000)])
+
+
+def test_pandas_without_spark(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
+    example("without_spark.py", None, server, monkeypatch)
+    server.assert_rows("weather", "degrees", [[-3.0], *([n / 2] for n in range(1, 24))])
 
 
 @pytest.mark.spark

@@ -48,18 +48,13 @@ def test_each_alert_says_what_it_means_and_what_to_do() -> None:
     rules: list[dict[str, Any]] = group["rules"]
     names = [rule["alert"] for rule in rules]
     assert len(set(names)) == len(names) == len(re.findall(r"^ +expr:", ALERTS.read_text(), re.M))
-    part = PAGE.read_text(encoding="utf-8").split("\n## What each alert means\n")[1]
-    headings = re.findall(r"^### (.+)$", part.split("\n## ")[0], re.MULTILINE)
-    anchors = [re.sub(r"[^\w-]", "", heading.lower().replace(" ", "-")) for heading in headings]
+    part = PAGE.read_text(encoding="utf-8").split("\n## Alerts\n")[1].split("\n## ")[0]
     for rule in rules:
         notes = rule["annotations"]
         assert notes["summary"]
         assert notes["description"]
         assert rule["alert"] in part, "the page names it"
-        page, _, anchor = notes["runbook"].partition("#")
-        assert REPO / page == PAGE
-        assert anchor in anchors, rule["alert"]
-    assert len(rules) == len(anchors)
+        assert notes["runbook"] == "docs/monitoring.md#alerts"
 
 
 def test_panels_of_the_dashboard_do_not_overlap_and_have_a_text() -> None:

@@ -2,33 +2,36 @@
 
 The engine runs in a Java virtual machine inside this process (JPype), which is started with the first sender. ::
 
-    from questdb_sf.sender import Sender
+    from questdb_sf import Sender
 
-    with Sender("ws::addr=localhost:9000;sf_dir=/var/lib/app/sf;sender_id=app") as sender:
+    with Sender.from_conf("ws::addr=localhost:9000;sf_dir=/var/lib/app/sf;sender_id=app") as sender:
         sender.write(table, table="trades", timestamp="time", symbols=["side"])
         sender.row("trades", symbols={"side": "buy"}, columns={"price": 3.5}, at=datetime.now(timezone.utc))
         sender.flush()
 
 With ``sf_dir`` every row flushed by :meth:`Sender.flush` outlives this process, and is sent by the next sender
-of the same ``sender_id``. Needs Java 17 and ``pip install 'questdb-sf[jpype,arrow]'``.
+of the same ``sender_id``. Needs Java 17 and ``pip install 'questdb-sf[sender]'``.
 """
 
 from __future__ import annotations
 
 import logging
 import math
+import os
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
+from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
-from questdb_sf.errors import ErrorCode, QuestDBSfError, UseError
+from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
 from questdb_sf.sender._jvm import Jvm, jvm
 from questdb_sf.sender._rows import (
     SERVER_TIMESTAMP,
     Micros,
     Nanos,
     RowCells,
+    ServerTime,
     Time,
     check_columns,
     check_table,
@@ -42,6 +45,7 @@ from questdb_sf.sender._status import (
     event_of,
     state_of,
 )
+from questdb_sf.sender._tables import ColumnNames, NewTable, TableOptions
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -62,6 +66,8 @@ __all__ = [
 LOG = logging.getLogger(__name__)
 
 ErrorHandler = Callable[[ErrorEvent], None]
+
+_CONF_VARIABLE = "QDB_CLIENT_CONF"
 
 
 class Sender:
@@ -88,11 +94,34 @@ class Sender:
         self._handler_failures = 0
         self._cells = RowCells(self._jvm)
         self._writer: Any = None
-        self._sender: Any = self._jvm.call(lambda: self._open(connect_string, on_error))
+        self._requested: dict[str, NewTable] = {}
+        config = self._jvm.translated(lambda: self._jvm.sender_config.parse(connect_string))
+        self._names = ColumnNames(self._jvm, int(config.maxNameLen()))
+        self._sender: Any = self._jvm.call(lambda: self._open(config, on_error))
         self._jvm.close_at_exit(self)
 
-    def _open(self, connect_string: str, on_error: ErrorHandler | None) -> Any:
-        config = self._jvm.sender_config.parse(connect_string)
+    @classmethod
+    def from_conf(cls, conf: str, *, on_error: ErrorHandler | None = None) -> Sender:
+        """Opens a sender with a connect string, such as ``ws::addr=localhost:9000;``."""
+        return cls(conf, on_error=on_error)
+
+    @classmethod
+    def from_env(cls, *, on_error: ErrorHandler | None = None) -> Sender:
+        """Opens a sender with the connect string in the environment variable ``QDB_CLIENT_CONF``.
+
+        :raises ~questdb_sf.errors.ConfigError: ``CONFIG_MISSING`` if the variable is not set
+        """
+        # Read here: Java sees the environment as it was when the JVM started.
+        conf = os.environ.get(_CONF_VARIABLE, "")
+        if not conf.strip():
+            raise ConfigError(
+                ErrorCode.CONFIG_MISSING,
+                f"environment variable {_CONF_VARIABLE} is not set; set it to a connect string like "
+                "ws::addr=localhost:9000; or use Sender.from_conf()",
+            )
+        return cls(conf, on_error=on_error)
+
+    def _open(self, config: Any, on_error: ErrorHandler | None) -> Any:
         builder = self._jvm.sender.builder(config)
         if on_error is not None:
             builder.errorHandler(self._java_handler(on_error))
@@ -111,6 +140,44 @@ class Sender:
         )
 
     # Writing.
+
+    def create_table(
+        self,
+        table: str,
+        columns: Mapping[str, str],
+        *,
+        timestamp: str,
+        dedup_keys: Collection[str] = (),
+        partition_by: str | None = None,
+        ttl: str | None = None,
+        require_dedup: bool = False,
+    ) -> bool:
+        """Creates a table unless it exists. An existing table is left as it is; other keys cause a warning.
+
+        Returns False if no server answered. The table is then created before its first row is sent, by whoever sends
+        that row: with ``sf_dir`` the request is stored with the rows.
+
+        :param table: name of the table
+        :param columns: QuestDB types by column name, such as ``{"side": "SYMBOL", "price": "DOUBLE"}``
+        :param timestamp: name of the designated timestamp; a TIMESTAMP, unless ``columns`` says TIMESTAMP_NS
+        :param dedup_keys: columns that identify a row, together with the timestamp; a later row replaces an earlier
+        :param partition_by: HOUR, DAY (the default), WEEK, MONTH or YEAR
+        :param ttl: how long rows are kept, such as ``30 DAYS``
+        :param require_dedup: whether a table without dedup keys is an error
+        :raises ~questdb_sf.errors.TableError: if the server refuses to create the table, or an existing one cannot
+            take such rows; the sender goes on
+        """
+        with self._writing():
+            check_table(table)
+            options = TableOptions(dedup_keys, partition_by, ttl, require_dedup)
+            request = NewTable.of(table, columns, timestamp, options)
+            self._names.check(table, request.names)
+            return self._create(request)
+
+    def _create(self, request: NewTable) -> bool:
+        exists = self._jvm.call(lambda: self._sender.createTable(request.builder(self._jvm)))
+        self._requested[request.table] = request
+        return bool(exists)
 
     def row(
         self,
@@ -159,6 +226,12 @@ class Sender:
         types: Mapping[str, str] | None = None,
         zero_for_null: Collection[str] = (),
         timestamp_unit: str | Mapping[str, str] | None = None,
+        column_names: Literal["error", "clean"] = "error",
+        create_table: bool = False,
+        dedup_keys: Collection[str] = (),
+        partition_by: str | None = None,
+        ttl: str | None = None,
+        require_dedup: bool = False,
     ) -> int:
         """Writes all rows of a table, column by column; returns how many.
 
@@ -178,6 +251,11 @@ class Sender:
             BOOLEAN, BYTE and SHORT, and without this a null there is an error
         :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``, the unit of the integers that ``timestamp`` and
             ``types`` make times; or a dict of units by column name, which makes those columns times
+        :param column_names: ``clean`` renames columns whose names QuestDB refuses: ``Price (USD)`` becomes
+            ``Price_USD``. The other arguments take either name.
+        :param create_table: whether to call :meth:`create_table` first, with the data's columns and the arguments
+            ``dedup_keys``, ``partition_by``, ``ttl`` and ``require_dedup``. Otherwise the server creates a missing
+            table, without keys, and names its designated timestamp ``timestamp``.
 
         Raises :class:`~questdb_sf.errors.DataError` for a type that QuestDB does not have (before anything is written)
         or a value that it cannot hold; its ``rows_written`` is the number of leading rows that were written
@@ -190,17 +268,67 @@ class Sender:
             choices = _arrow.ColumnChoices(
                 timestamp, symbols, types or {}, zero_for_null, timestamp_unit
             )
+            options = TableOptions(dedup_keys, partition_by, ttl, require_dedup)
+            options.check_write(create_table, timestamp)
             arrow_table = _arrow.as_table(data, table)
+            names = self._names.changes(arrow_table.column_names, column_names)
+            if names:
+                choices, options = choices.renamed(names), options.renamed(names)
+                arrow_table = arrow_table.rename_columns(
+                    [names.get(name, name) for name in arrow_table.column_names]
+                )
             plan = _arrow.TablePlan(self._jvm, table, arrow_table, choices)
+            if create_table or arrow_table.num_rows:
+                self._names.check(
+                    table, plan.types if create_table else plan.sent_names, in_write=True
+                )
             if self._rows_buffered:
                 # Keep the order: buffered rows go first.
                 self.flush()
             if self._writer is None:
                 self._writer = self._jvm.arrow_writer(self._sender)
+            if create_table:
+                request = NewTable(table, tuple(plan.types.items()), choices.timestamp, options)
+                if self._requested.get(table) != request:
+                    self._try_types(plan, arrow_table, table)
+                    self._create(request)
             written = 0
             for batch in plan.batches(arrow_table):
                 written += self._write_batch(plan, batch, table, written)
             return written
+
+    def dataframe(
+        self,
+        df: pa.Table | pa.RecordBatch | pd.DataFrame,
+        *,
+        table_name: str,
+        at: str | ServerTime,
+        symbols: Collection[str] | Literal["auto", False] = "auto",
+        **options: Any,
+    ) -> int:
+        """:meth:`write` with the names that the package ``questdb`` uses.
+
+        :param at: name of the column with the designated timestamp, or ``SERVER_TIMESTAMP``
+        :param options: further arguments of :meth:`write`
+        """
+        if at is not SERVER_TIMESTAMP and not isinstance(at, str):
+            raise DataError(
+                ErrorCode.TYPE_UNSUPPORTED,
+                f"dataframe(): at is {at!r}; pass the name of a column, or questdb_sf.SERVER_TIMESTAMP",
+            )
+        return self.write(
+            df,
+            table=table_name,
+            timestamp=at if isinstance(at, str) else None,
+            symbols=() if symbols is False else symbols,
+            **options,
+        )
+
+    def _try_types(self, plan: Any, data: Any, table: str) -> None:
+        """Hands one row over without writing it, so that no table gets a type that its column cannot become."""
+        for batch in plan.batches(data.slice(0, 1)):
+            target = self._jvm.translated(lambda: self._writer.batch(table, 1, 0))
+            self._jvm.translated(partial(plan.hand_over, batch, target))
 
     def _write_batch(self, plan: Any, batch: Any, table: str, before: int) -> int:
         target = self._jvm.translated(lambda: self._writer.batch(table, batch.num_rows, before))

@@ -17,7 +17,7 @@ try:
     import pyarrow as pa
     import pyarrow.compute as pc
 except ImportError as _error:
-    raise missing("pyarrow", "arrow") from _error
+    raise missing("pyarrow") from _error
 
 from questdb_sf.sender._buffers import Buffers
 from questdb_sf.sender._write_args import ColumnChoices, as_table
@@ -30,6 +30,7 @@ _BATCH_BYTES = 1 << 30
 
 _PER_SECOND = {"s": 1, "ms": 1_000, "us": 1_000_000, "ns": 1_000_000_000}
 _SIGNED = {1: "BYTE", 2: "SHORT", 4: "INT", 8: "LONG"}
+_DIGITS = {"DECIMAL64": 18, "DECIMAL128": 38, "DECIMAL256": 76}
 _FINER_THAN_MICROS = r"[.,]\d{6}0*[1-9]"
 
 # Extension types whose values are those of their storage.
@@ -51,6 +52,11 @@ class TablePlan:
         ]
         if not any(column.hand_over for column in self._columns):
             raise DataError(ErrorCode.VALUE_INVALID, f"table '{table}': no column to write")
+        named = list(zip(data.schema.names, self._columns, strict=True))
+        self.types = {name: column.sql_type for name, column in named if column.sql_type}
+        """The type that each column gets in a new table."""
+        self.sent_names = [n for n, column in named if column.hand_over and n != choices.timestamp]
+        """The names that go on the wire."""
 
     def _check_names(self, names: list[str], choices: ColumnChoices) -> None:
         referenced = [
@@ -125,6 +131,7 @@ class _Column:
         self._casts: list[Callable[[Any], Any]] = []
         self._unit = choices.unit(field.name)
         self.conversion: Any = None
+        self.sql_type = self._requested
         self.hand_over = self._plan(field.type)
 
     def cast(self, array: Any) -> Any:
@@ -215,6 +222,7 @@ class _Column:
 
     def _as(self, default: str, *same_layout: str) -> str:
         """The type to hand the buffers over as. The engine converts them if another one is requested."""
+        self.sql_type = self._requested or default
         if self._requested in same_layout:
             return self._requested
         if self._requested not in ("", default):
@@ -262,10 +270,13 @@ class _Column:
 
     def _decimal(self, arrow: Any) -> HandOver:
         bits = 64 if arrow.precision <= 18 else 128 if arrow.precision <= 38 else 256
-        target = self._as(f"DECIMAL{bits}", "DECIMAL64", "DECIMAL128", "DECIMAL256")
+        target = self._as(f"DECIMAL{bits}", *_DIGITS)
         if arrow.scale < 0:
             raise self._unsupported(arrow, "QuestDB has no negative scale; cast it")
         width, scale = arrow.bit_width // 8, arrow.scale
+        if self.conversion is None:
+            # Not Arrow's precision: pandas infers that from the values at hand.
+            self.sql_type = f"DECIMAL({_DIGITS[target]},{scale})"
         wire = getattr(self._jvm.types, target)
         return lambda array, to: to.decimals(
             self._name, wire, *self._buffers.values(array, width), width, scale
@@ -298,7 +309,7 @@ class _Column:
 
     def _dictionary(self, arrow: Any) -> HandOver:
         self._casts.append(_without_views)
-        plain = self._spans("SYMBOL")
+        plain = self._spans(self._as("SYMBOL"))
         width = arrow.index_type.bit_width // 8
 
         def hand_over(array: Any, to: Any) -> None:

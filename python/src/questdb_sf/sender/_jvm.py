@@ -40,11 +40,11 @@ class Closeable(Protocol):
         """Closes it."""
 
 
-def missing(package: str, extra: str) -> SetupError:
+def missing(package: str) -> SetupError:
     """The error for an optional package that is not installed."""
     return SetupError(
         ErrorCode.PACKAGE_MISSING,
-        f"the Python package {package} is required but not installed: pip install 'questdb-sf[{extra}]'",
+        f"the Python package {package} is required but not installed: pip install 'questdb-sf[sender]'",
     )
 
 
@@ -57,7 +57,7 @@ class Jvm:
             import jpype.config
             import jpype.nio
         except ImportError as error:
-            raise missing("jpype1", "jpype") from error
+            raise missing("jpype1") from error
         self.jpype = jpype
         self._pid = os.getpid()
         self._open: weakref.WeakSet[Closeable] = weakref.WeakSet()
@@ -77,6 +77,10 @@ class Jvm:
             self.conversion = jpype.JClass("org.questdbsf.arrow.Conversion")
             self.numbers = jpype.JClass("org.questdbsf.arrow.ArrowNumbers")
             self.types = jpype.JClass("org.questdbsf.qwp.QwpType")
+            self.names = jpype.JClass("org.questdbsf.qwp.Names")
+            self.column_type = jpype.JClass("org.questdbsf.fit.ColumnType")
+            self.table_spec = jpype.JClass("org.questdbsf.table.TableSpec")
+            self.list = jpype.JClass("java.util.ArrayList")
             self.units = jpype.JClass("java.time.temporal.ChronoUnit")
             self.big_decimal = jpype.JClass("java.math.BigDecimal")
             self.uuid = jpype.JClass("java.util.UUID")

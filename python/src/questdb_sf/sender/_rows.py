@@ -46,6 +46,7 @@ class _ServerTimestamp(Enum):
 SERVER_TIMESTAMP: Final = _ServerTimestamp.SERVER_TIMESTAMP
 """The time at which the row arrives. Rows that are sent again get another one: they cannot be deduplicated."""
 
+ServerTime = _ServerTimestamp
 Time = datetime | Micros | Nanos | _ServerTimestamp
 
 _YEARS_OF_NANOS = range(1678, 2262)

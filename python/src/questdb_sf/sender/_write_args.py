@@ -53,6 +53,21 @@ class ColumnChoices:
         units = self.timestamp_unit
         return units if isinstance(units, str) else self.units_by_column.get(name)
 
+    def renamed(self, names: Mapping[str, str]) -> ColumnChoices:
+        """The same choices for columns with new names."""
+
+        def new(name: str) -> str:
+            return names.get(name, name)
+
+        units = {new(name): unit for name, unit in self.units_by_column.items()}
+        return ColumnChoices(
+            None if self.timestamp is None else new(self.timestamp),
+            self.symbols if isinstance(self.symbols, str) else [new(n) for n in self.symbols],
+            {new(name): requested for name, requested in self.types.items()},
+            [new(name) for name in self.zero_for_null],
+            units or self.timestamp_unit,
+        )
+
     def _check_names(self, what: str, names: Any) -> None:
         # A text is a collection too: of its characters.
         if isinstance(names, str) or not isinstance(names, Collection):

@@ -5,6 +5,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -12,12 +14,15 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTargetFile;
+import org.slf4j.Logger;
 
 /**
  * Registers a plain sender's tables for checking. Its spec grows as the rows bring new columns.
  * Producer's thread only.
  */
 final class PlainTables {
+  private static final Logger LOG = ShownLog.of(PlainTables.class);
+
   private final TableCheck check;
   private final RowJudge judge; // null if the user has asked for rows to be dropped instead
   private final SlotTargetFile targetFile; // null for an in-memory ring
@@ -27,7 +32,8 @@ final class PlainTables {
   private static final class Known {
     final Set<TableSpec.Column> columns = new LinkedHashSet<>();
     QwpType designated;
-    TableSpec recorded; // the spec that an earlier process recorded in the slot, or null
+    TableSpec recorded; // from create(), or from an earlier process of the slot; or null
+    boolean requested; // whether it is from create()
 
     /** Prefer nanoseconds: a column that accepts them also accepts microseconds. */
     void designated(QwpType type) {
@@ -51,9 +57,42 @@ final class PlainTables {
   /** Refuses rows that their table is known not to take; see {@link RowJudge#check}. */
   void judge(TableBlock block, int from, int to, TableSpec.Origin origin, long firstNumber)
       throws InterruptedException {
-    if (judge != null) {
-      judge.check(block, from, to, origin, firstNumber);
+    if (judge == null) {
+      return;
     }
+    try {
+      judge.check(block, from, to, origin, firstNumber);
+    } catch (SfException e) {
+      // The judge expects the server to create a missing table; this one the loop will create.
+      if (!known(block.table()).requested || check.facts(block.table()).isPresent()) {
+        throw e;
+      }
+    }
+  }
+
+  /** See {@link Sender#createTable}. */
+  boolean create(TableSpec spec, boolean connected) throws InterruptedException {
+    boolean exists = connected && check.checkNow(spec);
+    Known known = known(spec.table());
+    if (!exists && known.requested) {
+      // With a server, the earlier request would have created the table.
+      if (!spec.dedupKeys().isEmpty() && !spec.dedupKeys().equals(known.recorded.dedupKeys())) {
+        LOG.warn(
+            "Table '{}' was already requested with dedup keys {} instead of {}.",
+            spec.table(),
+            known.recorded.dedupKeys(),
+            spec.dedupKeys());
+      }
+      return false;
+    }
+    List<TableSpec.Column> earlier = List.copyOf(known.columns);
+    known.columns.clear();
+    known.columns.addAll(spec.columns()); // first, because the first type of a name is created
+    known.columns.addAll(earlier);
+    known.recorded = spec;
+    require(spec.table(), known);
+    known.requested = true;
+    return exists;
   }
 
   private void resume(TableSpec spec) {
@@ -73,7 +112,7 @@ final class PlainTables {
   /**
    * Registers a block's columns for checking. Call it before publishing a frame with new columns.
    *
-   * @throws org.questdbsf.error.SfException DISK_FAILED if the slot cannot record the columns
+   * @throws SfException DISK_FAILED if the slot cannot record the columns
    */
   void register(TableBlock block, TableSpec.Origin origin) {
     Known known = known(block.table());

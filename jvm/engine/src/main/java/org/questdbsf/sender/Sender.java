@@ -8,8 +8,11 @@ import org.questdbsf.Stable;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.Outbox;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
 import org.questdbsf.orphan.DrainerPool;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.reject.SenderError;
@@ -37,6 +40,7 @@ public final class Sender implements AutoCloseable {
   private final SenderConfig config;
   private final Delivery delivery;
   private final Outbox outbox;
+  private final PlainTables tables; // null if the caller supplied the admission check
   private final FramePublisher publisher;
   private final RowWriter rows;
   private final Row row;
@@ -46,6 +50,7 @@ public final class Sender implements AutoCloseable {
     this.config = config;
     this.delivery = delivery;
     this.outbox = delivery.outbox();
+    this.tables = tables;
     this.publisher = new FramePublisher(config, outbox, tables);
     this.rows = new RowWriter(config, clock, outbox, publisher);
     this.row = new Row(this, rows);
@@ -135,6 +140,28 @@ public final class Sender implements AutoCloseable {
    */
   public SymbolDictionary dictionary() {
     return outbox.symbols().current();
+  }
+
+  /**
+   * Creates a table unless it exists, and checks an existing one as the sink does. From now on no
+   * row is sent to a server that lacks the table. A slot records the request for its next owner.
+   * Producer's thread only.
+   *
+   * @return false if no server answered; the table is then created before its first row is sent
+   * @throws SfException if the table cannot be created as described, or exists and takes no such
+   *     rows; the sender goes on
+   */
+  public boolean createTable(TableSpec.Builder table) throws InterruptedException {
+    checkError();
+    delivery.checkOpen();
+    if (tables == null) {
+      throw new SfException(
+          ErrorCode.CONFIG_CONFLICT,
+          "this sender was built with its own admission check; require the table there");
+    }
+    TableSpec spec = table.onMissing(TableSpec.OnMissingTable.CREATE).rules(FitRules.PLAIN).build();
+    Names.table(spec.table(), config.maxNameLen());
+    return tables.create(spec, state().kind() != SenderState.Kind.RECONNECTING);
   }
 
   /**

@@ -1,5 +1,6 @@
 package org.questdbsf.sender;
 
+import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.Stable;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.Policy;
@@ -10,6 +11,7 @@ import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.DeliveryParts;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.orphan.DrainerPool;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.table.TableCheck;
 
 /**
@@ -18,6 +20,7 @@ import org.questdbsf.table.TableCheck;
  */
 @Stable
 public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
+  private static final PerContext<AtomicLong> RUNS = PerContext.of(AtomicLong::new);
 
   SenderBuilder(SenderConfig config) {
     super(config);
@@ -47,6 +50,10 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
         admission == null
             ? new TableCheck(new SqlOverHttp(config.connectSettings(), context))
             : null;
+    if (check != null) {
+      // Do not restore keys that a table had only in an earlier sender's time.
+      check.begin(RUNS.in(context).incrementAndGet());
+    }
     Delivery delivery = open(check == null ? admission : check);
     try {
       boolean drops =

@@ -129,6 +129,35 @@ public final class TableCheck implements AdmissionCheck {
     }
   }
 
+  /**
+   * Creates or checks a table on the caller's thread, on the server that was admitted last. Does
+   * not {@linkplain #require require} it.
+   *
+   * @return false if no server answered
+   * @throws org.questdbsf.error.SfException if the table cannot be created, or takes no such rows
+   */
+  public boolean checkNow(TableSpec spec) throws InterruptedException {
+    Endpoint endpoint = admitted;
+    if (endpoint == null) {
+      return false;
+    }
+    TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
+    once.begin(run);
+    try {
+      once.check(endpoint, spec);
+      TableFacts facts = once.facts(spec.table()).orElse(null);
+      known.put(spec.table(), facts);
+      TableCompatibility.verifyRows(endpoint, spec, facts);
+      return true;
+    } catch (AdmissionDenied e) {
+      if (e.terminal()) {
+        throw e.error();
+      }
+      LOG.warn("{} The check is repeated before rows are sent.", e.getMessage());
+      return false;
+    }
+  }
+
   /** The table requirements registered so far. */
   public Collection<TableSpec> required() {
     return required.values().stream().map(Required::spec).toList();

@@ -87,11 +87,16 @@ final class TableDdl {
   private static TableFacts addRemainingColumns(
       SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableFacts found)
       throws AdmissionDenied, InterruptedException {
-    Set<String> existing = found.columns().keySet().stream().map(Names::fold).collect(toSet());
-    List<TableSpec.Column> rest =
-        spec.columns().stream()
-            .filter(c -> !existing.contains(Names.fold(c.name())) && !isInferable(c))
-            .toList();
+    Set<String> names = new HashSet<>();
+    found.columns().keySet().forEach(name -> names.add(Names.fold(name)));
+    List<TableSpec.Column> rest = new ArrayList<>();
+    for (TableSpec.Column column : spec.columns()) {
+      // A plain sender's rows need not have the declared types.
+      boolean needed = spec.isPlain() ? column.values().isPresent() : !isInferable(column);
+      if (needed && names.add(Names.fold(column.name()))) {
+        rest.add(column);
+      }
+    }
     if (rest.isEmpty()) {
       return found;
     }

@@ -78,8 +78,12 @@ public final class TableFit {
       String type = types.get(Names.fold(column.name()));
       if (type != null && !ColumnType.find(type).filter(column::mayFit).isPresent()) {
         problems.add(
-            "column '%s' is %s and the rows carry %s; change one of them (column_types, a cast, or ALTER TABLE)"
-                .formatted(column.name(), type, column.sqlType()));
+            "column '%s' is %s and the rows carry %s; change one of them (%s, a cast, or ALTER TABLE)"
+                .formatted(
+                    column.name(),
+                    type,
+                    column.sqlType(),
+                    spec.isPlain() ? "types" : "column_types"));
       }
     }
     return problems;
@@ -133,8 +137,7 @@ public final class TableFit {
 
   private boolean isOmittedIfNull(Column column) {
     ValueKind kind = ValueKind.of(column.type());
-    return spec.onMissing() != TableSpec.OnMissingTable.BY_SERVER
-        && (kind == ValueKind.DECIMAL || kind == ValueKind.GEOHASH);
+    return !spec.isPlain() && (kind == ValueKind.DECIMAL || kind == ValueKind.GEOHASH);
   }
 
   private static String lacksKey(String key) {
@@ -157,7 +160,7 @@ public final class TableFit {
   private boolean takesAnyLike(StoredColumn column) {
     Origin origin = origin(column);
     if (column.name().isEmpty()) {
-      boolean mayBeNull = spec.onMissing() == TableSpec.OnMissingTable.BY_SERVER;
+      boolean mayBeNull = spec.isPlain();
       return holds("", ColumnType.of(column.type())) && !(mayBeNull && needsValue("", origin));
     }
     if (isUnjudged(column.type(), origin)

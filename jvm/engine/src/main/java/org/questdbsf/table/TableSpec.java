@@ -151,6 +151,11 @@ public record TableSpec(
         other);
   }
 
+  /** Whether the rows are a plain sender's: each may have other columns, and may lack its time. */
+  boolean isPlain() {
+    return onMissing == OnMissingTable.BY_SERVER || rules.unit().equals(FitRules.OF_COLUMN);
+  }
+
   /** Whether the check is mandatory because a requested guarantee depends on it. */
   boolean mustBeChecked() {
     return onMissing == OnMissingTable.CREATE || requireDedup || !updateKeys.isEmpty();

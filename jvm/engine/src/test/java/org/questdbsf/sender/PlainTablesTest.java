@@ -10,6 +10,7 @@ import static org.questdbsf.fixture.Texts.assertNames;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -28,6 +29,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.orphan.DrainCommand;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.table.AdmissionCheck;
+import org.questdbsf.table.TableSpec;
 
 /** Plain rows are not sent if the table would alter or lose them. */
 class PlainTablesTest extends WithTestServer {
@@ -264,5 +267,35 @@ class PlainTablesTest extends WithTestServer {
       assertEquals(1, sender.counters().framesSent());
     }
     database.assertComplete("t", 1);
+  }
+
+  private TableSpec.Builder keyed() {
+    return TableSpec.builder(table)
+        .designated("ts", QwpType.TIMESTAMP)
+        .column("n", QwpType.LONG)
+        .dedupKeys(List.of("n"));
+  }
+
+  @Test
+  void aCreatedTableHasItsKeys() throws Exception {
+    try (Sender sender = open()) {
+      assertTrue(sender.createTable(keyed()));
+      for (int i = 0; i < 2; i++) {
+        sender.table(table).longColumn("n", 1).at(1, MICROS);
+      }
+      assertTrue(sender.drain(30_000));
+    }
+    assertRowCount(1);
+  }
+
+  @Test
+  void aTableThatCannotBeCreatedIsNotLeftToTheServer() throws Exception {
+    try (ScriptServer noSql = new ScriptServer(new Database().acceptAll());
+        Sender sender = Senders.builder(noSql.address(), "initial_connect_retry=on;").build()) {
+      refused(ErrorCode.TABLE_MISMATCH, () -> sender.createTable(keyed()), "/exec");
+    }
+    try (Sender sender = Senders.builder(here(), "").admission(AdmissionCheck.ADMIT_ALL).build()) {
+      refused(ErrorCode.CONFIG_CONFLICT, () -> sender.createTable(keyed()));
+    }
   }
 }
