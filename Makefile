@@ -19,7 +19,7 @@ setup: ## install JDK 17, Gradle and .venv if they are missing
 build: setup ## build the jars, build/m2 and the wheel, and print their paths as JSON
 	@tools/build.sh
 
-server: setup ## run the test server on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
+server: setup ## run `questdb-sf server` on QUESTDB_ADDR (default localhost:9000); ARGS="--ack-delay-millis 200"
 	@tools/server.sh $(ARGS)
 
 test: ## the everyday tests: linters, types, JUnit, and pytest on one Spark and one server; ARGS="junit" selects parts
@@ -104,7 +104,7 @@ format: setup ## format the Java and Python sources
 
 clean: ## remove build output but keep downloads
 	rm -rf jvm/*/build build/m2 build/dist build/bench build/docs build/test-results out .gradle \
-	  python/src/questdb_sf/jars python/dist spark-warehouse metastore_db derby.log
+	  python/src/questdb_sf/jars dist spark-warehouse metastore_db derby.log
 	rm -rf .pytest_cache .mypy_cache .ruff_cache .hypothesis
 	find python tests integration examples tools -name __pycache__ -prune -exec rm -rf {} + 2>/dev/null || true
 

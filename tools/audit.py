@@ -9,7 +9,7 @@ import sys
 import urllib.request
 import zipfile
 
-from package import JARS_IN_WHEEL, jar
+from jars.from_source import gradle_jar
 
 FOUND, NOT_CHECKED = 1, 3
 TIMEOUT_SECONDS = 30
@@ -18,8 +18,8 @@ TIMEOUT_SECONDS = 30
 def shipped() -> list[str]:
     """Returns the distinct package URLs in the shipped jars' bills of materials."""
     purls: set[str] = set()
-    for module in JARS_IN_WHEEL:
-        with zipfile.ZipFile(jar(module)) as opened:
+    for module in ("bundle", "standalone"):  # not the local server, which is for trials on loopback
+        with zipfile.ZipFile(gradle_jar(module)) as opened:
             bill = json.loads(opened.read(f"META-INF/sbom/questdb-sf-{module}.cdx.json"))
         purls.update(component["purl"] for component in bill["components"])
     return sorted(purls)

@@ -6,35 +6,20 @@ With ``--jars`` it only copies the jars.
 from __future__ import annotations
 
 import json
-import re
+import os
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
-REPO = Path(__file__).resolve().parent.parent
-JARS_IN_WHEEL = ("bundle", "standalone")
-
-
-def version() -> str:
-    """The project's version, from gradle.properties."""
-    text = (REPO / "gradle.properties").read_text(encoding="utf-8")
-    found = re.search(r"^version=(\S+)$", text, re.MULTILINE)
-    if not found:
-        raise SystemExit("gradle.properties has no line version=...")
-    return found.group(1)
-
-
-def jar(module: str, classifier: str = "") -> Path:
-    """Returns the path of a module's built jar."""
-    return REPO / f"jvm/{module}/build/libs/questdb-sf-{module}-{version()}{classifier}.jar"
+from jars.from_source import NAMES, REPO, gradle_jar
 
 
 def copy_jars() -> None:
     """Updates the package's jars. Leaves unchanged jars alone and deletes unknown ones."""
     target = REPO / "python/src/questdb_sf/jars"
     target.mkdir(parents=True, exist_ok=True)
-    wanted = {jar(module).name: jar(module) for module in JARS_IN_WHEEL}
+    wanted = {jar.name: jar for jar in map(gradle_jar, NAMES)}
     for old in target.glob("*.jar"):
         if old.name not in wanted:
             old.unlink()
@@ -51,7 +36,8 @@ def make_wheel() -> Path:
     dist = REPO / "build/dist"
     shutil.rmtree(dist, ignore_errors=True)
     made = subprocess.run(
-        [sys.executable, "-m", "build", "--no-isolation", "-o", str(dist), str(REPO / "python")],
+        [sys.executable, "-m", "build", "--no-isolation", "-o", str(dist), str(REPO)],
+        env={**os.environ, "QUESTDB_SF_PREBUILT": "1"},
         check=False,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -68,10 +54,10 @@ def main() -> None:
     if "--jars" in sys.argv:
         return
     places = {
-        "bundle": jar("bundle"),
-        "standalone": jar("standalone"),
+        "bundle": gradle_jar("bundle"),
+        "standalone": gradle_jar("standalone"),
         "wheel": make_wheel(),
-        "testserver": jar("testserver", "-all"),
+        "testserver": gradle_jar("testserver"),
         "m2": REPO / "build/m2",
     }
     for name, path in places.items():

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 REPO = Path(__file__).resolve().parent.parent
-CONFIG = "python/pyproject.toml"
+CONFIG = "pyproject.toml"
 FOLDERS = ("python", "tools", "examples", "tests", "integration")
 TYPED = ("python/src", "tools", "examples")
 """Tests are linted, but need no types."""

@@ -15,7 +15,7 @@ esac
 
 version=$(sed -n 's/^version=//p' gradle.properties)
 url=$(sed -n 's/^projectUrl=//p' gradle.properties)
-modules="engine spark bundle standalone" # The test server is a fixture and is not published.
+modules="engine spark bundle standalone" # The test server is only in the Python package.
 work=build/release
 
 wrong=0
@@ -30,8 +30,8 @@ act() {
 
 check_sources() {
   [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]] || wrong "version '$version' in gradle.properties is not X.Y.Z"
-  grep -q '^dynamic = \["version"\]$' python/pyproject.toml ||
-    wrong "python/pyproject.toml sets its own version: set it only in gradle.properties"
+  grep -q '^dynamic = \["version"\]$' pyproject.toml ||
+    wrong "pyproject.toml sets its own version: set it only in gradle.properties"
   if grep -qxF "## [$version] - Unreleased" CHANGELOG.md; then
     todo "replace Unreleased in CHANGELOG.md with the date"
   elif ! grep -qE "^## \[${version//./\\.}\] - [0-9]{4}-[0-9]{2}-[0-9]{2}$" CHANGELOG.md; then

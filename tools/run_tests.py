@@ -32,7 +32,6 @@ RESULTS = REPO / "build/test-results"
 OLDEST_SPARK = "3.5"
 PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
-JARS = ":questdb-sf-bundle:jar :questdb-sf-standalone:jar :questdb-sf-testserver:programJar"
 FAST_PATIENCE_SECONDS = 30
 PART_SECONDS = 2700
 WITH_SPARK = (
@@ -128,7 +127,7 @@ class Part:
 
 PARTS = {
     "venv": Part([command("tools/setup.sh", "venv"), class_archive(PYTHON, "spark")]),
-    "java": Part([gradle(f"lint apiCheck {JARS} testCommand")]),
+    "java": Part([gradle("lint apiCheck fatJar testCommand")]),
     "jars": Part(
         [command(PYTHON, "tools/package.py", "--jars"), class_archive(PYTHON, "server")],
         ("java", "venv"),
@@ -147,7 +146,10 @@ PARTS = {
         [gradle("errorProne assemble publishToMavenLocal integrationTestCommand")], ("java",)
     ),
     "package": Part(
-        [command(PYTHON, "tools/package.py"), command("tools/setup.sh", "wheel", OLDEST_SPARK)],
+        [
+            command(PYTHON, "tools/package.py"),
+            command("tools/setup.sh", "maven", "wheel", OLDEST_SPARK),
+        ],
         ("jars", "maven", "venv-3.5"),
     ),
     "junit-integration": Part([junit("integrationTest")], ("maven",)),

@@ -1,7 +1,8 @@
 #!/bin/bash
-# setup.sh [system] [python] [venv] [spark VERSION | wheel VERSION]...
+# setup.sh [system] [maven] [python] [venv] [spark VERSION | wheel VERSION]...
 # Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17, Gradle, Python's venv (apt)
+#   maven          Maven, for the test that installs the package without Gradle (apt)
 #   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
 #   spark VERSION  build/venvs/VERSION: that pyspark version (3.5 4.0 4.1 4.2 4.3) and the test dependencies
@@ -71,11 +72,12 @@ make_venv() { # DIR PIP-ARGUMENTS...
 
 main_venv() {
   local stamp
-  stamp=$(stamp_of "$(cat tools/requirements.txt python/pyproject.toml gradle.properties)")
+  stamp=$(stamp_of "$(cat tools/requirements.txt pyproject.toml gradle.properties)")
   fresh .venv "$stamp" && return 0
   say "setup: .venv (Spark 4.3, test tools, linters, questdb-sf)"
   make_venv .venv -r tools/requirements.txt
-  .venv/bin/python -m pip install -q --no-deps --no-build-isolation -e python
+  # Gradle builds the jars later, and tools/package.py copies them in.
+  QUESTDB_SF_PREBUILT=1 .venv/bin/python -m pip install -q --no-deps --no-build-isolation -e .
   echo "$stamp" >.venv/.made-from
 }
 
@@ -106,6 +108,7 @@ install_wheel() {
 while [ $# -gt 0 ]; do
   case $1 in
     system) system ;;
+    maven) command -v mvn >/dev/null || apt_install maven ;;
     python) empty_venv .venv ;;
     venv) main_venv ;;
     spark) shift; spark_venv "${1:?spark needs a version}" ;;

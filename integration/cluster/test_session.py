@@ -99,7 +99,7 @@ def test_a_jar_of_another_version_writes_and_is_refused_by_python(
     assert len(refused) == 2
     assert all(text.startswith("VERSION_MISMATCH: ") for text in refused)
     for text in (warning, *refused):
-        assert all(value in text for value in (__version__, str(old), "questdb-sf==0.0.9")), text
+        assert all(value in text for value in (__version__, str(old), "version 0.0.9")), text
     # The sink itself needs no Python, and names both jars when it starts.
     server.assert_count("other_jar", 3)
     log = (tmp_path / "spark.log").read_text(encoding="utf-8")

@@ -16,6 +16,7 @@ from xml.etree import ElementTree
 import pytest
 
 from questdb_sf.spark import configure, jar_path
+from tests.harness.sources import JARS, copy_sources
 
 REPO = Path(__file__).resolve().parents[2]
 PROPERTIES = (REPO / "gradle.properties").read_text(encoding="utf-8")
@@ -82,14 +83,12 @@ def test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time(tmp_path:
     made: list[dict[str, bytes]] = []
     for number, umask in enumerate((0o022, 0o077)):
         source = tmp_path / f"copy {number}"
-        shutil.copytree(
-            REPO / "python", source / "python", ignore=shutil.ignore_patterns("__pycache__")
-        )
-        shutil.copy(REPO / "gradle.properties", source)
+        copy_sources(source)
+        shutil.copytree(REPO / JARS, source / JARS)
         for path in source.rglob("*"):
             os.utime(path, (10**9 + number * 10**7,) * 2)
         subprocess.run(
-            [sys.executable, "-m", "build", "--no-isolation", "-o", source / "dist", "python"],
+            [sys.executable, "-m", "build", "--no-isolation", "-o", source / "dist"],
             check=True,
             capture_output=True,
             cwd=source,
@@ -98,6 +97,7 @@ def test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time(tmp_path:
                 **os.environ,
                 "TZ": ("UTC", "Asia/Tokyo")[number],
                 "PIP_NO_INDEX": "1",
+                "QUESTDB_SF_PREBUILT": "1",
                 "https_proxy": "http://127.0.0.1:9",
                 "http_proxy": "http://127.0.0.1:9",
             },
@@ -159,6 +159,7 @@ LICENCES = {
     ),
     "org.hdrhistogram": ("BSD-2-Clause OR CC0-1.0", {"HdrHistogram/LICENSE.txt"}),
     "io.netty": ("Apache-2.0", {"NOTICE.txt", "license/LICENSE.webbit.txt"}),
+    "org.questdb": ("Apache-2.0", {"LICENSE.txt"}),
     "org.slf4j": ("MIT", {"slf4j-api/LICENSE.txt", "slf4j-simple/LICENSE.txt"}),
 }
 
@@ -167,9 +168,10 @@ LICENCES = {
     ("archive", "groups"),
     [
         (BUNDLE, {"net.java.dev.jna", "org.hdrhistogram"}),
-        (STANDALONE, set(LICENCES)),
+        (STANDALONE, set(LICENCES) - {"org.questdb"}),
+        (TESTSERVER, set(LICENCES)),
     ],
-    ids=["bundle", "standalone"],
+    ids=["bundle", "standalone", "testserver"],
 )
 def test_each_library_has_its_licence_its_notice_and_its_place_in_the_bill(
     archive: Path, groups: set[str]
@@ -178,7 +180,7 @@ def test_each_library_has_its_licence_its_notice_and_its_place_in_the_bill(
         members = set(opened.namelist())
         notice = opened.read("META-INF/NOTICE").decode()
         licence = opened.read("META-INF/LICENSE").decode()
-        module = archive.name.removesuffix(f"-{VERSION}.jar")
+        module = archive.name.partition(f"-{VERSION}")[0]
         bill = json.loads(opened.read(f"META-INF/sbom/{module}.cdx.json"))
         for group in groups:
             for text in LICENCES[group][1]:
@@ -239,7 +241,7 @@ def test_archives_carry_neither_dates_nor_umask_nor_doubles(archive: Path) -> No
     assert len({entry.date_time for entry in entries}) == 1
     assert len({entry.filename for entry in entries}) == len(entries)
     modes = {entry.external_attr >> 16 & 0o777 for entry in entries if not entry.is_dir()}
-    assert modes == {0o644}
+    assert modes == ({0o644} if archive == WHEEL else {0})
 
 
 @pytest.mark.parametrize(
@@ -303,8 +305,15 @@ def test_jars_without_libraries_carry_licence_and_notice(artifact: str, kind: st
 def test_wheel_holds_the_jars_of_this_build() -> None:
     with zipfile.ZipFile(WHEEL) as opened:
         assert "questdb_sf/py.typed" in opened.namelist()
-        for jar in (BUNDLE, STANDALONE):
+        for jar in (BUNDLE, STANDALONE, TESTSERVER):
             assert opened.read(f"questdb_sf/jars/{jar.name}") == jar.read_bytes()
+
+
+def test_wheel_holds_the_manual_and_the_examples() -> None:
+    pages = {f"manual/{page.relative_to(REPO / 'docs')}" for page in REPO.glob("docs/**/*.md")}
+    examples = {f"examples/{file.name}" for file in REPO.glob("examples/*.*")}
+    assert "manual/options.md" in pages
+    assert {f"questdb_sf/{name}" for name in pages | examples} <= set(names(WHEEL))
 
 
 def test_sink_module_needs_no_third_party_library(tmp_path: Path) -> None:

@@ -50,7 +50,7 @@ def test_imports_bring_nothing_with_them() -> None:
         (
             "os.environ['QUESTDB_SF_STANDALONE_JAR'] = '/no/such.jar'",
             "JAR_MISSING",
-            "make build",
+            "unset QUESTDB_SF_STANDALONE_JAR",
         ),
         (
             "sys.modules['jpype'] = None",

@@ -310,7 +310,7 @@ def test_what_is_missing_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path
     with pytest.raises(UseError, match=r"SPARK_UNSUPPORTED.*3\.4\.4.*3\.5"):
         configure(Builder())
     monkeypatch.setattr("pyspark.__version__", "4.3.0")
-    monkeypatch.setattr("questdb_sf.spark._session.__version__", "9.9.9")
+    monkeypatch.setattr("questdb_sf._engine.jar.__version__", "9.9.9")
     with pytest.raises(SetupError, match=r"questdb-sf-bundle-9\.9\.9\.jar") as missing:
         jar_path()
     assert missing.value.code == ErrorCode.JAR_MISSING

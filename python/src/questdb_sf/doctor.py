@@ -138,7 +138,7 @@ def _pyspark() -> Finding:
     try:
         version = importlib.metadata.version("pyspark")
     except importlib.metadata.PackageNotFoundError:
-        todo = "pip install 'questdb-sf[spark]', unless Spark is installed separately"
+        todo = "pip install 'pyspark>=3.5,<5', unless Spark is installed separately"
         return Finding(WARNING, "pyspark", "is not installed in this environment", todo)
     if not _SPARK.match(version):
         todo = "install pyspark 3.5 or 4.x"

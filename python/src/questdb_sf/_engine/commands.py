@@ -99,7 +99,7 @@ def spark_jars() -> Path:
     if home is None or not (Path(home) / "jars").is_dir():
         raise SetupError(
             ErrorCode.PACKAGE_MISSING,
-            "--schema needs Spark's classes: pip install 'questdb-sf[spark]', or set SPARK_HOME",
+            "--schema needs Spark's classes: pip install 'pyspark>=3.5,<5', or set SPARK_HOME",
         )
     return Path(home) / "jars"
 

@@ -12,17 +12,28 @@ from questdb_sf.errors import ErrorCode, SetupError
 MIN_JAVA = 17
 
 
-def jar_path() -> Path:
-    """The engine's jar for this version: ``QUESTDB_SF_STANDALONE_JAR``, or the one in the package."""
-    bundled = Path(__file__).parents[1] / "jars" / f"questdb-sf-standalone-{__version__}.jar"
-    jar = Path(os.environ.get("QUESTDB_SF_STANDALONE_JAR") or bundled)
+def packaged(name: str, suffix: str = "") -> Path:
+    """One of the jars that the package carries."""
+    jar = Path(__file__).parents[1] / "jars" / f"questdb-sf-{name}-{__version__}{suffix}.jar"
     if not jar.is_file():
         raise SetupError(
             ErrorCode.JAR_MISSING,
-            f"cannot find {jar}; install the wheel (pip install 'questdb-sf[jpype,arrow]'), or run `make build` in the "
-            "source tree",
+            f"cannot find {jar}; repeat the pip install that installed questdb-sf, with --force-reinstall --no-deps",
         )
     return jar
+
+
+def jar_path() -> Path:
+    """The engine's jar for this version: ``QUESTDB_SF_STANDALONE_JAR``, or the one in the package."""
+    named = os.environ.get("QUESTDB_SF_STANDALONE_JAR")
+    if not named:
+        return packaged("standalone")
+    if not Path(named).is_file():
+        raise SetupError(
+            ErrorCode.JAR_MISSING,
+            f"cannot find {named}; unset QUESTDB_SF_STANDALONE_JAR to use the jar in the package",
+        )
+    return Path(named)
 
 
 def mismatch(build_info: Any, advice: str) -> str | None:
@@ -37,5 +48,5 @@ def mismatch(build_info: Any, advice: str) -> str | None:
         return None
     return (
         f"the Python package questdb-sf is {__version__}, but the jar is {version}, loaded from {jar.place()}: "
-        f"{advice}, or pip install 'questdb-sf=={version}'; then restart Python"
+        f"{advice}, or install version {version} of the Python package; then restart Python"
     )

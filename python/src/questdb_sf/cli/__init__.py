@@ -19,11 +19,11 @@ import questdb_sf
 from questdb_sf import errors, frames, slot_commands
 from questdb_sf._text import shown
 from questdb_sf._text.output import say
-from questdb_sf.cli import _server, _slots
+from questdb_sf.cli import _manual, _server, _slots, _trial
 
 _Command = Callable[[argparse.Namespace], int]
 _Topics = Any  # argparse names no public type for it
-_DOCS = "See docs/operating.md in the source tree for details."
+_DOCS = "`questdb-sf manual` lists the pages of the manual; `questdb-sf manual commands` explains these commands."
 
 _SF_DIR = ("sf_dir", "the sink's sf_dir, for example /data/sf")
 _SLOT = ("slot", "the directory of one slot, for example /data/sf/spark-trips-0")
@@ -106,15 +106,19 @@ class _UsageError(Exception):
 def _parser() -> argparse.ArgumentParser:
     parser = _Parser(
         prog="questdb-sf",
-        description="Checks servers and this host; inspects and repairs slots, frames and dead letters.",
+        description="Runs a demo and a local server; checks servers and this host; inspects and repairs slots, "
+        "frames and dead letters.",
         epilog=_DOCS,
     )
     parser.add_argument(
         "--version", action="version", version=f"questdb-sf {questdb_sf.__version__}"
     )
     topics = parser.add_subparsers(
-        required=True, metavar="check|doctor|slots|dlq|frame", parser_class=_Parser
+        required=True,
+        metavar="demo|server|manual|check|doctor|slots|dlq|frame",
+        parser_class=_Parser,
     )
+    _add_first_steps(topics)
     check = _command(
         topics,
         "check",
@@ -159,6 +163,42 @@ def _parser() -> argparse.ArgumentParser:
         "xxd -p FILE.qwp | questdb-sf frame decode -",
     )
     return parser
+
+
+def _add_first_steps(topics: _Topics) -> None:
+    summary = "stream rows through Spark, kill a local server midway, and compare every row"
+    demo = _command(topics, "demo", _trial.show_demo, summary, None)
+    demo.add_argument(
+        "--addr",
+        metavar="SERVER",
+        help=f"write two new tables to your QuestDB, without the kill: {_SERVER[1]}",
+    )
+    demo.add_argument("--keep", action="store_true", help="keep the demo's tables and files")
+    server = _command(topics, "server", _trial.serve, "run a local QuestDB for trials", None)
+    server.add_argument(
+        "--port",
+        type=_trial.port,
+        default=_trial.PORT,
+        help="the port on 127.0.0.1 for rows, SQL and the console (default: %(default)s; 0 is any free port)",
+    )
+    server.add_argument(
+        "--pg-port",
+        type=_trial.port,
+        metavar="PORT",
+        help=f"the PostgreSQL port (default: {_trial.PG_PORT} with port {_trial.PORT}, else any free port)",
+    )
+    server.add_argument(
+        "--dir", default="questdb-sf-data", help="where the data is kept (default: %(default)s)"
+    )
+    server.add_argument(
+        "extra",
+        nargs="*",
+        metavar="-- OPTION",
+        help="options for tests, such as a password or TLS; `questdb-sf server -- --help` lists them",
+    )
+    summary = "list the pages of the manual, or print one"
+    manual = _command(topics, "manual", _manual.manual, summary, None, "questdb-sf manual options")
+    manual.add_argument("page", nargs="?", help="a page, such as writing or internals/protocol")
 
 
 def _add_slots(slot: _Topics) -> None:

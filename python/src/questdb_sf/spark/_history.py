@@ -151,14 +151,14 @@ class History:
     def plot(self) -> Figure:
         """Plots rows per second and the age of the oldest waiting frame, with one line per run of a stream.
 
-        :raises ~questdb_sf.errors.SetupError: if matplotlib is missing: ``pip install 'questdb-sf[plot]'``
+        :raises ~questdb_sf.errors.SetupError: if matplotlib is missing: ``pip install matplotlib``
         """
         try:
             from matplotlib import pyplot
         except ImportError as error:
             raise SetupError(
                 ErrorCode.PACKAGE_MISSING,
-                "plot() requires matplotlib: pip install 'questdb-sf[plot]', or use rows()",
+                "plot() requires matplotlib: pip install matplotlib, or use rows()",
             ) from error
         figure: Figure
         figure, (rate, lag) = pyplot.subplots(2, 1, sharex=True)

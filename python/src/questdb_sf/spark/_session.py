@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf import __version__
-from questdb_sf._engine.jar import MIN_JAVA, mismatch
+from questdb_sf._engine.jar import MIN_JAVA, mismatch, packaged
 from questdb_sf.errors import ErrorCode, SetupError, UseError
 from questdb_sf.spark._failures import shorten_errors
 
@@ -37,17 +37,9 @@ _ADVICE = (
 def jar_path() -> Path:
     """The connector's jar for this version. It supports Spark 3.5 to 4.3.
 
-    Raises :class:`~questdb_sf.errors.SetupError` (``JAR_MISSING``) if the package was installed from a source tree
-    in which none was built.
+    Raises :class:`~questdb_sf.errors.SetupError` (``JAR_MISSING``) if the installation has lost it.
     """
-    jar = Path(__file__).parents[1] / "jars" / f"questdb-sf-bundle-{__version__}.jar"
-    if not jar.is_file():
-        raise SetupError(
-            ErrorCode.JAR_MISSING,
-            f"cannot find {jar}; install the wheel (pip install 'questdb-sf[spark]'), run `make build` in the source "
-            'tree, or use configure(builder, jar="packages")',
-        )
-    return jar
+    return packaged("bundle")
 
 
 def configure(
@@ -78,7 +70,7 @@ def configure(
         raise UseError(
             ErrorCode.CONFIG_INVALID_VALUE, f'jar={jar!r} is invalid; use "wheel" or "packages"'
         )
-    _check_spark()
+    check_spark()
     remote = _option(builder, "spark.remote") or os.environ.get("SPARK_REMOTE", "")
     if remote.startswith("sc://"):
         raise UseError(
@@ -132,13 +124,14 @@ def _spark_default(key: str) -> str:
     return re.sub(r"\\(.)", r"\1", values[-1]).strip() if values else ""
 
 
-def _check_spark() -> None:
+def check_spark() -> None:
+    """Raises unless a supported PySpark is installed."""
     try:
         import pyspark
     except ImportError as error:
         raise SetupError(
             ErrorCode.PACKAGE_MISSING,
-            "pyspark is not installed: pip install 'questdb-sf[spark]'",
+            "pyspark is not installed: pip install 'pyspark>=3.5,<5'",
         ) from error
     numbers = re.match(r"(\d+)\.(\d+)", pyspark.__version__)
     found = tuple(int(part) for part in numbers.groups()) if numbers else (0, 0)
@@ -146,7 +139,7 @@ def _check_spark() -> None:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
             f"pyspark {pyspark.__version__} is installed; this sink works with {_SPARK_RANGE}: "
-            "pip install 'pyspark>=3.5.9,<5'",
+            "pip install 'pyspark>=3.5,<5'",
         )
 
 

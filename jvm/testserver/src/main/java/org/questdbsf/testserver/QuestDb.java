@@ -13,13 +13,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The embedded QuestDB. Serves only HTTP and PostgreSQL, on free ports of 127.0.0.1. */
+/** The embedded QuestDB. Serves only HTTP and PostgreSQL, on 127.0.0.1. */
 final class QuestDb implements AutoCloseable {
   /** Cuts startup from five seconds to one and keeps stdout free for the ready line. */
   private static final Map<String, String> SETTINGS =
       Map.ofEntries(
           Map.entry("QDB_HTTP_BIND_TO", "127.0.0.1:0"),
-          Map.entry("QDB_PG_NET_BIND_TO", "127.0.0.1:0"),
+          Map.entry(
+              "QDB_PG_NET_BIND_TO",
+              "127.0.0.1:" + Integer.getInteger("questdbsf.testserver.pgPort", 0)),
           Map.entry("QDB_LINE_TCP_ENABLED", "false"),
           Map.entry("QDB_HTTP_MIN_ENABLED", "false"),
           Map.entry("QDB_TELEMETRY_ENABLED", "false"),

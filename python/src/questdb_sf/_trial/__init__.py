@@ -1,0 +1,1 @@
+"""What lets the installed package be tried by itself: the local server and the demo."""

@@ -1,0 +1,316 @@
+"""Streams rows from Spark into QuestDB, kills the server midway, and compares every row.
+
+Two streaming queries write the same files with ``commit_on=store``: one to a table with deduplication keys, one to a
+table without. The demo hands the files to Spark one by one, so the kill always meets unacknowledged rows.
+
+Progress goes to standard error, and standard output has one JSON line.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import secrets
+import shutil
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, Protocol
+
+from questdb_sf._text.output import aligned, say
+from questdb_sf._trial import session, signals
+from questdb_sf._trial.rows import Row, Source
+from questdb_sf._trial.server import DESCRIPTION, LocalServer, free_port
+from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError
+from questdb_sf.spark import FORMAT, counters, failure
+
+_FILES = 12
+_KILL_AT, _RESTART_AT = 4, 7
+_PAGE_ROWS = 30_000
+"""The engine's SQL client takes answers of up to 16 MiB."""
+
+
+class Server(Protocol):
+    """A server that the demo may kill."""
+
+    @property
+    def addr(self) -> str:
+        """host:port."""
+
+    def start(self) -> object:
+        """Starts it, and waits until it is ready."""
+
+    def pause(self) -> None:
+        """Keeps it from acknowledging rows until its next start."""
+
+    def kill(self) -> None:
+        """Sends SIGKILL."""
+
+    def stop(self) -> None:
+        """Ends it cleanly."""
+
+
+def local_server(directory: Path) -> Server:
+    """The package's own server."""
+    _say(f"starting {DESCRIPTION}")
+    quick = ("-XX:TieredStopAtLevel=1", "-Dquestdbsf.testserver.noConsole=true")
+    return LocalServer(directory, free_port(), java_options=quick)
+
+
+def main(
+    load: Callable[[], Source],
+    target: Callable[[Path], Server] | str = local_server,
+    keep: bool = False,
+) -> int:
+    """Runs the demo. Returns 0 if every row arrived unchanged.
+
+    :param target: makes a server in a directory; or the connect string of one that is not to be killed
+    :param keep: whether to keep the tables and files
+    """
+    started = time.monotonic()
+    try:
+        with signals.deferred(), contextlib.ExitStack() as cleanup:
+            result = _run(load, target, keep, cleanup)
+    except signals.Interrupted as interrupted:
+        _say("interrupted")
+        return interrupted.status
+    result["seconds"] = round(time.monotonic() - started, 1)
+    held = promises_held(result, killed=not isinstance(target, str))
+    _say("every row arrived unchanged" if held else "FAILED: see the counts below")
+    print(json.dumps(result))
+    return 0 if held else 1
+
+
+def promises_held(result: dict[str, Any], killed: bool) -> bool:
+    """Whether no row was lost or changed, and a kill really made the sink send rows again."""
+    plain, received = result["without_keys"], result["rows_received"]
+    whole = (
+        result["rows_in_questdb"] == result["rows_read"] <= plain["rows_in_questdb"]
+        and result["duplicates"] == result["differing"] == 0
+        and plain["missing"] == plain["differing"] == 0
+    )
+    replayed = min(result["unacked_at_kill"], result["reconnects"], result["frames_replayed"]) > 0
+    repeated = received is None or received > result["rows_read"]
+    return bool(whole and (not killed or (replayed and repeated)))
+
+
+def _run(
+    load: Callable[[], Source],
+    target: Callable[[Path], Server] | str,
+    keep: bool,
+    cleanup: contextlib.ExitStack,
+) -> dict[str, Any]:
+    builder = session.builder()
+    work = Path(tempfile.mkdtemp(prefix="questdb-sf-demo-")).resolve()
+    if keep:
+        cleanup.callback(_say, f"kept: the source files, the logs and a local database in {work}")
+    else:
+        cleanup.callback(shutil.rmtree, work, ignore_errors=True)
+    source = load()
+    files = source.write_files(work / "waiting", _FILES)
+    _say(f"{len(source.rows):,} {source.table} in {_FILES} files")
+    server, table = None, source.table
+    if isinstance(target, str):
+        connect_string, table = target, f"questdb_sf_demo_{secrets.token_hex(6)}"
+    else:
+        server = target(work / "database")
+        cleanup.callback(server.stop if keep else server.kill)
+        server.start()
+        connect_string = f"ws::addr={server.addr};"
+    signals.check()
+    _say("starting Spark")
+    spark = cleanup.enter_context(session.running(builder, work))
+    signals.check()
+    run = _Run(source, session.Sql(spark, connect_string), table, server)
+    if server is None:
+        run.claim_tables()
+        if not keep:
+            cleanup.callback(run.drop_tables)
+    try:
+        run.start(spark, connect_string, work)
+        run.stream(files, work / "source")
+        return run.judge()
+    except QuestDBSfError:
+        raise
+    except Exception as error:
+        raise failure(error) or error from None
+
+
+class _Run:
+    """The two queries and their tables."""
+
+    def __init__(self, source: Source, sql: session.Sql, table: str, server: Server | None) -> None:
+        self._source, self._sql, self._server = source, sql, server
+        self._tables = self._keyed, self._plain = table, f"{table}_without_keys"
+        self._queries: list[Any] = []
+        self._rows_at_kill = self._unacked_at_kill = 0
+
+    def claim_tables(self) -> None:
+        """Makes sure that the tables which the demo writes and drops are nobody else's."""
+        for (name,) in self._sql.rows(f"SELECT table_name FROM tables() WHERE {self._own()}"):
+            raise TableError(ErrorCode.TABLE_MISMATCH, f"table {name} exists; run the demo again")
+
+    def _own(self, column: str = "table_name") -> str:
+        return f"{column} IN ('{self._keyed}', '{self._plain}')"
+
+    def drop_tables(self) -> None:
+        """Stops the queries first, or they would create their tables again."""
+        for query in self._queries:
+            query.stop()
+        for table in self._tables:
+            try:
+                self._sql.rows(f"DROP TABLE IF EXISTS {table}")
+            except QuestDBSfError as error:
+                _say(f"table {table} was not dropped: {error.message}")
+
+    def start(self, spark: Any, connect_string: str, work: Path) -> None:
+        """Starts the queries on a directory that is still empty."""
+        source = self._source
+        (work / "source").mkdir()
+        _say(f"streaming to {self._keyed}, which has deduplication keys, and {self._plain}")
+        options = {
+            "connect_string": connect_string,
+            "timestamp": source.keys[0],
+            "symbols": ",".join(source.symbols),
+            "create_table": "on",
+            "partition_by": "MONTH",
+            "commit_on": "store",
+            "sf_dir": str(work / "slots"),
+            "sf_min_free_bytes": "64m",
+            "drain_on_stop_millis": "0",
+        }
+        schema = ", ".join(f"`{name}` {kind}" for name, kind in source.columns.items())
+        stream = spark.readStream.schema(schema).csv((work / "source").as_uri())
+        for table, keys in (
+            (self._keyed, {"dedup_keys": ",".join(source.keys)}),
+            (self._plain, {}),
+        ):
+            self._queries.append(
+                stream.writeStream.format(FORMAT)
+                .options(table=table, **options, **keys)
+                .option("checkpointLocation", (work / f"checkpoint-{table}").as_uri())
+                .trigger(processingTime="100 milliseconds")
+                .queryName(table)
+                .start()
+            )
+
+    def stream(self, files: list[tuple[Path, int]], directory: Path) -> None:
+        """Hands over the files, with the outage in their midst, and waits until all rows are visible."""
+        _say(f"\n{'server':6}  {'written':>9}  {'acknowledged':>12}  {'waiting':>9}  reconnects")
+        server, before = self._server, 0
+        for index, (file, rows) in enumerate(files):
+            if server and index == _KILL_AT:
+                self._await_delivery()
+                server.pause()
+            if server and index == _RESTART_AT:
+                _say("starting the server again on the same directory")
+                server.start()
+            file.rename(directory / file.name)
+            self._await_batch(index, rows)
+            if server and index == _KILL_AT:
+                self._kill(server, before, rows)
+            if index == _FILES - 1:
+                self._await_delivery()
+            self._show("down" if server and _KILL_AT <= index < _RESTART_AT else "up", rows)
+            before = rows
+        behind = (
+            f"SELECT name FROM wal_tables() WHERE {self._own('name')} AND writerTxn < sequencerTxn"
+        )
+        self._await("QuestDB to apply the rows", lambda: not self._sql.rows(behind))
+
+    def _await(self, what: str, done: Callable[[], object]) -> None:
+        def done_or_failed() -> object:
+            for query in self._queries:
+                if (error := query.exception()) is not None:
+                    raise error
+            return done()
+
+        signals.wait(what, done_or_failed)
+
+    def _await_batch(self, index: int, rows: int) -> None:
+        def committed(query: Any) -> bool:
+            progress = query._jsq.lastProgress()
+            return progress is not None and progress.batchId() >= index
+
+        self._await(
+            f"Spark to write {rows:,} rows",
+            lambda: all(committed(q) and counters(q).rows_written >= rows for q in self._queries),
+        )
+
+    def _await_delivery(self) -> None:
+        self._await(
+            "the server to acknowledge the rows",
+            lambda: not any(counters(query).undelivered_rows for query in self._queries),
+        )
+
+    def _kill(self, server: Server, acknowledged: int, written: int) -> None:
+        def sent(query: Any, table: str) -> bool:
+            now = counters(query)
+            return now.frames_sent > now.frames_acked and self._received(table) in (None, written)
+
+        self._await("unacknowledged rows", lambda: all(map(sent, self._queries, self._tables)))
+        self._rows_at_kill = self._received(self._keyed) or acknowledged
+        self._unacked_at_kill = written - acknowledged
+        server.kill()
+        _say(
+            f"SIGKILL: the server dies with {self._unacked_at_kill:,} rows unacknowledged; the stream continues"
+        )
+
+    def _received(self, table: str) -> int | None:
+        """Only the local server counts the rows that it receives."""
+        server = self._server
+        return server.rows_received(table) if isinstance(server, LocalServer) else None
+
+    def _show(self, state: str, rows: int) -> None:
+        now = counters(self._queries[0])
+        waiting = now.undelivered_rows
+        _say(
+            f"{state:6}  {rows:>9,}  {rows - waiting:>12,}  {waiting:>9,}  {now.reconnects_succeeded:>10}"
+        )
+
+    def judge(self) -> dict[str, Any]:
+        """Reads both tables back. Returns the result without its duration."""
+        source, now = self._source, counters(self._queries[0])
+        _say("")
+        for line in str(now).splitlines():
+            _say(line)
+        summary = source.summary.format(table=self._keyed)
+        head, rows = self._sql.table(summary)
+        for line in ("", summary, *aligned([head, *rows], numbers=True), ""):
+            _say(line)
+        _say("comparing every value of both tables with the source")
+        counts = {t: int(self._sql.rows(f"SELECT count() FROM {t}")[0][0]) for t in self._tables}
+        keyed, plain = (source.compare(self._read(t, count)) for t, count in counts.items())
+        if plain.duplicates:
+            _say(f"{self._plain} has {plain.duplicates:,} rows twice: that is what keys prevent")
+        return {
+            "rows_read": len(source.rows),
+            "rows_in_questdb": counts[self._keyed],
+            "rows_received": self._received(self._keyed),
+            "duplicates": keyed.duplicates,
+            "differing": keyed.differing_values + keyed.missing + keyed.unknown,
+            "rows_at_kill": self._rows_at_kill,
+            "unacked_at_kill": self._unacked_at_kill,
+            "reconnects": now.reconnects_succeeded,
+            "frames_replayed": now.frames_replayed,
+            "without_keys": {
+                "rows_in_questdb": counts[self._plain],
+                "missing": plain.missing,
+                "differing": plain.differing_values + plain.unknown,
+                "duplicates": plain.duplicates,
+            },
+        }
+
+    def _read(self, table: str, count: int) -> Iterator[Row]:
+        columns = ", ".join(f'"{name}"' for name in self._source.columns)
+        for start in range(0, count, _PAGE_ROWS):
+            signals.check()
+            end = start + _PAGE_ROWS
+            yield from self._sql.rows(f"SELECT {columns} FROM {table} LIMIT {start}, {end}")
+
+
+def _say(text: str) -> None:
+    for line in text.split("\n"):
+        say(line, file=sys.stderr)

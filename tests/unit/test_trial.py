@@ -1,0 +1,92 @@
+"""The manual, what `server` refuses, and the demo's verdict."""
+
+from __future__ import annotations
+
+import json
+import re
+import socket
+from pathlib import Path
+
+import pytest
+
+from questdb_sf import cli
+from questdb_sf._trial import demo, rows, server
+
+REPO = Path(__file__).resolve().parents[2]
+
+
+def answer(capsys, *arguments: str) -> tuple[int, dict]:
+    status = cli.main([*arguments, "--json"])
+    return status, json.loads(capsys.readouterr().out)
+
+
+def test_the_manual_lists_and_prints_every_page(capsys) -> None:
+    _, listed = answer(capsys, "manual")
+    assert len(listed["pages"]) == len(list(REPO.glob("docs/**/*.md")))
+    assert (Path(listed["examples"]) / "README.md").is_file()
+    for page in listed["pages"]:
+        assert cli.main(["manual", page]) == 0
+        assert capsys.readouterr().out == (REPO / f"docs/{page}.md").read_text(encoding="utf-8")
+    assert cli.main(["manual"]) == 0
+    assert re.search("^options ", capsys.readouterr().out, re.MULTILINE)
+
+
+@pytest.mark.parametrize("name", ["Options", "options.md", "docs/options.md", "../options.md#addr"])
+def test_a_page_can_be_named_as_a_link_names_it(capsys, name: str) -> None:
+    assert answer(capsys, "manual", name)[1]["page"] == "options"
+
+
+def test_an_unknown_page_gets_a_suggestion(capsys) -> None:
+    status, said = answer(capsys, "manual", "optoins")
+    assert (status, said["error"]["code"]) == (2, "CONFIG_INVALID_VALUE")
+    assert "options" in said["error"]["message"]
+
+
+def test_what_keeps_the_server_from_starting(capsys, tmp_path: Path, monkeypatch) -> None:
+    def code(*arguments: str) -> str:
+        status, said = answer(capsys, "server", "--dir", str(tmp_path / "data"), *arguments)
+        assert status == 2
+        return said["error"]["code"]
+
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        port = str(taken.getsockname()[1])
+        assert code("--port", port) == code("--port", "0", "--pg-port", port) == "CONFIG_CONFLICT"
+    assert code("--port", "65536") == "USAGE"
+    monkeypatch.delenv("JAVA_HOME", raising=False)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert code("--port", "0") == "JAVA_MISSING"
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_the_server_names_the_questdb_that_it_has() -> None:
+    (version,) = re.findall(r"questdbVersion=(\S+)", (REPO / "gradle.properties").read_text())
+    assert f"QuestDB {version} " in server.DESCRIPTION
+
+
+def test_the_comparison_finds_each_kind_of_difference() -> None:
+    source = rows.readings(5)
+    same = [list(row) for row in source.rows]
+    assert source.compare(reversed(same)) == rows.Difference(0, 0, 0, 0)
+    changed = [*same[1][:2], "elsewhere", *same[1][3:]]
+    stranger = [same[2][0], 99, *same[2][2:]]
+    assert source.compare([*same[1:], changed, stranger]) == rows.Difference(1, 1, 1, 1)
+
+
+@pytest.mark.parametrize(
+    "fault",
+    [
+        *({name: 1} for name in ("duplicates", "differing", "rows_in_questdb", "rows_received")),
+        *({name: 0} for name in ("unacked_at_kill", "reconnects", "frames_replayed")),
+        {"without_keys": {"rows_in_questdb": 3, "missing": 1, "differing": 0}},
+        {"without_keys": {"rows_in_questdb": 3, "missing": 0, "differing": 1}},
+    ],
+    ids=str,
+)
+def test_the_demo_fails_if_a_promise_is_broken(fault: dict) -> None:
+    good = {
+        **{"rows_read": 2, "rows_in_questdb": 2, "rows_received": 3, "duplicates": 0},
+        **{"differing": 0, "unacked_at_kill": 1, "reconnects": 1, "frames_replayed": 1},
+        "without_keys": {"rows_in_questdb": 3, "missing": 0, "differing": 0},
+    }
+    assert demo.promises_held(good, killed=True)
+    assert not demo.promises_held(good | fault, killed=True)
