@@ -55,7 +55,7 @@ def test_imports_bring_nothing_with_them() -> None:
         (
             "sys.modules['jpype'] = None",
             "PACKAGE_MISSING",
-            "pip install 'questdb-sf[sender]'",
+            "pip install jpype1 pyarrow",
         ),
         (
             "import jpype; jpype.startJVM = lambda *a, **k: (_ for _ in ()).throw(jpype.JVMNotFoundException('none'))",
@@ -129,7 +129,7 @@ def test_rows_need_no_pyarrow(server: ServerProcess) -> None:
         f"ws::addr={server.addr};",
     )
     assert out.startswith("True\nPACKAGE_MISSING: the Python package pyarrow is required")
-    assert "questdb-sf[sender]" in out
+    assert "pip install jpype1 pyarrow" in out
 
 
 def test_the_interpreter_ends_with_a_sender_open(server: ServerProcess) -> None:

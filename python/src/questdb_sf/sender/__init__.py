@@ -10,7 +10,7 @@ The engine runs in a Java virtual machine inside this process (JPype), which is 
         sender.flush()
 
 With ``sf_dir`` every row flushed by :meth:`Sender.flush` outlives this process, and is sent by the next sender
-of the same ``sender_id``. Needs Java 17 and ``pip install 'questdb-sf[sender]'``.
+of the same ``sender_id``. Needs Java 17 and the extra ``[sender]``.
 """
 
 from __future__ import annotations

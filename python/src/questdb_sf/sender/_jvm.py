@@ -44,7 +44,7 @@ def missing(package: str) -> SetupError:
     """The error for an optional package that is not installed."""
     return SetupError(
         ErrorCode.PACKAGE_MISSING,
-        f"the Python package {package} is required but not installed: pip install 'questdb-sf[sender]'",
+        f"the Python package {package} is required but not installed: pip install jpype1 pyarrow",
     )
 
 
