@@ -229,7 +229,7 @@ def test_doctor_says_why_frames_wait(tmp_path: Path, capsys: pytest.CaptureFixtu
         assert run("doctor", tmp_path) == 1
         said = capsys.readouterr().out
         assert (
-            f"action   app-0: is in use by PID {os.getpid()}; 3 frames pending, the oldest for 2 h 5 min"
+            f"action   app-0: is in use by PID {os.getpid()}; 3 rows in 3 frames pending, the oldest for 2 h 5 min"
             in said
         )
         assert (

@@ -1,4 +1,4 @@
-"""``questdb-sf doctor``: finds problems on this host and in an ``sf_dir``, and suggests fixes. Read-only."""
+"""``questdb-sf doctor``: finds problems on this host, in an ``sf_dir`` and on the way to a server. Read-only."""
 
 from __future__ import annotations
 
@@ -11,12 +11,13 @@ import stat
 import subprocess
 import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import slots
+from questdb_sf import frames, slots
 from questdb_sf._engine import commands, jar
 from questdb_sf._engine.jar import MIN_JAVA
 from questdb_sf._text import times
@@ -32,6 +33,7 @@ _NETWORK = re.compile(r"nfs\d?|cifs|smb\d|smbfs|afs|ceph|lustre|9p|beegfs|gluste
 _TEMPORARY = ("tmpfs", "ramfs", "overlay", "overlayfs")
 _MINUTES_UNADOPTED = 5
 _MARKER = ".questdb-sf"
+_NOTE_SECONDS = 120  # a process that still waits renews its note more often
 _SPARK = re.compile(r"3\.5\.|4\.")
 
 
@@ -62,6 +64,7 @@ class Diagnosis:
     :param unacked_frames: unacknowledged frames, excluding quarantined slots
     :param unreadable_slots: slots that are unreadable or refused; their frames are not counted
     :param findings: the results of the checks
+    :param unacked_rows: the rows in ``unacked_frames``
     """
 
     sf_dir: str
@@ -71,6 +74,7 @@ class Diagnosis:
     unacked_frames: int
     unreadable_slots: int = 0
     findings: list[Finding] = field(default_factory=list)
+    unacked_rows: int = 0
 
     @property
     def needs_action(self) -> bool:
@@ -109,9 +113,53 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
     )
     diagnosis.findings += _directory_findings(root, diagnosis)
     for report in reports:
-        diagnosis.findings += _slot_findings(root / report.slot, report)
+        rows = _pending_rows(root / report.slot, report)
+        diagnosis.unacked_rows += 0 if _is_quarantined(report) else rows
+        pending = f"{rows} rows in {report.waiting} frames"
+        diagnosis.findings += _slot_findings(root / report.slot, report, pending)
     diagnosis.findings += _rejected(root)
     return diagnosis
+
+
+def _pending_rows(slot: Path, report: slots.SlotReport) -> int:
+    """Counts the rows of the unacknowledged frames, with one segment in memory at a time."""
+    rows = 0
+    for segment in report.segments if report.countable else []:
+        if segment.last_fsn <= report.acked_fsn:
+            continue
+        for frame in slots.scan(slot / segment.file).content:
+            if frame.fsn is not None and report.acked_fsn < frame.fsn <= report.published_fsn:
+                with suppress(frames.MalformedMessage):  # no server would take a row from it
+                    rows += frames.count_rows(frame.payload)
+    return rows
+
+
+def server(addr: str) -> list[Finding]:
+    """Connects to a server as a sender does, and sends no row.
+
+    :param addr: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``
+    """
+    found = commands.check(commands.connect_string(addr))["findings"]
+    levels = {"ok": OK, "warning": WARNING}
+    return [
+        Finding(levels.get(one["level"], ACTION), one["about"], one["what"], one["todo"] or "")
+        for one in found
+    ]
+
+
+def outages() -> list[Finding]:
+    """Finds the processes of this user on this host whose rows wait for a server. Root sees all users'."""
+    found = []
+    for directory in {Path(os.environ.get("TMPDIR") or "/tmp").resolve(), Path("/tmp").resolve()}:
+        for path in sorted(directory.glob("questdb-sf-*.outage")):
+            with suppress(OSError, KeyError, ValueError):  # it has ended, or is being written
+                status, note = path.lstat(), _side_files.properties(path)
+                os.kill(pid := int(note["pid"]), 0)  # sends nothing; raises if it is gone
+                fresh = time.time() - status.st_mtime < _NOTE_SECONDS
+                if fresh and os.getuid() in (0, status.st_uid):
+                    what = f"{note['waiting']} pending, {_describe_outage(note)}"
+                    found.append(Finding(ACTION, f"PID {pid}", what, _outage_advice(note)))
+    return found
 
 
 def environment() -> list[Finding]:
@@ -194,43 +242,48 @@ def _directory_findings(root: Path, diagnosis: Diagnosis) -> Iterator[Finding]:
         yield Finding(WARNING, about, "contains rows and is world-readable", f"chmod o= {root}")
 
 
-def _slot_findings(slot: Path, report: slots.SlotReport) -> list[Finding]:
+def _slot_findings(slot: Path, report: slots.SlotReport, pending: str) -> list[Finding]:
     name = report.slot
     waiting = report.waiting
-    frames = f"{waiting} frames" if report.countable else "frames"
+    pending = pending if report.countable else "frames"
     if report.verdict == slots.UNREADABLE:
         todo = "run this as the application's user or as root; move anything that is not part of a slot out of sf_dir"
         return [Finding(ACTION, name, f"cannot be read: {report.reason}", todo)]
     if _is_quarantined(report):
-        what = f"is quarantined; its {frames} will not be sent"
+        what = f"is quarantined; its {pending} will not be sent"
         todo = f"questdb-sf slots extract {slot} FILE, then delete it"
         return [Finding(WARNING, name, what, todo)]
-    if report.countable and waiting and not report.newer and (unfit := _unfit(slot, report)):
+    if (
+        report.countable
+        and waiting
+        and not report.newer
+        and (unfit := _unfit(slot, report, pending))
+    ):
         return [*_missing(report), unfit]
     if report.held:
-        return [_in_use(slot, report)]
+        return [_in_use(slot, report, pending)]
     if report.newer and (waiting or report.verdict == slots.REFUSED):
-        what = f"has a newer format ({report.newer}) and cannot be sent; {frames} pending"
+        what = f"has a newer format ({report.newer}) and cannot be sent; {pending} pending"
         todo = f"drain it with the program that wrote it; questdb-sf slots extract {slot} FILE saves its rows"
         return [Finding(ACTION, name, what, todo)]
     if report.verdict == slots.REFUSED:
         todo = f"questdb-sf slots extract {slot} FILE, then questdb-sf slots repair {slot}"
         return [Finding(ACTION, name, f"is refused: {report.reason}", todo)]
     if report.failed is not None:
-        what = f"failed with {waiting} frames pending: {report.failed or '(no reason given)'}"
+        what = f"failed with {pending} pending: {report.failed or '(no reason given)'}"
         todo = f"fix the cause, then questdb-sf slots clear-failed {slot}"
         return [Finding(ACTION, name, what, todo)]
     if not waiting:
         return [*_missing(report), Finding(OK, name, "has no pending frames")]
-    return [*_missing(report), _waiting(slot, report)]
+    return [*_missing(report), _waiting(slot, report, pending)]
 
 
-def _unfit(slot: Path, report: slots.SlotReport) -> Finding | None:
+def _unfit(slot: Path, report: slots.SlotReport, pending: str) -> Finding | None:
     """Describes a slot that is halted by rows which do not fit their table."""
     error = report.failed or _side_files.read_text(slot / ".last_error") or ""
     if ErrorCode.TABLE_MISMATCH.value not in error:
         return None
-    what = f"is halted with {report.waiting} frames pending, by rows that do not fit their table: {error}"
+    what = f"is halted with {pending} pending, by rows that do not fit their table: {error}"
     stop = f"stop PID {report.pid or '?'}, which holds the slot; " if report.held else ""
     drain = f"questdb-sf slots drain {shlex.quote(str(slot))}"
     todo = (
@@ -240,15 +293,18 @@ def _unfit(slot: Path, report: slots.SlotReport) -> Finding | None:
     return Finding(ACTION, report.slot, what, todo)
 
 
-def _in_use(slot: Path, report: slots.SlotReport) -> Finding:
+def _in_use(slot: Path, report: slots.SlotReport, pending: str) -> Finding:
     """Describes a slot in use, including any outage that its process recorded."""
-    use = f"is in use by PID {report.pid or '?'}; {report.waiting} frames pending"
+    use = f"is in use by PID {report.pid or '?'}; {pending} pending"
     outage = _side_files.properties(slot / ".outage")
     if not outage:
         return Finding(OK, report.slot, use)
-    server = outage.get("host", "?")
-    todo = f"verify the address and start the server (questdb-sf check {server}); the rows stay in the slot until then"
+    todo = f"{_outage_advice(outage)}; the rows stay in the slot until then"
     return Finding(ACTION, report.slot, f"{use}, {_describe_outage(outage)}", todo)
+
+
+def _outage_advice(outage: dict[str, str]) -> str:
+    return f"verify the address and start the server (questdb-sf check {outage.get('host', '?')})"
 
 
 def _describe_outage(outage: dict[str, str]) -> str:
@@ -267,13 +323,15 @@ def _describe_outage(outage: dict[str, str]) -> str:
 
 def _missing(report: slots.SlotReport) -> list[Finding]:
     todo = "compare the rows in QuestDB with their source: these frames may not have arrived"
-    return [Finding(WARNING, report.slot, str(frames), todo) for frames in report.missing]
+    return [Finding(WARNING, report.slot, str(gap), todo) for gap in report.missing]
 
 
-def _waiting(slot: Path, report: slots.SlotReport) -> Finding:
+def _waiting(slot: Path, report: slots.SlotReport, pending: str) -> Finding:
     target = _side_files.properties(slot / ".target")
     minutes = (time.time() - max(p.stat().st_mtime for p in slot.glob("*.sfa"))) / 60
-    what = f"{report.waiting} frames pending and no process holds the slot; last written {minutes:.0f} minutes ago"
+    what = (
+        f"{pending} pending and no process holds the slot; last written {minutes:.0f} minutes ago"
+    )
     drain = f"questdb-sf slots drain {slot} with a connect string in QDB_CLIENT_CONF"
     if not target:
         what += "; its server is unknown (no .target)"

@@ -143,6 +143,21 @@ def decode_dictionary(message: bytes, symbols: list[str]) -> int:
     return 0
 
 
+def count_rows(message: bytes) -> int:
+    """Returns the number of rows in a message. Decodes no value if it has only one table.
+
+    :param message: its bytes, including the header
+    :raises MalformedMessage: if the bytes are not a QWP message
+    """
+    if message[:4] != MAGIC or message[6:8] != b"\x01\x00":
+        return sum(table.rows for table in decode(message).tables)
+    decoder = _Decoder(message, [])
+    if message[5] & FLAG_DELTA_SYMBOLS:
+        decoder._varint()
+        decoder._entries(HEADER_BYTES)
+    return decoder._count(MAX_ROWS, f"rows in table {decoder._name(empty_ok=False)!r}")
+
+
 def _malformed(offset: int, problem: str) -> MalformedMessage:
     return MalformedMessage(f"offset {offset}: {problem}")
 

@@ -149,7 +149,15 @@ def _parser() -> argparse.ArgumentParser:
         "questdb-sf doctor /data/sf",
     )
     doctor.add_argument(
-        _SF_DIR[0], nargs="?", help=_SF_DIR[1] + "; if omitted, checks only Java, pyspark and jars"
+        _SF_DIR[0],
+        nargs="?",
+        help=_SF_DIR[1]
+        + "; if omitted, looks for running senders and queries that wait for a server",
+    )
+    doctor.add_argument(
+        "--addr",
+        help="a server to check: host:port or a connect string; without SF_DIR, the default is "
+        "QDB_CLIENT_CONF or QUESTDB_ADDR",
     )
     _add_slots(_topic(topics, "slots", "inspect, drain and repair slots"))
     _add_dlq(_topic(topics, "dlq", "inspect and replay dead letters (rejected rows and frames)"))

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
+import re
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
@@ -13,6 +15,13 @@ from questdb_sf._engine import commands
 from questdb_sf._text.output import print_findings, print_table, say, say_row
 from questdb_sf.errors import ConfigError, ErrorCode
 
+_ADDR = "QUESTDB_ADDR"
+_NO_SERVER = doctor.Finding(
+    doctor.WARNING,
+    "server",
+    "none was checked; no process of this user on this host reports an outage, which takes 10 seconds",
+    "questdb-sf doctor --addr HOST:PORT; with commit_on=store, also questdb-sf doctor SF_DIR",
+)
 _NO_TABLE = "(no table named)"
 _SETTINGS = "settings"
 """The ``about`` value of the engine's findings on invalid options."""
@@ -46,13 +55,25 @@ def _usage(message: str) -> ConfigError:
     return ConfigError(ErrorCode.CONFIG_MISSING, message)
 
 
+def _is_address(text: str) -> bool:
+    return not os.path.exists(text) and bool(re.fullmatch(r"wss?::.*|[^/]+:\d+/?", text, re.DOTALL))
+
+
 def diagnose(options: argparse.Namespace) -> int:
     """Returns 1 if an operator must act, else 0."""
     found = doctor.environment()
     diagnosis = None
-    if options.sf_dir is not None:
-        diagnosis = doctor.examine(options.sf_dir)
+    sf_dir, addr = options.sf_dir, options.addr
+    if sf_dir is not None and addr is None and _is_address(str(sf_dir)):
+        sf_dir, addr = None, str(sf_dir)
+    if sf_dir is not None:
+        diagnosis = doctor.examine(sf_dir)
         found += diagnosis.findings
+    else:
+        addr = addr or os.environ.get(commands.CONNECT_STRING_VARIABLE) or os.environ.get(_ADDR)
+        found += doctor.outages() or ([] if addr else [_NO_SERVER])
+    if addr:
+        found += doctor.server(addr)
     if options.json:
         body: dict[str, Any] = {} if diagnosis is None else diagnosis.to_json()
         print(json.dumps({**body, "findings": [asdict(one) for one in found]}))
@@ -64,7 +85,8 @@ def diagnose(options: argparse.Namespace) -> int:
             )
             say(
                 f"{diagnosis.sf_dir}: {diagnosis.file_system}, {diagnosis.free_bytes >> 20} MiB free, "
-                f"{diagnosis.slots} slots, {diagnosis.unacked_frames} frames pending{unknown}"
+                f"{diagnosis.slots} slots, {diagnosis.unacked_rows} rows in "
+                f"{diagnosis.unacked_frames} frames pending{unknown}"
             )
         print_findings(asdict(one) for one in found)
     return 1 if any(one.level == doctor.ACTION for one in found) else 0

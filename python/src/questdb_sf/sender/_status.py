@@ -19,6 +19,7 @@ class StateKind(str, Enum):
     """Connected; frames were sent, and none has been acknowledged for 5 seconds or more."""
     REJECTING = "REJECTING"
     RECONNECTING = "RECONNECTING"
+    """Not connected yet, or disconnected, and trying to connect."""
     FAILED = "FAILED"
 
 

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
 METRIC_NAMES = tuple(item.name for item in fields(MetricFields))
 _RATE_SECONDS = 10
+_UNKNOWN = "unknown until the first rows: no server has been asked yet"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,7 +49,7 @@ class Counters(MetricFields):
     """
 
     health: str = "ok"
-    """``ok``, or the state of the least healthy executor."""
+    """``ok``, ``unknown`` until the first rows, or the state of the least healthy executor or the waiting driver."""
     commit_on: str | None = None
     executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
     """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Empty where only the query's
@@ -117,7 +118,7 @@ def progress_dict(progress: Any) -> dict[str, Any]:
 def _of_progress(query: StreamingQuery) -> Counters:
     progress = query.lastProgress
     if progress is None:
-        return Counters()
+        return Counters(health=_UNKNOWN)
     sink = progress_dict(progress).get("sink") or {}
     metrics = sink.get("metrics") or {}
     if not metrics:

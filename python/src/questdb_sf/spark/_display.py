@@ -64,7 +64,7 @@ def _commit(now: Counters) -> str:
 def _state(now: Counters) -> tuple[str, str, str]:
     """The state in a word or two, its colour, and since when and why."""
     state, _, cause = now.health.partition(" ")
-    if state == "ok":
+    if state in ("ok", "unknown"):
         return ("ok", "good", "") if now.frames_sent else ("nothing sent yet", "warning", "")
     return state, "bad" if state == "failed" else "warning", _readable(cause, now.at)
 
@@ -93,6 +93,9 @@ def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
             f"{times.duration(now.oldest_unacked_millis / 1000)}   {now.unacked_frames:,} frames, "
             f"{now.unacked_bytes:,} bytes pending"
         )
+    elif now.oldest_unacked_millis:
+        waited = times.duration(now.oldest_unacked_millis / 1000)
+        behind = f"{waited}   a micro-batch waits on the driver"
     return [
         ("rows in", f"{now.rows_written:,}{rate}"),
         ("acknowledged", f"{acknowledged:,}{rate_acked}"),

@@ -10,11 +10,13 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableFacts;
@@ -70,7 +72,8 @@ public final class ServerCheck {
       report.ok(about, login);
       describeTls(about);
       return true;
-    } catch (ConnectFailure failure) {
+    } catch (ConnectFailure e) {
+      ConnectFailure failure = PortProbe.explain(e, settings, EngineContext.shared().clock());
       report.error(about, failure.getMessage(), advice(failure));
       return failure.httpStatus() != 0;
     }
@@ -105,6 +108,7 @@ public final class ServerCheck {
       case AUTH -> "set username and password, or token, in the connect string";
       case ROLE_TOPOLOGY, ROLE_TRANSIENT -> "add the primary to addr";
       case VERSION, DURABLE_NOT_GRANTED -> "use another server, or remove the setting";
+      case WRONG_PORT -> "use the port of the web console";
       case TRANSPORT, MISCONFIGURED -> transportAdvice(failure);
     };
   }

@@ -14,6 +14,9 @@ public enum Behavior {
   /** The first refused credential halts. Off: only three rounds of refusals by all hosts do. */
   HALT_ON_FIRST_AUTH_FAILURE,
 
+  /** The first connect halts if every host is a PostgreSQL or ILP port. Off: it is retried. */
+  HALT_ON_WRONG_PORT,
+
   /** Six WebSocket close codes halt at once. Off: they count against the head frame. */
   HALT_ON_PROTOCOL_CLOSE,
 

@@ -10,6 +10,7 @@ public enum ConfigPreset {
       Behavior.DROP_BAD_ROWS,
       Behavior.HALT_ON_UNKNOWN_STATUS,
       Behavior.HALT_ON_FIRST_AUTH_FAILURE,
+      Behavior.HALT_ON_WRONG_PORT,
       Behavior.HALT_ON_PROTOCOL_CLOSE,
       Behavior.POISON_ON_UNCLEAR_REFUSALS,
       Behavior.GIVE_UP_ON_ORPHANS,

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -19,9 +20,11 @@ import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostTracker;
+import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
 import org.slf4j.Logger;
@@ -46,6 +49,9 @@ final class Connector {
   private final HostTracker hosts;
   private final Backoff backoff;
 
+  /** What a probe made of each host's first hang-up. */
+  private final Map<Endpoint, ConnectFailure> probed = new HashMap<>();
+
   private int host = -1;
   private int number;
   private int authRounds;
@@ -53,7 +59,7 @@ final class Connector {
   private boolean planned; // the last disconnect was intentional, not an outage
   private long quietUntil;
   private OutageClock.Start outage;
-  private String cause = "not connected yet";
+  private String cause = DeliveryProgress.NOT_CONNECTED_YET;
   private String lastHost;
 
   Connector(
@@ -160,7 +166,7 @@ final class Connector {
           stopSignal.interruptibly(
               () -> QwpConnection.open(endpoint, settings, events, context.engine()));
     } catch (ConnectFailure failure) {
-      refused(next, failure, round);
+      refused(next, explained(failure), round);
       return null;
     }
     AdmittedConnection admitted = null;
@@ -172,6 +178,19 @@ final class Connector {
       }
     }
     return admitted;
+  }
+
+  /** Once a server has answered, the port is right and a hang-up is an outage. */
+  private ConnectFailure explained(ConnectFailure failure) throws InterruptedException {
+    if (!failure.hungUp() || context.progress().connectedOnce()) {
+      return failure;
+    }
+    ConnectFailure found = probed.get(failure.endpoint());
+    if (found == null) {
+      found = stopSignal.interruptibly(() -> PortProbe.explain(failure, settings, clock));
+      probed.put(failure.endpoint(), found);
+    }
+    return found.kind() == Kind.WRONG_PORT ? found : failure;
   }
 
   private void refused(int next, ConnectFailure failure, ConnectRound round)
@@ -269,6 +288,9 @@ final class Connector {
       throw failed(
           ErrorCode.DURABLE_ACK_UNAVAILABLE,
           "no server grants durable acknowledgements (" + round.describe() + ")");
+    }
+    if (round.only(Kind.WRONG_PORT) && context.defaults().has(Behavior.HALT_ON_WRONG_PORT)) {
+      throw failed(ErrorCode.CONNECT_FAILED, String.join("; ", round.failures.values()));
     }
     if (batchLimits.allTooSmall(now)) {
       throw failed(

@@ -4,24 +4,39 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.replay.FramePeek;
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
 
 /**
  * Warns while frames are pending and none is acknowledged, whether the server is down, refusing or
  * silent. A task blocked on the ring shows no other sign, because Spark reports no progress until a
- * batch ends. The outage is also recorded in the slot for {@code questdb-sf doctor}. Loop's thread
- * only; times are nanoseconds.
+ * batch ends. The outage is also recorded for {@code questdb-sf doctor}. Loop's thread only; times
+ * are nanoseconds.
  */
 final class NoProgressLog {
   static final long FIRST = SECONDS.toNanos(10);
-  static final long AGAIN = SECONDS.toNanos(60);
+  static final long AGAIN = SECONDS.toNanos(30);
+
+  /** Counting rows reads every frame, which would take too long in a large slot. */
+  private static final long MAX_COUNTED_BYTES = 256L << 20;
+
+  private static final PerContext<Map<List<Endpoint>, Long>> LAST_LINES =
+      PerContext.of(HashMap::new);
 
   private static final Logger LOG = ShownLog.of(NoProgressLog.class);
 
   private final SendLoopContext context;
+  private final OutageNote note = new OutageNote();
+  private boolean logged;
   private boolean wasPending;
   private boolean warned;
   private long acked;
@@ -35,33 +50,60 @@ final class NoProgressLog {
   /** Call this periodically, and at least after every wait. */
   void check(long now) {
     String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn());
-    if (line != null) {
-      SenderState state = context.progress().state();
+    if (line == null) {
+      return;
+    }
+    SenderState state = context.progress().state();
+    if (!warned) {
+      if (logged) {
+        LOG.warn("sender '{}': {}, host {}", context.name(), line, state.host());
+      }
+      logged = false;
+      context.outageNote().accept(Map.of());
+      note.close();
+      return;
+    }
+    Instant at = context.clock().now();
+    Map<String, String> entries = OutageNote.entries(state, at.minusNanos(now - since), at);
+    if (state.kind() != SenderState.Kind.RECONNECTING || takesTurn(now)) {
+      logged = true;
       LOG.warn(
-          "sender '{}': {}; {}, host {}: {}",
+          "sender '{}': {}; {}, host {}: {}. Try: questdb-sf doctor",
           context.name(),
           line,
           state.kind(),
           state.host(),
-          cause(state));
-      context.outageNote().accept(warned ? note(state, now) : Map.of());
+          entries.get("cause"));
+    }
+    context.outageNote().accept(entries);
+    note.write(pending() + " of sender '" + context.name() + "'", entries);
+  }
+
+  /** All senders of a process that wait for the same servers share one line. */
+  private boolean takesTurn(long now) {
+    Map<List<Endpoint>, Long> lastLines = LAST_LINES.in(context.engine());
+    synchronized (lastLines) {
+      lastLines.values().removeIf(last -> now - last >= AGAIN);
+      return lastLines.putIfAbsent(context.config().endpoints(), now) == null;
     }
   }
 
-  private Map<String, String> note(SenderState state, long now) {
-    Instant at = context.clock().now();
-    return Map.of(
-        "state", state.kind().name(),
-        "host", String.valueOf(state.host()),
-        "attempts", Integer.toString(state.attempts()),
-        "cause", cause(state),
-        "since", state.since().toString(),
-        "waiting_since", at.minusNanos(now - since).toString(),
-        "noted_at", at.toString());
+  private String pending() {
+    SegmentRing ring = context.ring();
+    long published = ring.publishedFsn();
+    if (ring.bytesUsed() > MAX_COUNTED_BYTES) {
+      return (published - ring.ackedFsn()) + " frames";
+    }
+    long rows = 0;
+    for (long fsn = context.head(); fsn <= published; fsn++) {
+      rows += FramePeek.of(ring, fsn).rows();
+    }
+    return rows + " rows";
   }
 
-  private static String cause(SenderState state) {
-    return state.kind() == SenderState.Kind.OK ? "connected" : String.valueOf(state.cause());
+  /** Call this when the loop ends. */
+  void close() {
+    note.close();
   }
 
   /**

@@ -37,6 +37,8 @@ public final class Outbox {
     SenderConfig config = context.config();
     this.deadlineMillis =
         config.preset().has(Behavior.APPEND_DEADLINE) ? config.appendDeadlineMillis() : -1;
+    ring.stallExplainedWhen(
+        () -> context.progress().state().kind() == SenderState.Kind.RECONNECTING);
   }
 
   /** The dictionaries that new frames refer to. */

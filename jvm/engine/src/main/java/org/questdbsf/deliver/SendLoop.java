@@ -46,6 +46,7 @@ final class SendLoop {
   private final SendLoopContext context;
   private final Mailbox mailbox = new Mailbox();
   private final StopSignal stopSignal;
+  private final NoProgressLog noProgress;
   private final Connector connector;
   private final FrameTransmitter transmitter;
   private final Thread thread;
@@ -53,7 +54,7 @@ final class SendLoop {
   SendLoop(SendLoopContext context, ReconnectPacer pacer, OutageClock outages) {
     this.context = context;
     this.stopSignal = new StopSignal(mailbox, context.clock());
-    NoProgressLog noProgress = new NoProgressLog(context);
+    this.noProgress = new NoProgressLog(context);
     this.connector = new Connector(context, mailbox, stopSignal, pacer, outages, noProgress);
     this.transmitter = new FrameTransmitter(context, mailbox, stopSignal, connector, noProgress);
     LogContext log = LogContext.current().withSlot(context.name());
@@ -80,6 +81,7 @@ final class SendLoop {
       String text = "unexpected: " + e;
       fail(context.failure(ErrorCode.INTERNAL_FAULT, Category.LOCAL_FAILURE, text, null, e));
     } finally {
+      noProgress.close();
       context.progress().ended();
     }
   }

@@ -27,12 +27,15 @@ public final class ConnectFailure extends Exception {
     /** 101, but with a protocol version that this client does not speak. */
     VERSION,
     /** 101, but the durable acknowledgements asked for are not granted. */
-    DURABLE_NOT_GRANTED
+    DURABLE_NOT_GRANTED,
+    /** QuestDB's PostgreSQL or ILP port; see {@link PortProbe}. */
+    WRONG_PORT
   }
 
   private final Kind kind;
   private final Endpoint endpoint;
   private final int httpStatus;
+  private boolean hungUp;
 
   public ConnectFailure(
       Kind kind, Endpoint endpoint, int httpStatus, String message, Throwable cause) {
@@ -48,6 +51,18 @@ public final class ConnectFailure extends Exception {
 
   public static ConnectFailure misconfigured(Endpoint endpoint, String message, Throwable cause) {
     return new ConnectFailure(Kind.MISCONFIGURED, endpoint, 0, message, cause);
+  }
+
+  /** A TRANSPORT failure in which the server took the connection and ended it without a word. */
+  public static ConnectFailure hangUp(Endpoint endpoint, String message, Throwable cause) {
+    ConnectFailure failure = transport(endpoint, message, cause);
+    failure.hungUp = true;
+    return failure;
+  }
+
+  /** Whether {@link #hangUp} made this failure. */
+  public boolean hungUp() {
+    return hungUp;
   }
 
   public Kind kind() {

@@ -16,6 +16,9 @@ import org.questdbsf.status.SenderState.Kind;
  * never waits; any thread may read or wait.
  */
 public final class DeliveryProgress {
+  /** The cause until the first attempt has ended. */
+  public static final String NOT_CONNECTED_YET = "not connected yet";
+
   private final String name;
   private final Clock clock;
   private final Object lock = new Object();
@@ -30,7 +33,7 @@ public final class DeliveryProgress {
   public DeliveryProgress(String name, Clock clock) {
     this.name = name;
     this.clock = clock;
-    this.state = new SenderState(Kind.OK, clock.now(), null, null, 0);
+    this.state = new SenderState(Kind.RECONNECTING, clock.now(), NOT_CONNECTED_YET, null, 0);
   }
 
   /**
@@ -42,8 +45,8 @@ public final class DeliveryProgress {
 
   /** Records a connection attempt during an outage that began at {@code since}. */
   public void reconnecting(Instant since, String cause, String host, int attempts) {
-    // The very first attempt is not an outage, however slow it is. Nor is the first attempt after a
-    // refusal, which is part of the retry.
+    // The very first attempt has no host or cause to tell. The first attempt after a refusal is
+    // part of the retry.
     boolean tried = attempts > 0;
     if (tried || connectedOnce && degraded == null) {
       state = new SenderState(Kind.RECONNECTING, since, cause, host, attempts);
@@ -86,7 +89,8 @@ public final class DeliveryProgress {
   }
 
   private SenderState ok(String host) {
-    return new SenderState(Kind.OK, clock.now(), state.cause(), host, 0);
+    String cause = state.host() == null ? null : state.cause();
+    return new SenderState(Kind.OK, clock.now(), cause, host, 0);
   }
 
   /** Records the loop's terminal failure. */

@@ -18,7 +18,7 @@ public record SenderState(Kind kind, Instant since, String cause, String host, i
   /** The states, from best to worst. */
   @Stable
   public enum Kind {
-    /** Connected, or the first connection attempt has not finished. */
+    /** Connected. */
     OK,
     /** Connected; the producer is waiting for space in the ring. */
     BACKPRESSURE,
@@ -26,7 +26,7 @@ public record SenderState(Kind kind, Instant since, String cause, String host, i
     UNANSWERED,
     /** The server keeps refusing a frame, or disconnects each time it is sent. */
     REJECTING,
-    /** Disconnected and trying to reconnect. */
+    /** Not connected yet, or disconnected, and trying to connect. */
     RECONNECTING,
     /** Ended by a terminal error. */
     FAILED

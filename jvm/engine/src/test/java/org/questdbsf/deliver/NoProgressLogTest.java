@@ -16,12 +16,12 @@ class NoProgressLogTest {
   }
 
   @Test
-  void warnsAfterTenSecondsThenEachMinuteAndLogsTheRecovery() {
+  void warnsAfterTenSecondsThenEachHalfMinuteAndLogsTheRecovery() {
     assertNull(at(0, -1, 0));
     assertNull(at(9, -1, 3));
     assertNames(at(10, -1, 3), " 10 s", "4 pending");
-    assertNull(at(69, -1, 3));
-    assertNames(at(70, -1, 3), " 70 s", "4 pending");
+    assertNull(at(39, -1, 3));
+    assertNames(at(40, -1, 3), " 40 s", "4 pending");
     assertNames(at(75, 0, 3), "again", " 75 s");
     assertNull(at(84, 0, 3));
     assertNames(at(85, 0, 3), " 10 s", "3 pending");

@@ -17,9 +17,10 @@ class DeliveryProgressTest {
   }
 
   @Test
-  void theFirstAttemptEverIsNoOutage() {
+  void isNotOkBeforeAServerHasAnswered() {
     reconnecting(0);
-    assertEquals(Kind.OK, progress.state().kind(), "however long it takes");
+    assertEquals(Kind.RECONNECTING, progress.state().kind());
+    assertEquals(DeliveryProgress.NOT_CONNECTED_YET, progress.state().cause());
     reconnecting(1);
     assertEquals(Kind.RECONNECTING, progress.state().kind());
     progress.connected("h:1");

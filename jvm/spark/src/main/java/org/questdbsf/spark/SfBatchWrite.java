@@ -1,6 +1,6 @@
 package org.questdbsf.spark;
 
-import org.apache.spark.SparkContext;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.write.BatchWrite;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 final class SfBatchWrite implements BatchWrite {
   private static final Logger LOG = ShownLog.of(SfBatchWrite.class);
 
-  private final SparkContext context;
+  private final SparkSession session;
   private final QueryRegistry registry;
   private final WriteRun run;
   private final StructType schema;
   private BatchJob job;
 
-  SfBatchWrite(SparkContext context, QueryRegistry registry, WriteRun run, StructType schema) {
-    this.context = context;
+  SfBatchWrite(SparkSession session, QueryRegistry registry, WriteRun run, StructType schema) {
+    this.session = session;
     this.registry = registry;
     this.run = run;
     this.schema = schema;
@@ -34,7 +34,8 @@ final class SfBatchWrite implements BatchWrite {
   /** Called once, after the jobs that the rows depend on and before the first task. */
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
-    job = BatchJob.begin(context, registry, run);
+    job = BatchJob.begin(session.sparkContext(), registry, run);
+    job.awaitServer(session);
     if (run.settings().overwrite()) {
       job.stage();
     }

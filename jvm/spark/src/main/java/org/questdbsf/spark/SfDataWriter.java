@@ -12,6 +12,7 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.util.TaskCompletionListener;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
@@ -160,6 +161,12 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     String where = settings.forUser(rows.failedRows()) + rows.lane().failedSlotHint();
     if (!settings.streaming() && !settings.overwrite() && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
+    }
+    if (e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
+      // Spark logs the trace and its causes three times for each task, and they add nothing.
+      SfException brief = new SfException(e.code(), sentence(e.detail()) + where);
+      brief.setStackTrace(new StackTraceElement[0]);
+      return brief;
     }
     return where.isEmpty() ? e : new SfException(e.code(), sentence(e.detail()) + where, e);
   }

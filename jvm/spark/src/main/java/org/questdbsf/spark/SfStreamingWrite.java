@@ -6,6 +6,7 @@ import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
 import org.slf4j.Logger;
 
@@ -15,7 +16,11 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
 
   @Override
   public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {
-    return new SfWriterFactory(run.settings(), schema);
+    return SinkException.raisedInQuery(
+        () -> {
+          run.gate().enter();
+          return new SfWriterFactory(run.settings(), schema);
+        });
   }
 
   /**
@@ -28,6 +33,7 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
 
   @Override
   public void commit(long epochId, WriterCommitMessage[] messages) {
+    run.gate().leave();
     run.ledger().commit(SfCommitMessage.reports(messages));
   }
 

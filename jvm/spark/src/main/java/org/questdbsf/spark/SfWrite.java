@@ -43,7 +43,7 @@ final class SfWrite implements Write {
   public BatchWrite toBatch() {
     if (batch == null) {
       WriteRun run = SinkException.raised(this::startBatch);
-      batch = new SfBatchWrite(table.session().sparkContext(), registry, run, info.schema());
+      batch = new SfBatchWrite(table.session(), registry, run, info.schema());
     }
     return batch;
   }

@@ -13,11 +13,13 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.spark.api.java.function.VoidFunction2;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.DataStreamWriter;
 import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.streaming.Trigger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.questdbsf.config.SenderConfig;
@@ -155,13 +157,90 @@ class OutageTest {
     try (Relay relay = new Relay(SERVER.port())) {
       StreamingQuery query =
           TestSpark.sink(TestSpark.stream(2000, 2, 1), relay.port(), table).start();
-      Await.until("a task waits with its frame", () -> total(query, "unacked_frames") > 0);
+      awaitOnDriver(query, relay);
       assertEquals(0, total(query, "rows_written"));
       assertTrue(query.isActive());
       relay.up();
       assertTrue(query.awaitTermination(Await.MILLIS));
     }
     TestSpark.awaitIds(table, 2000);
+  }
+
+  /** Waits until a micro-batch is held back, and checks that it has left the cores alone. */
+  private static void awaitOnDriver(StreamingQuery query, Relay relay) throws Exception {
+    Await.until("the driver waits", () -> total(query, "oldest_unacked_millis") > 0);
+    assertEquals(0, total(query, "unacked_frames"));
+    Errors.says(query.status().message(), "127.0.0.1:" + relay.port());
+    assertEquals(10, SPARK.range(10).count());
+  }
+
+  private static void addFile(String directory) {
+    TestSpark.rows(10).coalesce(1).write().mode("append").parquet(directory);
+  }
+
+  private static String health(StreamingQuery query) {
+    return query.lastProgress() == null ? "" : query.lastProgress().sink().metrics().get("health");
+  }
+
+  @Test
+  void anOutageBetweenMicroBatchesShowsAndHoldsTheNextOneBack() throws Exception {
+    TestSpark.create(table, "");
+    String directory = TestSpark.temporary("in").toString();
+    Dataset<Row> rows = SPARK.readStream().schema(TestSpark.rows(1).schema()).parquet(directory);
+    try (Relay relay = new Relay(SERVER.port()).up()) {
+      StreamingQuery query =
+          TestSpark.sink(rows, relay.port(), table).trigger(Trigger.ProcessingTime(50)).start();
+      try {
+        Await.until("no server has answered yet", () -> health(query).startsWith("unknown"));
+        addFile(directory);
+        Await.until("the first batch", () -> health(query).equals("ok"));
+        relay.down();
+        Await.until("the last progress says so", () -> health(query).startsWith("reconnecting"));
+        addFile(directory);
+        awaitOnDriver(query, relay);
+        relay.up();
+        Await.until("the second batch", () -> total(query, "rows_written") == 20);
+        Await.until("health is ok", () -> health(query).equals("ok"));
+      } finally {
+        query.stop();
+      }
+    }
+  }
+
+  @Test
+  void stopEndsTheWaitOnTheDriver() throws Exception {
+    try (Relay relay = new Relay(SERVER.port())) {
+      StreamingQuery query =
+          TestSpark.sink(TestSpark.stream(10, 2, 2), relay.port(), table).start();
+      awaitOnDriver(query, relay);
+      query.stop();
+      assertTrue(query.exception().isEmpty());
+    }
+  }
+
+  @Test
+  void foreachBatchWaitsOnTheDriverToo() throws Exception {
+    try (Relay relay = new Relay(SERVER.port())) {
+      VoidFunction2<Dataset<Row>, Long> write =
+          (rows, batch) -> TestSpark.batch(rows, relay.port(), table).save();
+      StreamingQuery query = TestSpark.stream(10, 2, 2).writeStream().foreachBatch(write).start();
+      awaitOnDriver(query, relay);
+      query.stop();
+      assertTrue(query.exception().isEmpty());
+    }
+  }
+
+  @Test
+  void theWaitOnTheDriverEndsWithItsBudget() throws Exception {
+    try (Relay relay = new Relay(SERVER.port())) {
+      StreamingQuery query =
+          TestSpark.sink(TestSpark.stream(10, 1, 1), relay.port(), table)
+              .option("reconnect_max_duration_millis", 300)
+              .start();
+      Exception thrown = assertThrows(Exception.class, () -> query.awaitTermination(Await.MILLIS));
+      Errors.says(thrown.getMessage(), ErrorCode.OUTAGE_BUDGET_EXHAUSTED.name());
+      assertEquals(0, total(query, "frames_written"));
+    }
   }
 
   @Test

@@ -182,7 +182,8 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
 
   @Override
   protected ConnectFailure failure(String what, Throwable cause) {
-    return failure(Kind.TRANSPORT, 0, what, cause);
+    ConnectFailure failure = failure(Kind.TRANSPORT, 0, what, cause);
+    return timedOut() ? failure : ConnectFailure.hangUp(endpoint, failure.getMessage(), cause);
   }
 
   @Override

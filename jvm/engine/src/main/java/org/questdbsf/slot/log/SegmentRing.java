@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.questdbsf.error.ErrorCode;
@@ -56,6 +57,7 @@ public final class SegmentRing implements AutoCloseable {
   private int unfenced;
   private long nextFsn;
   private final Clock clock;
+  private volatile BooleanSupplier stallExplained = () -> false;
   private long lastWarning = Long.MIN_VALUE;
   private Runnable wakeUp = VarHandle::fullFence;
 
@@ -242,9 +244,14 @@ public final class SegmentRing implements AutoCloseable {
     }
   }
 
+  /** Sets when a wait for the budget needs no warning, because the log has its cause already. */
+  public void stallExplainedWhen(BooleanSupplier explained) {
+    stallExplained = explained;
+  }
+
   /** Logs a rate-limited warning if the wait is long. */
   private void warnOfStall(int len, Shortage why, long waitedMillis, Supplier<String> detail) {
-    if (waitedMillis < WARN_MILLIS) {
+    if (waitedMillis < WARN_MILLIS || (why == Shortage.BUDGET && stallExplained.getAsBoolean())) {
       return;
     }
     long now = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime());

@@ -15,6 +15,7 @@ import org.apache.spark.scheduler.SparkListenerJobStart;
 import org.apache.spark.scheduler.SparkListenerStageSubmitted;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
+import org.apache.spark.sql.SparkSession;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
@@ -123,6 +124,20 @@ public final class BatchJob {
         cause -> failed(commitFailure == null ? cause : commitFailure, summary));
   }
 
+  /** In {@code foreachBatch}, waits out an outage before the job takes any core. Blocking. */
+  public void awaitServer(SparkSession session) {
+    if (streamId == null) {
+      return;
+    }
+    context.setLocalProperty(WRITE_ID, null); // the gate's jobs are not this write's
+    try {
+      run.openGate(session, streamId, registry.clock()).enter();
+    } catch (RuntimeException e) {
+      throw failedBeforeJob(forSpark(e));
+    }
+    context.setLocalProperty(WRITE_ID, queryId);
+  }
+
   /** Creates the staging table of {@code mode("overwrite")} before the job begins. Blocking. */
   public void stage() {
     SenderConfig config = run.settings().config();
@@ -174,6 +189,7 @@ public final class BatchJob {
   }
 
   private void ended() {
+    run.closeGate();
     context.setLocalProperty(WRITE_ID, null);
   }
 

@@ -1,6 +1,9 @@
 package org.questdbsf.spark.driver;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
@@ -34,6 +38,13 @@ import org.slf4j.Logger;
 public final class DriverLedger {
   private static final Logger LOG = ShownLog.of(DriverLedger.class);
 
+  private static final List<SfMetric> ANSWERS =
+      List.of(
+          SfMetric.FRAMES_SENT,
+          SfMetric.FRAMES_ACKED,
+          SfMetric.RECONNECTS_SUCCEEDED,
+          SfMetric.DRAINERS_SUCCEEDED);
+
   /** Identifies a series of snapshots. */
   private record SeriesKey(ExecutorId executor, long series) {}
 
@@ -47,6 +58,13 @@ public final class DriverLedger {
     Health health = healthAtStart;
     long newestNumber;
     Health newestHealth; // may be an "ok" that is not believed yet
+    Instant outageSince; // of the newest outage in which rows waited
+    long answersBeforeOutage = -1;
+
+    /** Grows only if a server has answered. */
+    long answers() {
+      return ANSWERS.stream().mapToLong(this::counter).sum();
+    }
 
     long counter(SfMetric metric) {
       return output.get(metric)
@@ -75,6 +93,14 @@ public final class DriverLedger {
   private Backlog backlog;
   private Health healthAtStart = Health.OK;
 
+  /** What the driver found when it last held a micro-batch back; OK once a server has answered. */
+  private Health onDriver = Health.OK;
+
+  private boolean driverWaiting;
+  private long driverAttempts;
+  private Map<String, String> newestProgress; // null before the first
+  private Consumer<String> healthListener = health -> {};
+
   DriverLedger(RunId run, CommitOn commitOn, Clock clock, HandlerList handlers) {
     this.run = run;
     this.commitOn = commitOn;
@@ -87,6 +113,58 @@ public final class DriverLedger {
   public synchronized void unreachableAtStart(String cause) {
     healthAtStart = new Health(SenderState.Kind.RECONNECTING, clock.now(), cause, null, 0);
     emitHealth(null, null, healthAtStart);
+  }
+
+  /** Sets who is told the health whenever it may have changed. It must not block. */
+  synchronized void onHealth(Consumer<String> listener) {
+    healthListener = listener;
+  }
+
+  /** Records a failed attempt of the driver, which holds a micro-batch back. */
+  synchronized void driverWaits(Health health) {
+    if (!driverWaiting) {
+      emitHealth(null, null, health);
+    }
+    driverWaiting = true;
+    driverAttempts++;
+    onDriver = health;
+    showHealth();
+  }
+
+  /** Records that no micro-batch is held back any more, whatever the reason. */
+  synchronized void driverStoppedWaiting() {
+    driverWaiting = false;
+  }
+
+  /** Records that the driver, or an executor that it asked, has reached a server. */
+  synchronized void serverAnswered() {
+    boolean changed = !onDriver.isOk() || !healthAtStart.isOk();
+    for (ExecutorState state : executors.values()) {
+      state.health = state.health.equals(healthAtStart) ? Health.OK : state.health;
+    }
+    onDriver = Health.OK;
+    healthAtStart = Health.OK;
+    if (changed) {
+      LOG.warn("Query {}: QuestDB answers; health is {}", run.queryId(), health());
+      emitHealth(null, null, Health.OK);
+      showHealth();
+    }
+  }
+
+  /** Whether the newest that is known of some executor, or of the start, is an outage. */
+  synchronized boolean isReconnecting() {
+    return executors.isEmpty()
+        ? !healthAtStart.isOk()
+        : executors.values().stream()
+            .anyMatch(state -> state.health.kind() == SenderState.Kind.RECONNECTING);
+  }
+
+  private void showHealth() {
+    String health = health();
+    if (newestProgress != null) {
+      newestProgress.put("health", health);
+    }
+    healthListener.accept(health);
   }
 
   /** Merges the task reports of one batch. */
@@ -106,10 +184,12 @@ public final class DriverLedger {
       if (snapshot.number() >= state.newestNumber) {
         state.newestNumber = snapshot.number();
         state.newestHealth = snapshot.health();
+        noteOutage(state, snapshot);
       }
-      if (!isUntried(state)) {
+      if (!isUnproven(state)) {
         changeHealth(executor, state, state.newestHealth);
       }
+      showHealth();
     }
     backlog.trackRows(report, commitOn.onDisk());
     report.events().forEach(this::emit);
@@ -132,11 +212,24 @@ public final class DriverLedger {
     }
   }
 
-  /** Whether to ignore an "ok" from an executor that has not sent a frame yet. */
-  private boolean isUntried(ExecutorState state) {
+  private static void noteOutage(ExecutorState state, Snapshot snapshot) {
+    Health health = snapshot.health();
+    if (health.kind() == SenderState.Kind.RECONNECTING
+        && snapshot.metrics().get(SfMetric.UNACKED_FRAMES) > 0
+        && (state.outageSince == null || health.since().isAfter(state.outageSince))) {
+      state.outageSince = health.since();
+      state.answersBeforeOutage = state.answers();
+    }
+  }
+
+  /**
+   * Whether to ignore an "ok". An executor without lanes says that too, so it counts only if a
+   * server has answered since the start, and since rows last waited for one.
+   */
+  private boolean isUnproven(ExecutorState state) {
+    long answers = state.answers();
     return state.newestHealth.isOk()
-        && state.health.equals(healthAtStart)
-        && state.counter(SfMetric.FRAMES_SENT) == 0;
+        && (answers == state.answersBeforeOutage || (answers == 0 && !healthAtStart.isOk()));
   }
 
   private void changeHealth(ExecutorId executor, ExecutorState state, Health health) {
@@ -236,22 +329,30 @@ public final class DriverLedger {
   /** Returns the current value of a metric. */
   public synchronized long value(SfMetric metric) {
     if (metric.kind() == SfMetric.Kind.COUNTER) {
-      long onDriver =
+      long own =
           switch (metric) {
             case ERROR_NOTIFICATIONS_DELIVERED -> notificationsDelivered.sum();
             case ERROR_NOTIFICATIONS_DROPPED -> notificationsDropped.sum();
+            case RECONNECT_ATTEMPTS -> driverAttempts;
             default -> 0;
           };
-      return onDriver + executors.values().stream().mapToLong(state -> state.counter(metric)).sum();
+      return own + executors.values().stream().mapToLong(state -> state.counter(metric)).sum();
+    }
+    if (metric == SfMetric.OLDEST_UNACKED_MILLIS && driverWaiting) {
+      long waited = Duration.between(onDriver.since(), clock.now()).toMillis();
+      return Math.max(waited, backlog.gauge(metric));
     }
     return backlog.gauge(metric);
   }
 
   /**
-   * Returns {@code ok}, or the worst executor state. Before the first report, reflects whether the
-   * driver reached a server.
+   * Returns {@code ok}, or the worst executor state. Before the first report, and while a
+   * micro-batch is held back, reflects whether the driver reached a server.
    */
   public synchronized String health() {
+    if (!onDriver.isOk()) {
+      return onDriver.text() + " (driver)";
+    }
     if (executors.isEmpty()) {
       return healthAtStart.text();
     }
@@ -275,6 +376,7 @@ public final class DriverLedger {
             state.health = Health.OK;
           }
         });
+    showHealth();
   }
 
   /** At the end of a query, reports the undelivered rows and their location. */
@@ -318,6 +420,15 @@ public final class DriverLedger {
     ObjectNode bySlot = json.put("health", health()).putObject("undelivered_rows_by_slot");
     undeliveredBySlot().forEach(bySlot::put);
     return Json.text(json.put("commit_on", commitOn.text()));
+  }
+
+  /**
+   * Returns {@link #metrics} whose health stays current until the next call. Spark makes no
+   * progress report while a batch waits, so the last one would say "ok" throughout an outage.
+   */
+  synchronized Map<String, String> progress() {
+    newestProgress = Collections.synchronizedMap(metrics());
+    return newestProgress;
   }
 
   /**

@@ -4,6 +4,7 @@ import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
@@ -12,6 +13,7 @@ import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.runtime.EngineContext;
@@ -24,6 +26,8 @@ final class FirstConnect {
   private static final long ATTEMPT_MILLIS = 5000;
   private static final long PLAIN_PROBE_MILLIS = 3000;
   private static final long CLOSE_MILLIS = 100;
+  private static final Set<Kind> LASTING =
+      Set.of(Kind.MISCONFIGURED, Kind.VERSION, Kind.WRONG_PORT);
 
   private final ConnectSettings settings;
   private final long deadline =
@@ -44,7 +48,10 @@ final class FirstConnect {
         open(endpoint, bounded);
         return Optional.of(endpoint);
       } catch (ConnectFailure e) {
-        failures.add(speaksOtherScheme(e, endpoints.size() - i) ? wrongScheme(e) : e);
+        int shares = endpoints.size() - i;
+        ConnectFailure found =
+            PortProbe.explain(e, bounded(shares), EngineContext.shared().clock());
+        failures.add(speaksOtherScheme(found, shares) ? wrongScheme(found) : found);
       }
     }
     return Optional.empty();
@@ -124,7 +131,7 @@ final class FirstConnect {
               + ". Use commit_on=ack, or a server with replication.");
     }
     boolean settingsFitNone =
-        failures.stream().allMatch(e -> e.kind() == Kind.MISCONFIGURED || e.kind() == Kind.VERSION);
+        failures.stream().map(ConnectFailure::kind).allMatch(LASTING::contains);
     if (settingsFitNone && !waits) {
       throw misconfigured();
     }
@@ -135,7 +142,9 @@ final class FirstConnect {
     if (first.getCause() instanceof SfException e && e.code() == ErrorCode.SECRET_UNRESOLVED) {
       return new SfException(e.code(), withAdvice(e.detail()), first);
     }
-    return new SfException(ErrorCode.CONNECT_FAILED, withAdvice(failures()), first);
+    boolean waitMayHelp = failures.stream().anyMatch(e -> e.kind() != Kind.WRONG_PORT);
+    String message = waitMayHelp ? withAdvice(failures()) : failures() + ".";
+    return new SfException(ErrorCode.CONNECT_FAILED, message, first);
   }
 
   private static String withAdvice(String fault) {

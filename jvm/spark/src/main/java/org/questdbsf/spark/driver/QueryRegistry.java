@@ -143,17 +143,18 @@ public final class QueryRegistry implements AutoCloseable {
   /**
    * Returns the metrics of the newest stream to this table; all 0 if none has begun.
    *
-   * @param idle the health of a stream that has not begun
+   * @param idle the health of the slots of a stream that has not begun
    */
   public Map<String, String> metrics(Table table, SfOptions options, Supplier<Health> idle) {
     return all().stream()
         .filter(run -> run.stream() != null && run.stream().table() == table)
         .reduce((older, newer) -> newer)
-        .map(WriteRun::metrics)
+        .map(WriteRun::progress)
         .orElseGet(
             () -> {
               Map<String, String> zero = ledger(new RunId("", 0), options).metrics();
-              zero.put("health", idle.get().text());
+              Health slots = idle.get();
+              zero.put("health", slots.isOk() ? Health.UNKNOWN : slots.text());
               return zero;
             });
   }
@@ -194,6 +195,7 @@ public final class QueryRegistry implements AutoCloseable {
    */
   void end(WriteRun run, SfEvent.Kind kind, String cause, WriteSummary write) {
     DriverLedger ledger = run.ledger();
+    run.closeGate();
     try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
       ledger.logEnd();
     }
@@ -208,9 +210,10 @@ public final class QueryRegistry implements AutoCloseable {
     fire(kind, run, rows == 0 ? cause : cause + backlog, write);
   }
 
-  /** Listens for the end of a stream and its cause, which Spark does not pass to the sink. */
+  /** Follows a stream until its end, whose cause Spark does not pass to the sink. */
   public void listenForEnd(SparkSession session, WriteRun run) {
     UUID sparkRunId = run.stream().sparkRunId();
+    run.openGate(session, run.queryId(), clock).watch();
     class QueryEndListener extends StreamingQueryListener {
       @Override
       public void onQueryStarted(QueryStartedEvent event) {}

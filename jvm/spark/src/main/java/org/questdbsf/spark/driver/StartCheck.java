@@ -207,12 +207,14 @@ public final class StartCheck {
   private void log() {
     if (connectFailure != null) {
       LOG.warn(
-          "No server was reached at the start: {}. The {} continues and {}.",
+          "No server was reached at the start: {}. The {} continues and {}. Try: questdb-sf check"
+              + " {}",
           connectFailure,
           streaming ? "stream" : "batch write",
           options.commitOn().onDisk()
               ? "its rows wait in " + options.get(SfOption.SF_DIR)
-              : "waits for the server");
+              : "waits for the server",
+          config.endpoints().get(0));
     }
     LOG.info(
         "{} {} to {} at {}. {}",

@@ -3,7 +3,9 @@ package org.questdbsf.spark.driver;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Table;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.TaskReport;
@@ -34,6 +36,7 @@ public final class WriteRun {
   private final DriverLedger ledger;
   private final LocalLanes local;
   private volatile String enclosingStream;
+  private volatile OutageGate gate; // null outside a stream
 
   WriteRun(LaneSettings settings, Stream stream, DriverLedger ledger, LocalLanes local) {
     this.settings = settings;
@@ -88,7 +91,29 @@ public final class WriteRun {
     local.report(settings).ifPresent(ledger::merge);
   }
 
-  /** Returns the metrics for the query's progress report. */
+  OutageGate openGate(SparkSession session, String streamId, Clock clock) {
+    gate = new OutageGate(session, this, streamId, clock);
+    return gate;
+  }
+
+  /** The gate of a stream's micro-batches. */
+  public OutageGate gate() {
+    return gate;
+  }
+
+  void closeGate() {
+    if (gate != null) {
+      gate.close();
+    }
+  }
+
+  /** Returns the metrics for the query's progress report; see {@link DriverLedger#progress}. */
+  Map<String, String> progress() {
+    refresh();
+    return ledger.progress();
+  }
+
+  /** Returns the current metrics. */
   Map<String, String> metrics() {
     refresh();
     return ledger.metrics();

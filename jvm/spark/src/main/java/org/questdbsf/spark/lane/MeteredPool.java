@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -27,6 +28,9 @@ import org.questdbsf.target.SlotTarget;
  * events, its adopter's included. Thread-safe.
  */
 final class MeteredPool {
+  private static final long FIRST_ATTEMPT_SECONDS = 5;
+
+  private final Clock clock;
   private final LaneSettings settings;
   private final Adopter adopter;
   private final LaneOpener opener;
@@ -53,6 +57,7 @@ final class MeteredPool {
       Adopter adopter,
       DeadLetterSink deadLetters,
       Consumer<MeteredPool> publish) {
+    this.clock = shared.engine().clock();
     this.settings = settings;
     this.adopter = adopter;
     usedBy(run(settings));
@@ -189,13 +194,20 @@ final class MeteredPool {
     List<Health> states = new ArrayList<>(List.of(halted.health()));
     for (Lane lane : reporting) {
       SenderState state = lane.sender().state();
-      if (state.kind() != SenderState.Kind.RECONNECTING || state.host() != null) {
+      if (!isJustOpened(state)) {
         String cause = settings.forUser(state.cause());
         boolean halts = state.kind() == SenderState.Kind.FAILED && onDisk();
         states.add(Health.of(state, halts ? HaltedSlots.describe(lane.slot(), cause) : cause));
       }
     }
     return states;
+  }
+
+  /** Lanes open all the time. One says nothing of the server until its first attempt drags on. */
+  private boolean isJustOpened(SenderState state) {
+    return state.kind() == SenderState.Kind.RECONNECTING
+        && state.host() == null
+        && clock.now().isBefore(state.since().plusSeconds(FIRST_ATTEMPT_SECONDS));
   }
 
   private boolean onDisk() {

@@ -62,7 +62,10 @@ public enum SfMetric {
       "Rows that went to dead_letter_dir instead of the table."),
   UNACKED_FRAMES("frames", Kind.GAUGE, "Frames that wait for acknowledgement."),
   UNACKED_BYTES("bytes", Kind.GAUGE, "Bytes of frames that wait for acknowledgement."),
-  OLDEST_UNACKED_MILLIS("milliseconds", Kind.GAUGE, "Age of the oldest unacknowledged frame."),
+  OLDEST_UNACKED_MILLIS(
+      "milliseconds",
+      Kind.GAUGE,
+      "Age of the oldest unacknowledged frame, or of a micro-batch that waits on the driver."),
   UNDELIVERED_ROWS(
       "rows",
       Kind.GAUGE,

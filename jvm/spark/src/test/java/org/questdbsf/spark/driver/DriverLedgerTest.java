@@ -126,6 +126,16 @@ class DriverLedgerTest {
   }
 
   @Test
+  void closingALaneWhoseRowsWaitedDoesNotEndTheOutage() {
+    new Reports("1").at(1, 1).with(SENT, 4).with(UNACKED, 1).health(Kind.RECONNECTING).to(ledger);
+    new Reports("1").at(1, 2).with(SENT, 4).health(Kind.FAILED).to(ledger);
+    new Reports("1").at(1, 3).with(SENT, 4).to(ledger);
+    assertEquals("failed", ledger.health().split(" ")[0]);
+    new Reports("1").at(1, 4).with(SENT, 5).to(ledger);
+    assertEquals("ok", ledger.health());
+  }
+
+  @Test
   void aRemovedExecutorLeavesOnlyItsCounters() {
     new Reports("1").at(1, 1).with(SENT, 4).with(UNACKED, 5).health(Kind.UNANSWERED).to(ledger);
     new Reports("2").with(UNACKED, 1).to(ledger);

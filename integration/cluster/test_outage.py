@@ -1,0 +1,80 @@
+"""On a cluster without the plugin, a micro-batch waits on the driver, unless only executors have a route."""
+
+from __future__ import annotations
+
+import socket
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from integration.cluster.standalone import Standalone
+from questdb_sf.spark import counters
+from tests.harness.server import REPOSITORY
+from tests.harness.servers import new_server
+from tests.harness.spark import batches_done, feed, keyed, rows, session, write_stream
+from tests.harness.waiting import PATIENCE_SECONDS, eventually
+
+SIZE = 10
+
+
+def hosts(path: Path, *names: str) -> str:
+    """Returns the JVM option that makes these the only names besides this host's own."""
+    path.write_text(" ".join(["127.0.0.1", "localhost", socket.gethostname(), *names]) + "\n")
+    return f"-Djdk.net.hosts.file={path}"
+
+
+def is_watching(spark: Any) -> bool:
+    stacks = spark._jvm.Thread.getAllStackTraces().values().toArray()
+    return "ServerWatch.hold" in spark._jvm.java.util.Arrays.deepToString(stacks)
+
+
+def application(work: Path) -> None:
+    with new_server(work / "root") as server, Standalone(work / "cluster", 1, 1) as cluster:
+        settings = {
+            "spark.master": cluster.master,
+            "spark.driver.defaultJavaOptions": hosts(work / "driver.hosts"),
+            "spark.executor.extraJavaOptions": hosts(work / "executor.hosts", "inside"),
+        }
+        spark = session("outage", work, settings=settings)
+
+        source = feed(work / "in", 1, SIZE)
+        options = keyed(f"inside:{server.port}", work, "ack", initial_connect="wait")
+        query = write_stream(source.stream(spark), work / "no-route", options)
+        query.processAllAvailable()
+        server.assert_count("t", SIZE)
+        assert counters(query).health == "ok"
+        query.stop()
+
+        query = write_stream(source.stream(spark), work / "route", keyed(server.addr, work, "ack"))
+        eventually("the first micro-batch", lambda: batches_done(query) == 1)
+        eventually("the driver watches", lambda: is_watching(spark))
+        server.kill()
+        source.add(rows(SIZE, 2 * SIZE))
+        eventually("the status names the server", lambda: server.addr in query.status["message"])
+        assert counters(query).health.startswith("reconnecting")
+        assert spark.range(10).count() == 10, "the only core is free"
+        server.start()
+        eventually("the second micro-batch", lambda: batches_done(query) == 2)
+        server.assert_count("t", 2 * SIZE)
+        query.stop()
+        spark.stop()
+
+
+@pytest.mark.spark
+def test_the_driver_waits_only_if_executors_would(tmp_path: Path) -> None:
+    done = subprocess.run(
+        [sys.executable, "-m", "integration.cluster.test_outage", tmp_path],
+        cwd=REPOSITORY,
+        capture_output=True,
+        text=True,
+        timeout=3 * PATIENCE_SECONDS,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr[-5000:]
+
+
+if __name__ == "__main__":
+    application(Path(sys.argv[1]))

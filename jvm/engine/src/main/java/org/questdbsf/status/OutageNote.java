@@ -1,0 +1,81 @@
+package org.questdbsf.status;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.questdbsf.error.Shown;
+import org.questdbsf.error.ShownLog;
+import org.slf4j.Logger;
+
+/**
+ * Tells {@code questdb-sf doctor} that rows wait, where there is no slot to look at. The note is a
+ * file that only this user can read, in {@code $TMPDIR} or {@code /tmp}, and exists only while they
+ * wait. It has the format of a slot's {@code .outage}. Not thread-safe.
+ */
+public final class OutageNote implements AutoCloseable {
+  private static final Logger LOG = ShownLog.of(OutageNote.class);
+
+  private Path file; // null if there is no note
+
+  /** Returns the entries that describe a wait. */
+  public static Map<String, String> entries(SenderState state, Instant waitingSince, Instant now) {
+    return new TreeMap<>(
+        Map.of(
+            "state", state.kind().name(),
+            "host", String.valueOf(state.host()),
+            "attempts", Integer.toString(state.attempts()),
+            "cause", state.kind() == SenderState.Kind.OK ? "connected" : "" + state.cause(),
+            "since", state.since().toString(),
+            "waiting_since", waitingSince.toString(),
+            "noted_at", now.toString()));
+  }
+
+  /**
+   * Writes or replaces the note. Never throws: the note is only a hint.
+   *
+   * @param waiting what waits, such as "5 rows of sender 'a'"
+   */
+  public void write(String waiting, Map<String, String> entries) {
+    Map<String, String> all = new TreeMap<>(entries);
+    all.put("waiting", waiting);
+    all.put("pid", Long.toString(ProcessHandle.current().pid()));
+    String text =
+        all.entrySet().stream()
+            .map(one -> one.getKey() + "=" + Shown.message(one.getValue()).replace("\\", "\\\\"))
+            .collect(Collectors.joining("\n", "", "\n"));
+    try {
+      if (file == null) {
+        // Not java.io.tmpdir, which cluster managers change and the doctor cannot know.
+        String directory = System.getenv().getOrDefault("TMPDIR", "");
+        Path parent = Path.of(directory.isEmpty() ? "/tmp" : directory);
+        file = Files.createTempFile(parent, "questdb-sf-", ".outage");
+        file.toFile().deleteOnExit();
+      }
+      Files.writeString(
+          file, text, StandardOpenOption.TRUNCATE_EXISTING, LinkOption.NOFOLLOW_LINKS);
+    } catch (IOException | InvalidPathException | IllegalStateException e) {
+      LOG.debug("cannot record an outage for questdb-sf doctor", e);
+      close();
+    }
+  }
+
+  /** Deletes the note, if there is one. A later {@link #write} makes another. */
+  @Override
+  public void close() {
+    try {
+      if (file != null) {
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException e) {
+      LOG.debug("cannot delete {}", file, e);
+    }
+    file = null;
+  }
+}

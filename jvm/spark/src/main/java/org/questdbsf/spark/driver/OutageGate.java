@@ -1,0 +1,213 @@
+package org.questdbsf.spark.driver;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.sql.SparkSession;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.Backoff;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.driver.ServerProbe.Away;
+import org.questdbsf.spark.report.Health;
+import org.questdbsf.status.OutageNote;
+import org.questdbsf.status.SenderState;
+import org.slf4j.Logger;
+
+/**
+ * Keeps a micro-batch on the driver during an outage, because its tasks would hold their cores
+ * while they wait. Also shows the outage in the query's status.
+ *
+ * <p>A micro-batch passes at once unless the executors' reports or the {@link ServerWatch} suggest
+ * an outage. Only then does the driver try to connect. On a cluster its failure proves nothing, as
+ * it may have no route, so a job of one short task asks an executor too. With {@code
+ * commit_on=store} every micro-batch passes.
+ */
+public final class OutageGate implements AutoCloseable {
+  private static final Logger LOG = ShownLog.of(OutageGate.class);
+  private static final long LOG_NANOS = SECONDS.toNanos(30);
+  private static final long NOTE_NANOS = SECONDS.toNanos(10);
+  private static final long ASK_EXECUTOR_NANOS = SECONDS.toNanos(10);
+  private static final long IDLE_NANOS = MILLISECONDS.toNanos(250);
+  private static final String DESCRIPTION = "spark.job.description";
+
+  private final SparkContext context;
+  private final WriteRun run;
+  private final String streamId;
+  private final Clock clock;
+  private final SenderConfig config;
+  private final ServerProbe probe;
+  private final ServerWatch watch;
+  private final QueryStatus status;
+  private boolean inBatch; // guarded by this
+  private long idleSince; // guarded by this
+  private volatile boolean routeless; // only executors reach the server
+
+  /**
+   * Creates the gate of a run.
+   *
+   * @param streamId the stream itself, or the one whose {@code foreachBatch} makes this write
+   */
+  OutageGate(SparkSession session, WriteRun run, String streamId, Clock clock) {
+    this.context = session.sparkContext();
+    this.run = run;
+    this.streamId = streamId;
+    this.clock = clock;
+    this.config = run.settings().config();
+    this.probe = new ServerProbe(config);
+    this.watch = new ServerWatch(probe, streamId, this::isIdle);
+    this.status = new QueryStatus(session, streamId);
+    this.idleSince = clock.nanoTime();
+    run.ledger().onHealth(this::show);
+  }
+
+  /** Watches the server between micro-batches, until {@link #close}. */
+  void watch() {
+    if (!run.options().commitOn().onDisk()) {
+      watch.start();
+    }
+  }
+
+  private synchronized boolean isIdle() {
+    return !inBatch && clock.nanoTime() - idleSince >= IDLE_NANOS;
+  }
+
+  private synchronized void show(String health) {
+    if (inBatch && !health.equals(Health.OK.text())) {
+      status.show("QuestDB: " + health);
+    } else {
+      status.restore();
+    }
+  }
+
+  /**
+   * Returns when the tasks of a micro-batch may start. Call it on the thread that starts them.
+   *
+   * @throws SfException OUTAGE_BUDGET_EXHAUSTED
+   * @throws UncheckedIOException if the query is stopped
+   */
+  public void enter() {
+    synchronized (this) {
+      inBatch = true;
+    }
+    run.refresh();
+    boolean suspect = (watch.lost() && !routeless) || run.ledger().isReconnecting();
+    if (suspect && !run.options().commitOn().onDisk()) {
+      try (var scope = LogContext.ofQuery(streamId, null).open();
+          OutageNote note = new OutageNote()) {
+        awaitServer(note);
+        watch.answered();
+        run.ledger().serverAnswered();
+      } catch (InterruptedException e) {
+        throw new UncheckedIOException(
+            SinkException.interrupted(e, "interrupted while waiting for QuestDB"));
+      } finally {
+        run.ledger().driverStoppedWaiting();
+      }
+    }
+    show(run.ledger().health());
+  }
+
+  /** Records that the tasks of the micro-batch have ended. */
+  public synchronized void leave() {
+    inBatch = false;
+    idleSince = clock.nanoTime();
+    status.restore();
+  }
+
+  private void awaitServer(OutageNote note) throws InterruptedException {
+    Backoff backoff =
+        new Backoff(
+            config.reconnectInitialBackoffMillis(),
+            config.reconnectMaxBackoffMillis(),
+            new SplittableRandom());
+    Instant since = clock.now();
+    long began = clock.nanoTime();
+    long nextLog = began;
+    long nextNote = began;
+    long nextAsk = began;
+    for (int attempts = 1; ; attempts++) {
+      Away away = probe.attempt();
+      if (away == null) {
+        routeless = false;
+        return;
+      }
+      if (!context.isLocal() && clock.nanoTime() - nextAsk >= 0) {
+        away = askExecutor(away);
+        if (away == null) {
+          routeless = true;
+          return;
+        }
+        nextAsk = clock.nanoTime() + ASK_EXECUTOR_NANOS;
+      }
+      var state =
+          new SenderState(
+              SenderState.Kind.RECONNECTING, since, away.cause(), away.host(), attempts);
+      long now = clock.nanoTime();
+      if (now - nextNote >= 0) {
+        nextNote = now + NOTE_NANOS;
+        note.write(
+            "a micro-batch of query " + streamId, OutageNote.entries(state, since, clock.now()));
+      }
+      if (now - nextLog >= 0) {
+        nextLog = now + LOG_NANOS;
+        LOG.warn(
+            "Query {} has waited {} s for QuestDB, on the driver: {}. Try: questdb-sf check {}",
+            streamId,
+            NANOSECONDS.toSeconds(now - began),
+            away.cause(),
+            away.host());
+      }
+      run.ledger().driverWaits(Health.of(state, away.cause()));
+      Thread.sleep(Math.min(backoff.nextSleepMillis(), millisLeft(now - began, state)));
+      if (status.stopped()) { // foreachBatch may write on a thread that stop() does not interrupt
+        throw new InterruptedException();
+      }
+    }
+  }
+
+  private long millisLeft(long waitedNanos, SenderState state) {
+    long budget = config.reconnectMaxDurationMillis();
+    long left = budget == 0 ? Long.MAX_VALUE : budget - NANOSECONDS.toMillis(waitedNanos);
+    if (left <= 0) {
+      throw new SfException(
+          ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
+          "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s)"
+              .formatted(budget, state.since(), state.attempts(), state.cause()));
+    }
+    return left;
+  }
+
+  /** Returns what an executor finds. If the job fails, the micro-batch must find out for itself. */
+  private Away askExecutor(Away fromDriver) throws InterruptedException {
+    String description = context.getLocalProperty(DESCRIPTION);
+    context.setJobDescription("Waiting for QuestDB: " + fromDriver.cause());
+    try {
+      return new JavaSparkContext(context).parallelize(List.of(0), 1).map(probe).collect().get(0);
+    } catch (Exception e) { // Scala throws checked exceptions without declaring them
+      if (e instanceof InterruptedException || status.stopped()) {
+        throw new InterruptedException();
+      }
+      LOG.debug("No executor could be asked to connect.", e);
+      return null;
+    } finally {
+      context.setLocalProperty(DESCRIPTION, description);
+    }
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+    leave();
+  }
+}
