@@ -13,8 +13,8 @@ import pytest
 from integration.cluster.standalone import Standalone
 from questdb_sf.spark import counters
 from tests.harness.server import REPOSITORY
-from tests.harness.servers import new_server
-from tests.harness.spark import batches_done, feed, keyed, rows, session, write_stream
+from tests.harness.servers import new_server, scriptable
+from tests.harness.spark import batches_done, feed, keyed, rows, session, sink_metrics, write_stream
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
 SIZE = 10
@@ -59,6 +59,17 @@ def application(work: Path) -> None:
         server.start()
         eventually("the second micro-batch", lambda: batches_done(query) == 2)
         server.assert_count("t", 2 * SIZE)
+
+        if scriptable():  # the server dies under a running task, which reports nothing
+            server.script(hold_acks=True)
+            source.add(rows(2 * SIZE, 3 * SIZE))
+            server.await_count("t", 3 * SIZE)
+            server.kill()
+            eventually("the status names it again", lambda: server.addr in query.status["message"])
+            assert sink_metrics(query)["health"].startswith("reconnecting")
+            server.start()
+            eventually("the third micro-batch", lambda: batches_done(query) == 3)
+            assert counters(query).health == "ok"
         query.stop()
         spark.stop()
 

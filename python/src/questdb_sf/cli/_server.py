@@ -56,7 +56,9 @@ def _usage(message: str) -> ConfigError:
 
 
 def _is_address(text: str) -> bool:
-    return not os.path.exists(text) and bool(re.fullmatch(r"wss?::.*|[^/]+:\d+/?", text, re.DOTALL))
+    if text.startswith(("ws::", "wss::")):
+        return True
+    return bool(re.fullmatch(r"[^/]{1,249}:\d{1,5}/?", text)) and not Path(text).exists()
 
 
 def diagnose(options: argparse.Namespace) -> int:

@@ -20,6 +20,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.status.SenderErrorHandler;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.target.SlotTarget;
 import org.slf4j.Logger;
 
@@ -141,6 +142,14 @@ public final class DrainerPool implements AutoCloseable {
   /** The number of slots being drained. */
   public int active() {
     return active.size();
+  }
+
+  /** The states of the drainers that have no connection. */
+  public List<SenderState> disconnected() {
+    return active.stream()
+        .map(drainer -> drainer.delivery().state())
+        .filter(state -> state.kind() == SenderState.Kind.RECONNECTING)
+        .toList();
   }
 
   /** The number of slots that this pool drained. */

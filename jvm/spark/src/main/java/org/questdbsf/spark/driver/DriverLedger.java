@@ -93,7 +93,7 @@ public final class DriverLedger {
   private Backlog backlog;
   private Health healthAtStart = Health.OK;
 
-  /** What the driver found when it last held a micro-batch back; OK once a server has answered. */
+  /** What the driver last found while rows waited; OK once a server has answered. */
   private Health onDriver = Health.OK;
 
   private boolean driverWaiting;
@@ -122,11 +122,21 @@ public final class DriverLedger {
 
   /** Records a failed attempt of the driver, which holds a micro-batch back. */
   synchronized void driverWaits(Health health) {
-    if (!driverWaiting) {
+    if (onDriver.isOk()) {
       emitHealth(null, null, health);
     }
     driverWaiting = true;
     driverAttempts++;
+    onDriver = health;
+    showHealth();
+  }
+
+  /** Records a failed attempt of the driver while tasks run. */
+  synchronized void driverFails(Health health) {
+    if (onDriver.isOk()) {
+      LOG.warn("Query {}, driver: health is {}", run.queryId(), health.text());
+      emitHealth(null, null, health);
+    }
     onDriver = health;
     showHealth();
   }
@@ -170,6 +180,9 @@ public final class DriverLedger {
   /** Merges the task reports of one batch. */
   public synchronized void commit(List<TaskReport> reports) {
     reports.forEach(this::merge);
+    if (!onDriver.isOk() && reports.stream().anyMatch(report -> report.output().rows() > 0)) {
+      serverAnswered(); // or those tasks would not have ended
+    }
   }
 
   /** Merges a report from a task or an executor. */

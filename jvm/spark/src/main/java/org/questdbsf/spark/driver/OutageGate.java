@@ -39,6 +39,7 @@ public final class OutageGate implements AutoCloseable {
   private static final long NOTE_NANOS = SECONDS.toNanos(10);
   private static final long ASK_EXECUTOR_NANOS = SECONDS.toNanos(10);
   private static final long IDLE_NANOS = MILLISECONDS.toNanos(250);
+  private static final long SLOW_BATCH_NANOS = SECONDS.toNanos(2);
   private static final String DESCRIPTION = "spark.job.description";
 
   private final SparkContext context;
@@ -50,7 +51,8 @@ public final class OutageGate implements AutoCloseable {
   private final ServerWatch watch;
   private final QueryStatus status;
   private boolean inBatch; // guarded by this
-  private long idleSince; // guarded by this
+  private boolean tasksRun; // guarded by this
+  private long phaseBegan; // when tasks last started or ended; guarded by this
   private volatile boolean routeless; // only executors reach the server
 
   /**
@@ -65,9 +67,9 @@ public final class OutageGate implements AutoCloseable {
     this.clock = clock;
     this.config = run.settings().config();
     this.probe = new ServerProbe(config);
-    this.watch = new ServerWatch(probe, streamId, this::isIdle);
+    this.watch = new ServerWatch(probe, streamId, new Watched());
     this.status = new QueryStatus(session, streamId);
-    this.idleSince = clock.nanoTime();
+    this.phaseBegan = clock.nanoTime();
     run.ledger().onHealth(this::show);
   }
 
@@ -78,8 +80,43 @@ public final class OutageGate implements AutoCloseable {
     }
   }
 
-  private synchronized boolean isIdle() {
-    return !inBatch && clock.nanoTime() - idleSince >= IDLE_NANOS;
+  private final class Watched implements ServerWatch.Stream {
+    private Instant since; // of the outage; null while there is none
+    private int attempts;
+
+    @Override
+    public boolean needsWatch() {
+      synchronized (OutageGate.this) {
+        long lasted = clock.nanoTime() - phaseBegan;
+        return inBatch ? remoteTasksRun() && lasted >= SLOW_BATCH_NANOS : lasted >= IDLE_NANOS;
+      }
+    }
+
+    @Override
+    public boolean ended() {
+      return status.stopped() || context.isStopped();
+    }
+
+    @Override
+    public void attempted(Away away) {
+      if (away == null) {
+        since = null;
+        attempts = 0;
+        run.ledger().serverAnswered();
+        return;
+      }
+      since = since == null ? clock.now() : since;
+      attempts++;
+      if (remoteTasksRun() && !routeless) {
+        var kind = SenderState.Kind.RECONNECTING;
+        run.ledger().driverFails(new Health(kind, since, away.cause(), away.host(), attempts));
+      }
+    }
+  }
+
+  /** Without the plugin, such tasks report nothing until they end. */
+  private synchronized boolean remoteTasksRun() {
+    return tasksRun && !context.isLocal();
   }
 
   private synchronized void show(String health) {
@@ -115,13 +152,18 @@ public final class OutageGate implements AutoCloseable {
         run.ledger().driverStoppedWaiting();
       }
     }
+    synchronized (this) {
+      tasksRun = true;
+      phaseBegan = clock.nanoTime();
+    }
     show(run.ledger().health());
   }
 
   /** Records that the tasks of the micro-batch have ended. */
   public synchronized void leave() {
     inBatch = false;
-    idleSince = clock.nanoTime();
+    tasksRun = false;
+    phaseBegan = clock.nanoTime();
     status.restore();
   }
 

@@ -1,31 +1,43 @@
 package org.questdbsf.spark.driver;
 
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.ServerReply;
 
 /**
- * Notices that the server goes away between two micro-batches, when no task would report it. Keeps
- * one connection from the driver on which nothing is sent, and reconnects when it closes. Connects
- * only while the stream is idle, on a thread of its own. Thread-safe.
+ * Notices that the server goes away when no task would report it: between two micro-batches, and on
+ * a cluster while tasks wait. Keeps one connection from the driver on which nothing is sent, and
+ * reconnects when it closes. Works on a thread of its own. Thread-safe.
  */
 final class ServerWatch implements ConnectionEvents, AutoCloseable {
   private static final long PAUSE_MILLIS = 250;
   private static final long MAX_PAUSE_MILLIS = 8000;
 
+  /** The stream that is watched for. */
+  interface Stream {
+    /** Whether the watch should connect now, if it has no connection. */
+    boolean needsWatch();
+
+    /** Whether it has ended. Spark does not announce that if the whole session stops. */
+    boolean ended();
+
+    /** Receives the result of each attempt: null if a server has answered. */
+    void attempted(ServerProbe.Away away);
+  }
+
   private final ServerProbe probe;
-  private final BooleanSupplier idle;
+  private final Stream stream;
   private final Semaphore closed = new Semaphore(0);
   private final Thread thread;
   private volatile boolean lost;
 
-  ServerWatch(ServerProbe probe, String queryId, BooleanSupplier idle) {
+  ServerWatch(ServerProbe probe, String queryId, Stream stream) {
     this.probe = probe;
-    this.idle = idle;
+    this.stream = stream;
     this.thread = new Thread(this::run, "questdb-sf-watch-" + queryId);
     thread.setDaemon(true);
   }
@@ -46,9 +58,9 @@ final class ServerWatch implements ConnectionEvents, AutoCloseable {
 
   private void run() {
     try {
-      for (long pause = PAUSE_MILLIS; ; ) {
+      for (long pause = PAUSE_MILLIS; !stream.ended(); ) {
         Thread.sleep(pause);
-        if (idle.getAsBoolean()) {
+        if (stream.needsWatch()) {
           pause = hold() ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
         }
       }
@@ -60,13 +72,19 @@ final class ServerWatch implements ConnectionEvents, AutoCloseable {
   /** Connects, and waits until the connection closes. Returns false if there was none. */
   private boolean hold() throws InterruptedException {
     AtomicReference<QwpConnection> opened = new AtomicReference<>();
-    lost = probe.attempt(this, opened::set) != null;
+    ServerProbe.Away away = probe.attempt(this, opened::set);
+    lost = away != null;
     try (QwpConnection connection = opened.get()) {
-      if (connection != null) {
-        closed.acquire();
-        lost = true;
+      stream.attempted(away);
+      if (connection == null) {
+        return false;
       }
-      return connection != null;
+      boolean over = false;
+      while (!over) {
+        over = closed.tryAcquire(MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS) || stream.ended();
+      }
+      lost = true;
+      return true;
     }
   }
 

@@ -29,6 +29,7 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
@@ -200,6 +201,11 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** The suspended-table state shared by adopted slots and lanes. */
   SuspendedTables suspended() {
     return suspended;
+  }
+
+  /** The states of the adopted slots that wait for a server. */
+  List<SenderState> disconnected() {
+    return drainers.disconnected();
   }
 
   /** Adds to the gauges and to the set of suspended tables. */

@@ -182,7 +182,7 @@ final class MeteredPool {
     return lanes.inspect((open, closing) -> open);
   }
 
-  /** The states of the lanes that have tried to connect, and of the halted slots. */
+  /** The states of the lanes that have tried to connect, and of the halted and adopted slots. */
   List<Health> health() {
     List<Lane> reporting =
         lanes.inspect(
@@ -199,6 +199,11 @@ final class MeteredPool {
         boolean halts = state.kind() == SenderState.Kind.FAILED && onDisk();
         states.add(Health.of(state, halts ? HaltedSlots.describe(lane.slot(), cause) : cause));
       }
+    }
+    if (adopter != null) {
+      adopter.disconnected().stream()
+          .filter(state -> !isJustOpened(state))
+          .forEach(state -> states.add(Health.of(state, state.cause())));
     }
     return states;
   }
