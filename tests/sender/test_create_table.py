@@ -261,7 +261,7 @@ def test_a_stored_row_without_a_time_does_not_reach_a_table_with_keys(
     server: ServerProcess, table: str, tmp_path: Path
 ) -> None:
     with away(tmp_path) as sender:
-        sender.create_table(table, {"id": "LONG"}, timestamp="ts", dedup_keys=["id"])
+        sender.create_table(table, {"id": "LONG"}, timestamp="ts", dedup_keys=["ts"])
         for number, at in enumerate((Micros(START), SERVER_TIMESTAMP)):
             sender.row(table, columns={"id": number}, at=at)
     with open_sender(server, tmp_path, target_id="db") as sender:
