@@ -1,5 +1,7 @@
 package org.questdbsf.check;
 
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
@@ -32,7 +34,7 @@ public final class CheckCommand {
       report.error("connect string", e.getMessage(), "");
       status = 2;
     }
-    System.out.println(report.toJson());
+    new PrintStream(System.out, true, StandardCharsets.UTF_8).println(report.toJson());
     System.exit(status);
   }
 }

@@ -4,18 +4,32 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.Shown;
 import org.questdbsf.net.Endpoint;
 
-/** Reads the entries of {@code addr}: host, host:port, [IPv6] or [IPv6]:port. */
+/** Reads the entries of {@code addr}: host, host:port, [IPv6] or [IPv6]:port, also as a URL. */
 public final class Addresses {
   static final int DEFAULT_PORT = 9000;
+
+  /** An address as it is copied from a browser that shows the web console. */
+  private static final Pattern URL =
+      Pattern.compile(
+          "(?i)(?<scheme>(?:http|ws)(?<tls>s?)://)?(?<address>[^/]*+)(?:/++(?:index\\.html)?)?");
 
   private Addresses() {}
 
   /** Parses the entries into endpoints, preserving their order. */
   public static List<Endpoint> parse(List<String> entries) {
+    if (entries.stream().anyMatch(entry -> entry.contains("@"))) {
+      // No entry is shown, because a comma may have split the password.
+      throw ConfigRules.invalid(
+          "addr has credentials before an @; use host:port, and set username and password.");
+    }
     List<Endpoint> endpoints = new ArrayList<>();
     Set<String> seen = new HashSet<>();
     for (String entry : entries) {
@@ -29,31 +43,45 @@ public final class Addresses {
     return List.copyOf(endpoints);
   }
 
+  /** Whether the entry is a URL with TLS; empty if it is not a URL. */
+  static Optional<Boolean> tls(String entry) {
+    Matcher url = URL.matcher(entry);
+    return Optional.ofNullable(url.matches() ? url.group("tls") : null).map(s -> !s.isEmpty());
+  }
+
   private static Endpoint endpoint(String entry) {
-    if (entry.contains("://")) {
-      throw invalid(entry, "is a URL; use host:port without a scheme, and tls=on for TLS");
+    Matcher url = URL.matcher(entry);
+    if (!url.matches()) {
+      throw invalid(entry, "has a path or an unknown scheme; use host:port of QuestDB's HTTP port");
     }
-    if (entry.startsWith("[")) {
-      int close = entry.indexOf(']');
-      String host = close < 0 ? "" : entry.substring(1, close);
+    String address = url.group("address");
+    String host;
+    String rest;
+    if (address.startsWith("[")) {
+      int close = address.indexOf(']');
+      host = close < 0 ? "" : address.substring(1, close);
       if (!host.contains(":") || !host.matches("[0-9A-Fa-f:.%a-zA-Z_-]+")) {
         throw invalid(entry, "is not a bracketed IPv6 address; use the form [::1]:9000");
       }
-      String rest = entry.substring(close + 1);
+      rest = address.substring(close + 1);
       if (!rest.isEmpty() && !rest.startsWith(":")) {
         throw invalid(entry, "has text after the bracket; use the form [::1]:9000");
       }
-      return new Endpoint(host, rest.isEmpty() ? DEFAULT_PORT : port(entry, rest.substring(1)));
+    } else {
+      int colon = address.indexOf(':');
+      if (colon != address.lastIndexOf(':')) {
+        throw invalid(entry, "has more than one colon; put IPv6 in brackets, as in [::1]:9000");
+      }
+      host = colon < 0 ? address : address.substring(0, colon);
+      if (!host.matches("[A-Za-z0-9._-]+")) {
+        throw invalid(entry, "has an invalid host name; use host:port");
+      }
+      rest = address.substring(host.length());
     }
-    int colon = entry.indexOf(':');
-    if (colon >= 0 && entry.indexOf(':', colon + 1) >= 0) {
-      throw invalid(entry, "has more than one colon; put IPv6 in brackets, as in [::1]:9000");
+    if (rest.isEmpty() && url.group("scheme") != null) {
+      throw invalid(entry, "is a URL without a port; add QuestDB's 9000, or a proxy's 80 or 443");
     }
-    String host = colon < 0 ? entry : entry.substring(0, colon);
-    if (!host.matches("[A-Za-z0-9._-]+")) {
-      throw invalid(entry, "has an invalid host name; use host:port");
-    }
-    return new Endpoint(host, colon < 0 ? DEFAULT_PORT : port(entry, entry.substring(colon + 1)));
+    return new Endpoint(host, rest.isEmpty() ? DEFAULT_PORT : port(entry, rest.substring(1)));
   }
 
   private static int port(String entry, String text) {
@@ -65,8 +93,8 @@ public final class Addresses {
   }
 
   private static SfException invalid(String entry, String what) {
-    // Hide a URL's credentials and any key that ';;' merged into the value.
-    String shown = entry.replaceAll("^.*@", "…@").replaceAll("[;=].*$", "…");
+    // Hide a URL's query, and any key that ';;' merged into the value.
+    String shown = Shown.value(entry.replaceFirst("(?s)[;=?].*", "…"));
     return ConfigRules.invalid("addr entry '" + shown + "' " + what + ".");
   }
 }

@@ -32,18 +32,28 @@ public enum ConnectKey {
   ADDR(
       of(LIST),
       none(),
-      "Servers as host[:port], comma-separated. The default port is 9000. Put IPv6 in brackets."),
+      "Servers as host[:port] or URLs, comma-separated. The default port is 9000. Put IPv6 in"
+          + " brackets."),
   TLS(bool(), is("off"), "Whether to use TLS. The wss scheme also turns it on."),
   TLS_VERIFY(
       oneOf("on", "unsafe_off"),
       is("on"),
       "Whether to verify the server's certificate and host name."),
-  TLS_ROOTS(of(PATH), none(), "Trusted certificates: PEM, PKCS12 or JKS. Default: the JVM's."),
-  TLS_ROOTS_PASSWORD(of(SECRET), none(), "Password for the tls_roots file."),
+  TLS_ROOTS(
+      of(PATH),
+      none(),
+      "Trusted certificates: PEM, PKCS12 or JKS, up to 4 MiB. Default: the JVM's."),
+  TLS_ROOTS_PASSWORD(of(SECRET), none(), "Password for the tls_roots file, up to 64 KiB."),
   USERNAME(of(STRING), none(), "User for HTTP basic authentication. Requires password.", "user"),
   PASSWORD(
-      of(SECRET), none(), "Password for HTTP basic authentication. Requires username.", "pass"),
-  TOKEN(of(SECRET), none(), "Bearer token. Cannot be combined with username and password."),
+      of(SECRET),
+      none(),
+      "Password for HTTP basic authentication, up to 64 KiB. Requires username.",
+      "pass"),
+  TOKEN(
+      of(SECRET),
+      none(),
+      "Bearer token, up to 64 KiB. Cannot be combined with username and password."),
   CLIENT_ID(of(STRING), is("questdb-sf"), "Client name, sent in the X-QWP-Client-Id header."),
 
   // Connection

@@ -14,16 +14,19 @@ import java.util.Set;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.runtime.UserText;
 import org.slf4j.Logger;
 
 /**
  * Parses connect strings: {@code ws::key=value;key=value;} or {@code wss::…}. {@code ;;} escapes a
  * semicolon in a value, and the last semicolon is optional. Keys are in lower case, and control
- * characters are refused. Values remain text; {@link SenderConfig} converts them.
+ * characters in values are refused. Blanks and line ends may surround the string and follow a
+ * semicolon. Values remain text; {@link SenderConfig} converts them.
  */
 public final class ConnectString {
   private static final Logger LOG = ShownLog.of(ConnectString.class);
   private static final String FORM = "use ws::addr=HOST:PORT;key=value; or wss::… for TLS";
+  private static final int MAX_KEY_LENGTH = 128;
 
   /** Keys of other clients, accepted with a warning so that their connect strings still work. */
   static final Set<String> IGNORED =
@@ -55,6 +58,9 @@ public final class ConnectString {
   /** Keys refused with advice, because ignoring them would change the requested behaviour. */
   static final Map<String, String> REMOVED =
       Map.ofEntries(
+          entry("host", "use addr=HOST:PORT"),
+          entry("port", "use addr=HOST:PORT"),
+          entry("url", "use addr=HOST:PORT"),
           entry("max_in_flight", "remove it: sf_max_total_bytes limits the data in flight"),
           entry("store_and_forward", "set sf_dir to enable it"),
           entry("sf_fsync", "use sf_durability=flush"),
@@ -100,11 +106,15 @@ public final class ConnectString {
    */
   public static ConnectString of(String text, Set<String> extraKeys) {
     ConnectString result = new ConnectString();
+    SecretRef.checkLength("the connect string", text);
     int scheme = text.indexOf("::");
-    if (scheme < 0) {
+    String name = UserText.withoutMark(text.substring(0, Math.max(0, scheme))).stripLeading();
+    if (name.startsWith("\"") || name.startsWith("'")) {
+      throw malformed("the connect string begins with a quotation mark; remove the quotes");
+    }
+    if (!name.matches("[A-Za-z]{1,8}")) { // other text before a :: may hold a secret
       throw malformed("the connect string has no scheme; " + FORM);
     }
-    String name = text.substring(0, scheme);
     if (!name.equals("ws") && !name.equals("wss")) {
       throw malformed(
           "the connect string has scheme %s, but only ws and wss are supported; %s"
@@ -147,10 +157,14 @@ public final class ConnectString {
     return out.toString();
   }
 
-  private void readPairs(String text, int start, Set<String> extraKeys) {
+  private void readPairs(String whole, int start, Set<String> extraKeys) {
+    String text = whole.stripTrailing();
     int at = start;
     ConnectKey previous = null;
     while (at < text.length()) {
+      while (Character.isWhitespace(text.charAt(at))) {
+        at++;
+      }
       int eq = text.indexOf('=', at);
       int stop = text.indexOf(';', at);
       if (eq < 0 || (stop >= 0 && stop < eq)) {
@@ -166,6 +180,19 @@ public final class ConnectString {
       at = readValue(text, eq + 1, key, value);
       accept(key, value.toString(), extraKeys);
       previous = ConnectKey.named(key).orElse(null);
+      if (at > text.length() && !whole.substring(text.length()).matches("\\p{Cntrl}*+")) {
+        checkFinalBlank(previous, value.toString());
+      }
+    }
+  }
+
+  /** Without a last semicolon, a blank may be the end of a secret or path, or an accident. */
+  private static void checkFinalBlank(ConnectKey key, String value) {
+    boolean literal = key != null && key.isSecret() && !value.startsWith("${");
+    if (literal || (key != null && key.type().kind() == ValueType.Kind.PATH)) {
+      throw malformed(
+          "the connect string ends with a blank after the value of %s; remove the blank, or add a ; to keep it"
+              .formatted(key.key()));
     }
   }
 
@@ -203,6 +230,7 @@ public final class ConnectString {
             .formatted(secret.key(), at, nearest(key, extraKeys)));
   }
 
+  /** Returns the position after the value's semicolon, counting one that was left out. */
   private static int readValue(String text, int start, String key, StringBuilder value) {
     int at = start;
     while (at < text.length()) {
@@ -221,7 +249,7 @@ public final class ConnectString {
       value.append(c);
       at++;
     }
-    return at;
+    return at + 1;
   }
 
   private static void checkKey(String key, int at) {
@@ -262,6 +290,12 @@ public final class ConnectString {
 
   /** Creates the error for an unknown key, suggesting its replacement or the closest name. */
   public static SfException unknown(String name, Set<String> extraKeys) {
+    if (name.length() > MAX_KEY_LENGTH) {
+      return new SfException(
+          ErrorCode.CONFIG_UNKNOWN_KEY,
+          "%s is not a known key; a key has at most %s characters."
+              .formatted(printable(name), MAX_KEY_LENGTH));
+    }
     String advice =
         replacement(name)
             .map(text -> " is not supported by this client; " + text + ".")

@@ -14,6 +14,9 @@ public final class EditDistance {
     String best = null;
     int least = Math.max(2, typed.length() / 3) + 1;
     for (String name : names) {
+      if (Math.abs(typed.length() - name.length()) > least) {
+        continue; // too far in any case, and a long text would need a large table
+      }
       int distance = between(typed, name);
       if (distance < least || (distance == least && best != null && name.compareTo(best) < 0)) {
         least = distance;

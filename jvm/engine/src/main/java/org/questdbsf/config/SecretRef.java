@@ -2,11 +2,9 @@ package org.questdbsf.config;
 
 import java.io.IOException;
 import java.io.Serializable;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.UserText;
 
 /**
  * A secret or a reference to one: a literal, {@code ${env:NAME}} or {@code ${file:/path}}.
@@ -15,16 +13,17 @@ import org.questdbsf.error.SfException;
  * unresolved.
  */
 public record SecretRef(String key, String text) implements Serializable {
-  private static final int MAX_FILE_BYTES = 1 << 20;
-  private static final String RETRY_HINT = "; fix the file, which is reread at the next connect.";
+  /** The limit of a secret or connect string: characters of a text, bytes of a file. */
+  static final int MAX_LENGTH = 1 << 16;
 
   /**
    * Reads the text of a secret.
    *
    * @param key the connect-string key it belongs to, for messages
-   * @throws SfException CONFIG_INVALID_VALUE if it is a malformed reference
+   * @throws SfException CONFIG_INVALID_VALUE if it is too long or a malformed reference
    */
   public static SecretRef parse(String key, String text) {
+    checkLength(key, text);
     if (text.startsWith("${")) {
       boolean known = text.startsWith("${env:") || text.startsWith("${file:");
       if (!known || !text.endsWith("}") || argument(text).isBlank()) {
@@ -35,13 +34,22 @@ public record SecretRef(String key, String text) implements Serializable {
     return new SecretRef(key, text);
   }
 
+  static void checkLength(String what, String text) {
+    if (text.length() > MAX_LENGTH) {
+      throw ConfigRules.invalid(
+          "%s is longer than the limit of %s characters; check what it is set to."
+              .formatted(what, MAX_LENGTH));
+    }
+  }
+
   /** Whether this is a reference rather than a literal. */
   private boolean isReference() {
     return text.startsWith("${");
   }
 
   /**
-   * Resolves the current value of the secret. Strips one trailing line break from a file.
+   * Resolves the current value of the secret. A file or variable may have a byte-order mark, and
+   * line ends around the value. Blanks belong to the secret.
    *
    * @throws SfException SECRET_UNRESOLVED if the variable is not set, or the file cannot be read
    */
@@ -58,32 +66,48 @@ public record SecretRef(String key, String text) implements Serializable {
   }
 
   private String fromEnvironment(String name) {
-    String value = System.getenv(name);
-    if (value == null || value.isEmpty()) {
-      throw unresolved(
-          "environment variable " + name + " is not set; set it and restart the process.", null);
+    String variable = "environment variable " + name;
+    String value;
+    try {
+      value = UserText.variable(name);
+    } catch (IOException e) {
+      throw unresolved(variable + " " + e.getMessage() + ".", e);
     }
-    return value;
+    String secret = value == null ? "" : withoutLineEnds(UserText.withoutMark(value));
+    if (secret.isEmpty()) {
+      throw unresolved(variable + " is not set; set it and restart the process.", null);
+    }
+    if (secret.length() > MAX_LENGTH) {
+      throw unresolved(
+          variable + " is longer than the limit of " + MAX_LENGTH + " characters.", null);
+    }
+    return secret;
   }
 
   private String fromFile(String name) {
-    String value;
+    String retry = ". The file is read again at the next connect.";
+    String secret;
     try {
-      Path path = Path.of(name);
-      if (Files.size(path) > MAX_FILE_BYTES) {
-        throw unresolved(
-            "file " + name + " is larger than " + MAX_FILE_BYTES + " bytes" + RETRY_HINT, null);
-      }
-      value = Files.readString(path);
-    } catch (IOException | InvalidPathException e) {
-      throw unresolved("file " + name + " cannot be read (" + e + ")" + RETRY_HINT, e);
+      secret = withoutLineEnds(UserText.read(name, MAX_LENGTH));
+    } catch (IOException e) {
+      throw unresolved("file " + name + " " + e.getMessage() + retry, e);
     }
-    String secret = value.endsWith("\n") ? value.substring(0, value.length() - 1) : value;
-    secret = secret.endsWith("\r") ? secret.substring(0, secret.length() - 1) : secret;
     if (secret.isEmpty()) {
-      throw unresolved("file " + name + " is empty" + RETRY_HINT, null);
+      throw unresolved("file " + name + " is empty" + retry, null);
     }
     return secret;
+  }
+
+  private static String withoutLineEnds(String text) {
+    int start = 0;
+    int end = text.length();
+    while (start < end && "\r\n".indexOf(text.charAt(start)) >= 0) {
+      start++;
+    }
+    while (start < end && "\r\n".indexOf(text.charAt(end - 1)) >= 0) {
+      end--;
+    }
+    return text.substring(start, end);
   }
 
   private SfException unresolved(String why, Exception cause) {

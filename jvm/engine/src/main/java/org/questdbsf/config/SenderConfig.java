@@ -1,5 +1,6 @@
 package org.questdbsf.config;
 
+import java.io.IOException;
 import java.io.Serializable;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -18,6 +19,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
+import org.questdbsf.runtime.UserText;
 import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.RingSettings.Durability;
 
@@ -51,7 +53,19 @@ public class SenderConfig implements Serializable {
           "addr is not set; set it to the server, for example addr=host:9000.");
     }
     this.endpoints = endpoints != null ? endpoints : Addresses.parse(strings(ConnectKey.ADDR));
+    strings(ConnectKey.ADDR).forEach(entry -> Addresses.tls(entry).ifPresent(this::takeScheme));
     ConfigRules.check(this);
+  }
+
+  /** A URL in {@code addr} decides on TLS, unless that is decided otherwise. */
+  private void takeScheme(boolean tls) {
+    set.putIfAbsent(ConnectKey.TLS, ConnectKey.TLS.parse(tls ? "on" : "off"));
+    if (tls != bool(ConnectKey.TLS)) {
+      throw ConfigRules.conflict(
+          tls
+              ? "addr has a URL with TLS, but TLS is off; use wss:: or tls=on, for all servers."
+              : "addr has a URL without TLS, but TLS is on; use host:port without a scheme.");
+    }
   }
 
   /** Copies the settings. Only for the subclass that keeps this class's old name. */
@@ -71,7 +85,13 @@ public class SenderConfig implements Serializable {
    * @throws SfException CONFIG_MISSING if the variable is not set
    */
   public static SenderConfig fromEnvironment() {
-    String text = System.getenv(ENVIRONMENT_VARIABLE);
+    String text;
+    try {
+      text = UserText.variable(ENVIRONMENT_VARIABLE);
+    } catch (IOException e) {
+      throw ConfigRules.invalid(
+          "environment variable " + ENVIRONMENT_VARIABLE + " " + e.getMessage() + ".");
+    }
     if (text == null || text.isBlank()) {
       throw new SfException(
           ErrorCode.CONFIG_MISSING,

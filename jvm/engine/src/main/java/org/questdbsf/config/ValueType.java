@@ -1,5 +1,6 @@
 package org.questdbsf.config;
 
+import java.io.IOException;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.UserText;
 
 /**
  * The type and range of a connect-string value: checks the text and turns it into a Java value.
@@ -155,6 +157,11 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   private static String path(String name, String text) {
     if (URL.matcher(text).matches()) {
       throw invalid(name, text, "is a URL; use a path on a local disk, such as /data/sf");
+    }
+    try {
+      UserText.path(text);
+    } catch (IOException e) {
+      throw invalid(name, text, e.getMessage());
     }
     return text;
   }

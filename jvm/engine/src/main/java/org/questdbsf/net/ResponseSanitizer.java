@@ -22,27 +22,16 @@ public final class ResponseSanitizer {
 
   private static final String BASIC = "Basic ";
 
-  /** A shorter secret is removed only if it stands alone, since it may be part of many words. */
-  private static final int MIN_EMBEDDED_LENGTH = 8;
-
   /** Longest first, because one secret may contain another. */
-  private final List<Pattern> secrets;
+  private final List<SecretSearch> secrets;
 
   private ResponseSanitizer(Set<String> secrets) {
     this.secrets =
         secrets.stream()
             .filter(secret -> !secret.isEmpty())
             .sorted(Comparator.comparing(String::length).reversed())
-            .map(ResponseSanitizer::pattern)
+            .map(SecretSearch::new)
             .toList();
-  }
-
-  private static Pattern pattern(String secret) {
-    String quoted = Pattern.quote(secret);
-    return Pattern.compile(
-        secret.length() < MIN_EMBEDDED_LENGTH
-            ? "(?<![\\p{L}\\p{N}])" + quoted + "(?![\\p{L}\\p{N}])"
-            : quoted);
   }
 
   /**
@@ -94,8 +83,8 @@ public final class ResponseSanitizer {
 
   private String redact(String text) {
     String redacted = text;
-    for (Pattern secret : secrets) {
-      redacted = secret.matcher(redacted).replaceAll(REDACTED);
+    for (SecretSearch secret : secrets) {
+      redacted = secret.replace(redacted, REDACTED);
     }
     return redacted;
   }

@@ -6,24 +6,32 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.ByteArrayInputStream;
-import java.io.FileInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.questdbsf.runtime.UserText;
 
 /** Builds TLS contexts and handlers from {@link TlsSettings}, using the JDK provider. */
 final class TlsContexts {
   private static final int JKS_MAGIC = 0xfeedfeed;
+  private static final byte DER_SEQUENCE = 0x30;
+  private static final int MAX_ROOTS_BYTES = 4 << 20;
+  private static final Pattern PEM = Pattern.compile("-BEGIN (?:X509 )?CERTIFICATE-++([^-]*+)");
 
   private TlsContexts() {}
 
@@ -74,17 +82,23 @@ final class TlsContexts {
   private static void trust(SslContextBuilder builder, TlsSettings settings)
       throws IOException, GeneralSecurityException {
     byte[] content;
-    // Avoid FileChannel: an interrupt of the connecting thread would close it mid-read.
-    try (FileInputStream in = new FileInputStream(settings.roots().toFile())) {
-      content = in.readAllBytes();
+    try {
+      content = UserText.bytes(settings.roots(), MAX_ROOTS_BYTES);
+    } catch (IOException e) {
+      throw new IOException("the file " + e.getMessage(), e);
     }
-    if (new String(content, StandardCharsets.ISO_8859_1).contains("-----BEGIN CERTIFICATE")) {
-      builder.trustManager(new ByteArrayInputStream(content));
+    List<X509Certificate> certificates = pem(content);
+    if (!certificates.isEmpty()) {
+      builder.trustManager(certificates);
       return;
+    }
+    boolean jks = content.length > 4 && ByteBuffer.wrap(content).getInt() == JKS_MAGIC;
+    if (!jks && (content.length == 0 || content[0] != DER_SEQUENCE)) {
+      throw new GeneralSecurityException(
+          "the file has no line BEGIN CERTIFICATE, and is not a PKCS12 or JKS store");
     }
     char[] password = settings.rootsPassword().get();
     try {
-      boolean jks = content.length > 4 && ByteBuffer.wrap(content).getInt() == JKS_MAGIC;
       KeyStore store = KeyStore.getInstance(jks ? "JKS" : "PKCS12");
       store.load(new ByteArrayInputStream(content), password);
       if (store.size() == 0) {
@@ -100,6 +114,23 @@ final class TlsContexts {
         Arrays.fill(password, '\0');
       }
     }
+  }
+
+  /** The certificates of a PEM file. The text between them may be in any code page. */
+  private static List<X509Certificate> pem(byte[] content) throws CertificateException {
+    List<X509Certificate> certificates = new ArrayList<>();
+    CertificateFactory factory = CertificateFactory.getInstance("X.509");
+    Matcher block = PEM.matcher(new String(content, UserText.charset(content)));
+    while (block.find()) {
+      try {
+        var der = new ByteArrayInputStream(Base64.getMimeDecoder().decode(block.group(1)));
+        certificates.add((X509Certificate) factory.generateCertificate(der));
+      } catch (CertificateException | IllegalArgumentException e) {
+        throw new CertificateException(
+            "certificate " + (certificates.size() + 1) + " is damaged; export it again", e);
+      }
+    }
+    return certificates;
   }
 
   /**

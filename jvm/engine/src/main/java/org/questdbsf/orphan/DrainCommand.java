@@ -1,6 +1,8 @@
 package org.questdbsf.orphan;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +23,7 @@ import org.questdbsf.net.JsonString;
 import org.questdbsf.orphan.OrphanScanner.Orphan;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.UserText;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.log.SegmentKeeper;
@@ -71,6 +74,7 @@ public final class DrainCommand {
   private final FitRules rules;
   private final String connectString;
   private final PrintStream progress;
+  private long ackedBefore;
   private long acked = -1;
   private long published = -1;
   private long rowsDropped;
@@ -92,8 +96,16 @@ public final class DrainCommand {
 
   /** Runs the command line and exits the JVM with its status. */
   public static void main(String[] args) throws InterruptedException {
-    String connectString = System.getenv(SenderConfig.ENVIRONMENT_VARIABLE);
-    System.exit(run(args, connectString, System.out, System.err));
+    String connectString;
+    try {
+      connectString = UserText.variable(SenderConfig.ENVIRONMENT_VARIABLE);
+    } catch (IOException e) {
+      System.err.println(SenderConfig.ENVIRONMENT_VARIABLE + " " + e.getMessage());
+      System.exit(FAILED);
+      return;
+    }
+    var result = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    System.exit(run(args, connectString, result, System.err));
   }
 
   /** Runs the command without exiting the JVM. Returns the exit status. */
@@ -110,8 +122,13 @@ public final class DrainCommand {
       return FAILED;
     }
     String unit = hasUnit ? words.get(3) : FitRules.UNSET;
-    return new DrainCommand(Path.of(words.get(1)), any, drops, unit, connectString, progress)
-        .run(result);
+    try {
+      Path slot = UserText.path(words.get(1));
+      return new DrainCommand(slot, any, drops, unit, connectString, progress).run(result);
+    } catch (IOException e) {
+      progress.println("not drained: slot " + words.get(1) + " " + e.getMessage());
+      return FAILED;
+    }
   }
 
   private int run(PrintStream result) throws InterruptedException {
@@ -156,13 +173,14 @@ public final class DrainCommand {
         new Drainer.Setup(config, deadLetters, new SuspendedTables(), keeper, context, this::amend);
     Drainer drainer = Drainer.open(orphan, setup, null);
     try {
+      ackedBefore = drainer.slot().report().ackedFsn();
       await(drainer);
       drainer.slot().clearFailed();
     } finally {
       drainer.close();
       rowsDropped = drainer.delivery().counters().rowsDropped();
     }
-    progress.println("drained up to frame " + published);
+    progress.println("drained: " + count());
   }
 
   /** The unit applies where the slot records none. */
@@ -218,11 +236,14 @@ public final class DrainCommand {
       if (context.clock().nanoTime() - reportedAt >= REPORT_NANOS) {
         reportedAt = context.clock().nanoTime();
         SenderState state = drainer.delivery().state();
-        progress.println(
-            "frame " + acked + " of " + published + " acknowledged; " + describe(state));
+        progress.println(count() + "; " + describe(state));
       }
       Thread.sleep(POLL_MILLIS);
     }
+  }
+
+  private String count() {
+    return (acked - ackedBefore) + " of " + (published - ackedBefore) + " frames acknowledged";
   }
 
   private static String describe(SenderState state) {

@@ -119,8 +119,8 @@ class SenderConfigTest {
           addr=h;init_buf_size=2m;max_buf_size=1m    | CONFIG_CONFLICT | init_buf_size=2097152 | max_buf_size
           addr=h:1,h:1                               | CONFIG_CONFLICT | h:1 twice | once
           addr=h,H:9000                              | CONFIG_CONFLICT | H:9000 twice | once
-          addr=ws://h:9000                           | CONFIG_INVALID_VALUE | 'ws://h:9000' is a URL | without a scheme
-          addr=http://h                              | CONFIG_INVALID_VALUE | 'http://h' is a URL | without a scheme
+          addr=tcp://h:9009                          | CONFIG_INVALID_VALUE | 'tcp://h:9009' | host:port
+          addr=http://h                              | CONFIG_INVALID_VALUE | 'http://h' is a URL without a port | 9000
           addr=h;sf_dir=s3://bucket/sf               | CONFIG_INVALID_VALUE | sf_dir=s3://bucket/sf is a URL | local disk
           addr=h;sf_dir=file:/data/sf                | CONFIG_INVALID_VALUE | sf_dir=file:/data/sf is a URL | local disk
           addr=h;sf_dir=dbfs:/sf                     | CONFIG_INVALID_VALUE | sf_dir=dbfs:/sf is a URL | local disk

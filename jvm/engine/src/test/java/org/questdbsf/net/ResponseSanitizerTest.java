@@ -12,10 +12,12 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.RecordedEvents;
+import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.ws.CloseInfo;
@@ -132,6 +134,27 @@ class ResponseSanitizerTest {
     ResponseSanitizer foreign = ResponseSanitizer.of("Bearer quest");
     assertEquals("questdb request ***, ***!", foreign.clean("questdb request quest, quest!"));
     assertEquals("Bearer ***", foreign.clean("Bearer quest"));
+  }
+
+  @Test
+  void aSecretIsFoundWhereAPlainSearchFindsIt() {
+    Random random = new Random(Seeds.SEED);
+    for (int round = 0; round < 2000; round++) {
+      String secret = letters(random, 8 + random.nextInt(3));
+      String text = letters(random, 20) + secret + letters(random, 200);
+      assertEquals(text.replace(secret, "*"), new SecretSearch(secret).replace(text, "*"), secret);
+    }
+  }
+
+  private static String letters(Random random, int count) {
+    return new String(random.ints(count, 'a', 'c').toArray(), 0, count);
+  }
+
+  /** A quadratic search would take hours. */
+  @Test
+  void aLongSecretThatRepeatsItselfIsCut() {
+    String run = "a".repeat(2_000_000);
+    assertEquals(run + "*", new SecretSearch(run + "b").replace(run + run + "b", "*"));
   }
 
   @Test

@@ -102,6 +102,7 @@ class DrainCommandTest extends WithTestServer {
     assertRowCount(ROWS);
     assertTrue(result.contains("\"drained\": true"), result);
     assertTrue(result.contains("\"acked_fsn\": " + (ROWS - 1)), result);
+    assertTrue(progress.contains(ROWS + " of " + ROWS) && !progress.contains(" -1 "), progress);
     assertFalse(holdsFrames("app-0"));
     assertFalse(Files.exists(slot.resolve(".failed")));
     assertEquals(DrainCommand.DRAINED, run(here(), "drain", slot), "empty now");

@@ -209,6 +209,28 @@ class TlsTest {
     assertConnects("good", "localhost", roots(file));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "x-UTF-16LE-BOM", "windows-1252"})
+  void trustsRootsThatWereSavedOnWindows(String charset) throws Exception {
+    String text = "# Zürich\n" + Files.readString(dir.resolve("both.pem"));
+    Files.write(pem(charset), text.replaceAll("\\R", " \r\n").getBytes(charset));
+    assertConnects("good", "localhost", roots(charset + ".pem"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"limit", "BEGIN CERTIFICATE", "damaged"})
+  void saysWhyAFileHasNoRoots(String cause) throws Exception {
+    String text = cause.equals("damaged") ? Files.readString(pem("good")).substring(0, 200) : "x";
+    Path file = cause.equals("limit") ? Path.of("/dev/zero") : Files.writeString(pem("bad"), text);
+    ConnectFailure failure;
+    try (RawServer server = server("good", peer -> {})) {
+      Endpoint e = server.endpoint();
+      ConnectSettings settings = settings(e, new TlsSettings(true, file, () -> null));
+      failure = assertThrows(ConnectFailure.class, () -> QwpConnection.open(e, settings, events));
+    }
+    assertTrue(failure.getMessage().contains(cause), failure.getMessage());
+  }
+
   @Test
   void checksAnAddressAgainstTheAddressesOfTheCertificate() throws Exception {
     assertConnects("good", "127.0.0.1", roots("good.pem"));

@@ -2,8 +2,7 @@ package org.questdbsf.spark.driver;
 
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,11 +11,12 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.check.CheckReport;
 import org.questdbsf.check.ServerCheck;
-import org.questdbsf.config.ConnectString;
+import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.runtime.UserText;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -33,6 +33,8 @@ import org.questdbsf.table.TableFacts;
  * </pre>
  */
 public final class SchemaCommand {
+  private static final int MAX_SCHEMA_BYTES = 16 << 20;
+
   private final CheckReport report = new CheckReport();
   private final StructType schema;
   private final SfOptions options;
@@ -44,7 +46,8 @@ public final class SchemaCommand {
 
   /** Runs the command. Exits with 0 if it found no errors, 1 if it did, 2 for bad arguments. */
   public static void main(String[] args) throws InterruptedException {
-    System.exit(run(args, System.getenv(SenderConfig.ENVIRONMENT_VARIABLE), System.out));
+    var result = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    System.exit(run(args, "${env:" + SenderConfig.ENVIRONMENT_VARIABLE + "}", result));
   }
 
   static int run(String[] args, String connectString, PrintStream result)
@@ -52,14 +55,15 @@ public final class SchemaCommand {
     SchemaCommand command;
     try {
       Map<String, String> given = new HashMap<>();
-      given.put(SfOption.CONNECT_STRING.key(), connectString);
+      String key = SfOption.CONNECT_STRING.key();
+      given.put(key, connectString);
       given.put(SfOption.TABLE.key(), args[0]);
       for (int i = 2; i < args.length; i++) {
         int end = args[i].indexOf('=');
         given.put(args[i].substring(0, end), args[i].substring(end + 1));
       }
-      command = new SchemaCommand(read(Path.of(args[1])), SfOptions.of(given));
-      command.check(SenderConfig.of(ConnectString.parse(connectString)));
+      command = new SchemaCommand(read(args[1]), SfOptions.of(given));
+      command.check(SenderConfig.parse(SecretRef.parse(key, connectString).resolve()));
     } catch (SfException e) {
       CheckReport wrong = new CheckReport();
       wrong.error("settings", e.getMessage(), "");
@@ -70,10 +74,16 @@ public final class SchemaCommand {
     return command.report.hasErrors() ? 1 : 0;
   }
 
-  private static StructType read(Path file) {
+  private static StructType read(String file) {
+    String json;
     try {
-      return (StructType) DataType.fromJson(Files.readString(file));
-    } catch (IOException | RuntimeException e) { // Spark throws various types for bad JSON
+      json = UserText.read(file, MAX_SCHEMA_BYTES);
+    } catch (IOException e) {
+      throw OptionRules.invalid("--schema " + file + " " + e.getMessage() + ".");
+    }
+    try {
+      return (StructType) DataType.fromJson(json);
+    } catch (Exception e) { // Spark throws various types for bad JSON, checked ones too
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
           "--schema %s is not a DataFrame schema (%s); write df.schema.json() to it."

@@ -8,6 +8,7 @@ import static org.questdbsf.config.ValueType.ints;
 import static org.questdbsf.config.ValueType.of;
 import static org.questdbsf.config.ValueType.oneOf;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -25,10 +26,14 @@ import org.questdbsf.config.ValueType;
  */
 public enum SfOption {
   // Server
-  CONNECT_STRING(of(SECRET), null, "A ws::... or wss::... string that can set any other option."),
+  CONNECT_STRING(
+      of(SECRET),
+      null,
+      "A ws::... or wss::... string that can set any other option, up to 64 KiB."),
   ADDR(
       ConnectKey.ADDR,
-      "Servers as host[:port]. The default port is 9000. Required, here or in connect_string."),
+      "Servers as host[:port] or URLs. The default port is 9000. Required, here, in connect_string,"
+          + " or as the options host and port."),
   TLS(ConnectKey.TLS),
   TLS_VERIFY(ConnectKey.TLS_VERIFY),
   TLS_ROOTS(
@@ -41,7 +46,11 @@ public enum SfOption {
   TOKEN(ConnectKey.TOKEN),
 
   // Rows and columns
-  TABLE(of(STRING), null, "Table to write to. Either this or table_column is required."),
+  TABLE(
+      of(STRING),
+      null,
+      "Table to write to; save(name) and start(name) also set it. Either this or table_column is"
+          + " required."),
   TABLE_COLUMN(of(STRING), null, "String column that names each row's table. It is not written."),
   TIMESTAMP(
       of(STRING),
@@ -379,12 +388,24 @@ public enum SfOption {
   }
 
   /** Parses a value of this option. Booleans and enum values are case-insensitive. */
-  Setting parse(String value) {
+  Setting parse(String given) {
+    String value =
+        type.isSecret() ? given : PythonLiteral.entries(given).map(this::joined).orElse(given);
     String text =
         type.kind() == ValueType.Kind.BOOL
             ? value.toLowerCase(Locale.ROOT)
             : type.accepted().stream().filter(value::equalsIgnoreCase).findAny().orElse(value);
     return new Setting(text, type.parse(key, text));
+  }
+
+  private String joined(List<String> entries) {
+    boolean list =
+        type.kind() == ValueType.Kind.LIST || this == COLUMN_TYPES || this == TIMESTAMP_UNITS;
+    if (!list && entries.size() > 1) {
+      throw OptionRules.invalid(
+          "%s takes one value, but is a list of %s; keep one.".formatted(key, entries.size()));
+    }
+    return String.join(",", entries);
   }
 
   public Where where() {

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.options;
 
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,6 +19,7 @@ import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.Setting;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.Shown;
 import org.questdbsf.error.ShownLog;
 import org.slf4j.Logger;
 
@@ -31,7 +34,10 @@ public final class SfOptions implements Serializable {
 
   /** Keys that Spark adds to a sink's options, in lower case. */
   private static final Set<String> SPARK_KEYS =
-      Set.of("path", "checkpointlocation", "queryname", "outputmode", "checkpointpath");
+      Set.of("checkpointlocation", "queryname", "outputmode", "checkpointpath");
+
+  /** Keys that give {@code addr} and {@code table} in the form of other data sources. */
+  private static final Set<String> OTHER_FORMS = Set.of("host", "port", "path");
 
   /** The prefix of Spark's async progress tracking options. No sink option starts with it. */
   private static final String ASYNC_PROGRESS = "asyncprogresstracking";
@@ -66,14 +72,68 @@ public final class SfOptions implements Serializable {
   public static SfOptions of(Map<String, String> given) {
     SfOptions options = new SfOptions();
     Map<SfOption, Setting> direct = new EnumMap<>(SfOption.class);
-    given.forEach((name, value) -> readOne(name, value, direct));
+    Map<String, String> aside = new TreeMap<>();
+    given.forEach(
+        (name, value) -> {
+          if (value == null) {
+            return; // Python's None
+          }
+          String lower = name.toLowerCase(Locale.ROOT);
+          if (OTHER_FORMS.contains(lower)) {
+            aside.put(lower, value);
+          } else {
+            readOne(name, value, direct);
+          }
+        });
     Setting connectString = direct.remove(SfOption.CONNECT_STRING);
     if (connectString != null) {
       options.readConnectString((SecretRef) connectString.value());
     }
     direct.forEach(options::merge);
+    options.readHost(aside.get("host"), aside.get("port"));
+    options.readPath(aside.get("path"));
     OptionRules.check(options);
     return options;
+  }
+
+  private void readHost(String host, String port) {
+    if (host == null && port == null) {
+      return;
+    }
+    if (isSet(SfOption.ADDR)) {
+      throw OptionRules.conflict(
+          "addr and %s are both set; keep only addr=HOST:PORT."
+              .formatted(host == null ? "port" : "host"));
+    }
+    if (host == null) {
+      throw OptionRules.missing("port is set without host; set addr=HOST:PORT instead.");
+    }
+    List<String> entries = new ArrayList<>();
+    for (String name : SfOption.ADDR.parse(host).text().split(",")) {
+      String entry = name.strip().replaceFirst("/$", "");
+      entry = entry.matches("[0-9A-Fa-f]*+:[0-9A-Fa-f]*+:[^/]*+") ? "[" + entry + "]" : entry;
+      if (port != null && entry.matches(".*:[0-9]++")) {
+        throw OptionRules.conflict("host has a port, and port is set too; keep one.");
+      }
+      entries.add(port == null ? entry : entry + ":" + port.strip());
+    }
+    put(SfOption.ADDR, String.join(",", entries));
+  }
+
+  /** Spark passes the argument of {@code save()} and {@code start()} as a path. */
+  private void readPath(String path) {
+    if (path == null) {
+      return;
+    }
+    if (!isSet(SfOption.TABLE) && !isSet(SfOption.TABLE_COLUMN)) {
+      put(SfOption.TABLE, path);
+    } else if (path.contains("/")) { // cannot be meant as a table
+      LOG.warn("Ignoring the path: the sink writes no files, only to {}.", target());
+    } else if (!path.equalsIgnoreCase(text(SfOption.TABLE).orElse(null))) {
+      throw OptionRules.conflict(
+          "save() or start() names table '%s', but the options name %s; keep one."
+              .formatted(Shown.value(path), target()));
+    }
   }
 
   private static void readOne(String name, String value, Map<SfOption, Setting> direct) {

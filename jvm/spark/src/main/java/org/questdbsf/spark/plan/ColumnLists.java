@@ -38,7 +38,7 @@ final class ColumnLists {
 
   private static Map<String, String> entries(String text, String option, String value) {
     Map<String, String> entries = new LinkedHashMap<>();
-    for (String entry : text.split(",(?![^(]*\\))")) {
+    for (String entry : text.split(",(?![^(]{0,64}\\))")) {
       String stripped = entry.strip();
       int gap = columnEnd(stripped);
       if (gap < 0) {

@@ -73,6 +73,49 @@ class SfOptionsTest {
   }
 
   @Test
+  void hostAndPortMakeAnAddress() {
+    Map.of(
+            "h", "h:1",
+            "http://h/", "http://h:1",
+            "::1", "[::1]:1",
+            "['a', 'b']", "a:1,b:1")
+        .forEach(
+            (host, addr) ->
+                assertEquals(addr, of("addr", null, "Host", host, "port", "1").get(SfOption.ADDR)));
+    assertEquals("h:2", of("addr", null, "host", "h:2").get(SfOption.ADDR));
+    refused(ErrorCode.CONFIG_CONFLICT, set("port", "1"), "addr", "port");
+    refused(ErrorCode.CONFIG_CONFLICT, set("addr", null, "host", "h:2", "port", "1"), "port");
+    refused(ErrorCode.CONFIG_MISSING, set("addr", null, "port", "1"), "host", "addr");
+  }
+
+  @Test
+  void thePathIsTheTable() {
+    assertEquals("trades", of("table", null, "path", "trades").get(SfOption.TABLE));
+    assertEquals("t", of("path", "T").get(SfOption.TABLE));
+    refused(ErrorCode.CONFIG_CONFLICT, set("path", "trades"), "'trades'", "'t'");
+    refused(ErrorCode.CONFIG_CONFLICT, set("table", null, "table_column", "c", "path", "t"), "'c'");
+  }
+
+  @Test
+  void pythonValuesAreRead() {
+    for (String text :
+        List.of("['a', \"it's\"]", "('a', \"it's\",)", "{'a', \"it's\"}", "a, it's")) {
+      assertEquals(List.of("a", "it's"), of("symbols", text).list(SfOption.SYMBOLS), text);
+    }
+    assertEquals("[::1]", of("addr", "[::1]").get(SfOption.ADDR));
+    assertEquals("ts", of("timestamp", "('ts',)").get(SfOption.TIMESTAMP));
+    assertEquals("['a']", of("token", "['a']").get(SfOption.TOKEN));
+    assertEquals(
+        "`a b` UUID,d DECIMAL(9,2)",
+        of("column_types", "{'a b': 'UUID', 'd': 'DECIMAL(9,2)'}").get(SfOption.COLUMN_TYPES));
+    refused(ErrorCode.CONFIG_INVALID_VALUE, set("timestamp", "['a', 'b']"), "timestamp", "list");
+    refused(ErrorCode.CONFIG_INVALID_VALUE, set("symbols", "[]"), "symbols", "empty");
+    Map<String, String> none = with();
+    none.put("symbols", null);
+    assertFalse(SfOptions.of(none).isSet(SfOption.SYMBOLS));
+  }
+
+  @Test
   void sparksOwnOptionsAreIgnored() {
     of("checkpointLocation", "/x", "path", "/y", "queryName", "q", "__partition_columns", "[]");
     of(
