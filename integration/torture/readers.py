@@ -144,7 +144,11 @@ def _python(slot: Path) -> Reading:
         if frame.fsn is not None and report.acked_fsn < frame.fsn <= report.published_fsn
     ]
     missing = ",".join(f"{m.from_fsn}-{m.to_fsn}" for m in report.missing)
-    return Reading(report.verdict, report.acked_fsn, report.published_fsn, tuple(sent), missing)
+    # Recovery itself does not look for what blocks a slot.
+    verdict = report.verdict
+    if verdict == slots.BLOCKED:
+        verdict = slots.TORN if report.torn_bytes else slots.CLEAN
+    return Reading(verdict, report.acked_fsn, report.published_fsn, tuple(sent), missing)
 
 
 @contextmanager

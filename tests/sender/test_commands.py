@@ -104,13 +104,8 @@ def test_check_says_what_keeps_rows_away(
     assert status == 1
     assert "Connection refused" in said[0]
     assert said[-1].startswith("error table checkd: does not exist")
-    assert checked(capsys, "http://h") == (
-        2,
-        [
-            "error connect string: CONFIG_INVALID_VALUE: addr entry 'http://h' is a URL; use host:port without a "
-            "scheme, and tls=on for TLS."
-        ],
-    )
+    status, (finding,) = checked(capsys, "http://h")
+    assert (status, "CONFIG_INVALID_VALUE" in finding, "port" in finding) == (2, True, True)
     assert run("check", "-") == 2
     assert "QDB_CLIENT_CONF is not set" in capsys.readouterr().err
 

@@ -25,3 +25,23 @@ def test_python_refuses_with_the_code_of_the_jvm(spark: Any, options: dict[str, 
     found = failure(there.value)
     assert found is not None, there.value
     assert found.code == here.value.code
+
+
+@pytest.mark.parametrize("streaming", [False, True])
+def test_options_as_people_type_them(
+    spark: Any, server: Any, table: str, tmp_path: Any, streaming: bool
+) -> None:
+    host, port = server.addr.split(":")
+    options = {"host": host, "port": int(port), "timestamp": "ts", "ttl": None}
+    options |= {"create_table": True, "dedup_keys": ["ts", "k"], "symbols": ("k",)}
+    frame = spark.range(10).selectExpr("timestamp_seconds(0) AS ts", "string(id % 3) AS k")
+    if streaming:
+        frame.write.parquet(str(tmp_path / "in"))
+        stream = spark.readStream.schema(frame.schema).parquet(str(tmp_path / "in"))
+        writer = stream.writeStream.format("questdb-sf").options(**options)
+        writer.option("checkpointLocation", str(tmp_path / "checkpoint"))
+        assert writer.trigger(availableNow=True).start(table).awaitTermination(120)
+    else:
+        frame.write.format("questdb-sf").options(**options).mode("append").save(table)
+    server.await_count(table, 3)
+    assert ["k", "SYMBOL"] in server.sql(f"SELECT \"column\", type FROM table_columns('{table}')")

@@ -11,8 +11,8 @@ ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
 LINES = [json.dumps({"table": "t", "row": row}, ensure_ascii=False) for row in ROWS]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-@pytest.mark.parametrize("between", ["\n", "\r\n", "\n\n", "\n  \n"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("between", ["\n", "\r\n", "\r", "\n\ufeff", "\n\n", "\n  \n"])
 def test_encodings_and_blank_lines(tmp_path, encoding, between):
     (tmp_path / "rows.jsonl").write_bytes(between.join(LINES).encode(encoding))
     (letter,) = dead_letters.find(tmp_path)
@@ -24,8 +24,21 @@ def test_a_file_whose_rows_were_all_deleted(tmp_path):
     assert [letter.rows for letter in dead_letters.find(tmp_path)] == [0]
 
 
-def test_an_encoding_that_cannot_be_known_is_refused_by_name(tmp_path):
-    (tmp_path / "rows.jsonl").write_bytes(LINES[0].encode("cp1252"))
-    with pytest.raises(DataError, match=r"rows\.jsonl") as refused:
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [
+        (f"\n{LINES[0]}".encode("cp1252"), "line 2.*Windows-1252"),
+        (LINES[0].encode("utf-32"), "NUL"),
+        (LINES[0].encode("utf-16")[:-1], "UTF-16"),
+        (json.dumps({"table": "t", "row": {}}, indent=2).encode(), "one line"),
+        (b'{"table": 1, "row": {}}', "table"),
+        (b'[{"table": "t", "row": {}}]', "row"),
+        (b"[" * 100_000, "line 1"),
+    ],
+    ids=range(7),
+)
+def test_what_cannot_be_read_is_refused_by_name(tmp_path, content, cause):
+    (tmp_path / "rows.jsonl").write_bytes(content)
+    with pytest.raises(DataError, match=rf"rows\.jsonl.*{cause}") as refused:
         dead_letters.find(tmp_path)
     assert refused.value.code is ErrorCode.MESSAGE_MALFORMED

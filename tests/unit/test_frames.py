@@ -50,6 +50,21 @@ def test_each_truncation_is_refused_with_an_offset(recording: Path) -> None:
             frames.decode(message[:length])
 
 
+@pytest.mark.parametrize("recording", RECORDED, ids=lambda p: p.stem)
+def test_validate_agrees_with_decode(recording: Path) -> None:
+    message = bytes.fromhex(json.loads(recording.read_text())["frames_hex"][0])
+    frames.validate(message)
+    for position in range(min(len(message), 300)):
+        damaged = message[:position] + bytes([message[position] ^ 0x03]) + message[position + 1 :]
+        try:
+            rows = [row for table in frames.decode(damaged).tables for row in table.data]
+            whole = not any(isinstance(v, dict) and "id" in v for r in rows for v in r.values())
+        except frames.MalformedMessage:
+            whole = False
+        with contextlib.nullcontext() if whole else pytest.raises(frames.MalformedMessage):
+            frames.validate(damaged)
+
+
 def test_each_flipped_byte_is_refused_or_still_a_message() -> None:
     message = bytes.fromhex(json.loads(RECORDED[-1].read_text())["frames_hex"][0])
     for position in range(len(message)):

@@ -42,8 +42,9 @@ def test_the_commands(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Non
     assert run("slots", "repair", slot) == 1
     assert "--yes" in capsys.readouterr().err
     assert run("slots", "repair", "--yes", slot) == 0
-    assert run("slots", "show", slot) == 0
+    assert run("slots", "show", slot) == 1
     assert run("slots", "clear-failed", slot) == 0
+    assert run("slots", "show", slot) == 0
     assert not (slot / ".failed").exists()
     assert run("slots", "quarantine", slot) == 0
     assert readable(tmp_path / "app-0.unreplayable-1") == [0, 1]
@@ -79,7 +80,7 @@ def test_what_is_no_file_is_named_and_hides_nothing(
     make_slot(tmp_path, (0, 3))
     os.mkfifo(tmp_path / "app-0/.target")
     verdicts = {r.slot: r.verdict for r in slots.list_slots(tmp_path)}
-    assert verdicts == {"app-0": slots.CLEAN, "odd": slots.UNREADABLE}
+    assert verdicts == {"app-0": slots.BLOCKED, "odd": slots.UNREADABLE}
     assert run("slots", "list", tmp_path) == 2
     assert run("slots", "repair", "--yes", odd) == 2
     assert run("doctor", tmp_path) == 1
@@ -94,7 +95,7 @@ def test_a_directory_that_may_not_be_read_hides_no_slot() -> None:
         root = os.geteuid() == 0
         if root:  # root can read any file, so switch to the user nobody
             Path(place).chmod(0o755)
-            Path(place, "app-0").chmod(0o755)
+            os.chown(Path(place, "app-0"), NOBODY, -1)
             for file in Path(place, "app-0").iterdir():
                 os.chown(file, NOBODY, -1)
             os.seteuid(NOBODY)

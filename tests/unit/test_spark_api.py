@@ -173,6 +173,7 @@ REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
     ErrorCode.CONFIG_MISSING: [
         {"table": "t"},
         {"addr": "h"},
+        {"port": "1", "table": "t"},
         {**BASE, "sf_dir": "/x"},
         {**BASE, "commit_on": "store"},
         {**BASE, "on_row_error": "dead_letter"},
@@ -185,6 +186,8 @@ REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
     ErrorCode.CONFIG_CONFLICT: [
         {"addr": "h", "table": "t", "table_column": "c"},
         {**BASE, "server_timestamp": "on"},
+        {**BASE, "port": "1"},
+        {"host": "h:1", "port": "1", "table": "t"},
         {**BASE, "ttl": "1 DAY"},
         {**BASE, "partition_by": "DAY"},
         {**BASE, "target_id": "x"},
@@ -207,12 +210,14 @@ REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
         {**BASE, "drain_on_stop_millis": "1.5"},
         {**BASE, "token": "${vault:x}"},
         {**BASE, "token": "${env:}"},
+        {**BASE, "token": "t" * 65_537},
         {**BASE, "ntz_zone": "Europe/Pari"},
         {**BASE, "sf_durability": "append"},
         {**BASE, "on_schema_error": "retry"},
     ],
     ErrorCode.CONFIG_UNKNOWN_KEY: [
         {**BASE, "adr": "h"},
+        {**BASE, "k" * 129: "x"},
         {**BASE, "completely_other": "x"},
     ],
 }
@@ -227,6 +232,7 @@ RIGHT: list[dict[str, str]] = [
     {**BASE, "on_schema_error": "drop", "dead_letter_dir": "/d"},
     {**BASE, "on_missing_table": "create", "ttl": "1 DAY"},
     {"connect_string": "wss::addr=h;table=a;;b;commit_on=ack;"},
+    {"connect_string": " ws::addr=h;\r\n table=t;\r\n commit_on=store; sf_dir=/x\r\n"},
     {"connect_string": "${env:ANYTHING}", "table": "t"},
 ]
 
@@ -242,6 +248,18 @@ def test_what_is_wrong_is_refused(code: ErrorCode) -> None:
 @pytest.mark.parametrize("options", RIGHT, ids=lambda o: json.dumps(o)[:60])
 def test_what_is_right_is_taken(options: dict[str, str]) -> None:
     assert SinkOptions.of(options).to_options()
+
+
+def test_values_are_taken_as_people_write_them() -> None:
+    given = {"host": "::1", "Port": 1, "table": "t", "token": b"t", "column_types": {"a b": "UUID"}}
+    assert SinkOptions.of(given).to_options() == {
+        "addr": "[::1]:1",
+        "token": "t",
+        "table": "t",
+        "column_types": "`a b` UUID",
+    }
+    with pytest.raises(ConfigError, match="addr"):
+        SinkOptions(host="h", table="t")
 
 
 def test_configure_appends_to_what_is_there(monkeypatch: pytest.MonkeyPatch) -> None:

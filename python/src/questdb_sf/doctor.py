@@ -273,6 +273,9 @@ def _slot_findings(slot: Path, report: slots.SlotReport, pending: str) -> list[F
         what = f"failed with {pending} pending: {report.failed or '(no reason given)'}"
         todo = f"fix the cause, then questdb-sf slots clear-failed {slot}"
         return [Finding(ACTION, name, what, todo)]
+    if waiting and report.verdict == slots.BLOCKED and not (slot / ".last_error").exists():
+        what, _, todo = str(report.reason).rpartition("; ")
+        return [*_missing(report), Finding(ACTION, name, f"is blocked: {what}", todo)]
     if not waiting:
         return [*_missing(report), Finding(OK, name, "has no pending frames")]
     return [*_missing(report), _waiting(slot, report, pending)]

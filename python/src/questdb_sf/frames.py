@@ -17,6 +17,7 @@ empty name) appears under ``<designated>``. A symbol whose id is not in the dict
 from __future__ import annotations
 
 import math
+import re
 import struct
 import uuid
 from collections.abc import Callable
@@ -40,6 +41,7 @@ DESIGNATED: Final = "<designated>"
 _KNOWN_FLAGS = FLAG_DEFER_COMMIT | FLAG_GORILLA | FLAG_DELTA_SYMBOLS
 _LONG_NULL = -(1 << 63)
 _INT_NULL = -(1 << 31)
+_CONTINUED = bytes(range(0x80, 0x100))
 
 TYPE_NAMES: Final[dict[int, str]] = {
     0x01: "BOOLEAN",
@@ -129,6 +131,15 @@ def decode(message: bytes, symbols: list[str] | None = None) -> Message:
     :raises MalformedMessage: if the bytes are not a QWP message
     """
     return _Decoder(message, [] if symbols is None else symbols).message()
+
+
+def validate(message: bytes) -> None:
+    """Checks that a message can be sent by itself. Much faster than :func:`decode`, as it builds no rows.
+
+    :param message: its bytes, including the header
+    :raises MalformedMessage: if the bytes are not a QWP message, or use a symbol that they do not contain
+    """
+    _Validator(message, []).message()
 
 
 def decode_dictionary(message: bytes, symbols: list[str]) -> int:
@@ -226,10 +237,13 @@ class _Decoder:
             columns.append((column, code))
         if rows and not columns:
             raise _malformed(at, f"{rows} rows without columns in table {name!r}")
+        data = self._rows(columns, rows)
+        return Table(name, rows, [(c, TYPE_NAMES[code]) for c, code in columns], data)
+
+    def _rows(self, columns: list[tuple[str, int]], rows: int) -> list[dict[str, Any]]:
         values = [self._column(code, rows) for _, code in columns]
         labels = [column or DESIGNATED for column, _ in columns]
-        data = [dict(zip(labels, row, strict=True)) for row in zip(*values, strict=True)]
-        return Table(name, rows, [(c, TYPE_NAMES[code]) for c, code in columns], data)
+        return [dict(zip(labels, row, strict=True)) for row in zip(*values, strict=True)]
 
     def _column(self, code: int, rows: int) -> list[Any]:
         null_flag = self._take(1)[0]
@@ -433,6 +447,35 @@ class _Decoder:
         return [format(Decimal(f"{value}E-{scale}"), "f") for value in unscaled]
 
 
+class _Validator(_Decoder):
+    """Skips the values that are valid whatever their bytes are."""
+
+    def _rows(self, columns: list[tuple[str, int]], rows: int) -> list[dict[str, Any]]:
+        for _, code in columns:
+            kind = TYPE_NAMES[code]
+            bitmap = self._take((rows + 7) // 8) if self._take(1)[0] else b""
+            present = rows - (int.from_bytes(bitmap, "little") & ((1 << rows) - 1)).bit_count()
+            if kind in _WIDTHS:
+                self._take(present * _WIDTHS[kind])
+            elif kind == "SYMBOL" and self._shared_symbols:
+                self._check_symbols(present)
+            elif kind.startswith("TIMESTAMP"):
+                self._ticks(present)
+            else:
+                _READERS[kind](self, present, False)
+        return []
+
+    def _check_symbols(self, count: int) -> None:
+        at = self._pos
+        missing = count
+        while missing:  # each id ends with its only byte below 0x80
+            missing -= len(self._take(missing).translate(None, _CONTINUED))
+        for encoded in set(re.findall(rb"[\x80-\xff]*[\x00-\x7f]", self._data[at : self._pos])):
+            symbol = sum((byte & 0x7F) << 7 * i for i, byte in enumerate(encoded[:10]))
+            if symbol >= len(self._symbols) or self._symbols[symbol] is _UNKNOWN:
+                raise _malformed(at, f"symbol id {symbol} is not in the message's dictionary")
+
+
 class _Bits:
     """Bits of a byte string from a byte position on, least significant first."""
 
@@ -455,6 +498,11 @@ class _Bits:
 
 _UNKNOWN: Final = "\0unknown symbol"  # compared by identity; no real symbol is this object
 
+
+_WIDTHS: Final = {
+    **{"BYTE": 1, "SHORT": 2, "CHAR": 2, "INT": 4, "FLOAT": 4, "IPV4": 4},
+    **{"LONG": 8, "DOUBLE": 8, "DATE": 8, "UUID": 16, "LONG256": 32},
+}
 
 _READERS: Final[dict[str, Callable[[_Decoder, int, bool], list[Any]]]] = {
     "BOOLEAN": _Decoder._booleans,

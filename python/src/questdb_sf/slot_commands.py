@@ -164,7 +164,7 @@ def plan_repair(slot: str | os.PathLike[str]) -> RepairPlan:
     if report.verdict == slots.UNREADABLE:
         raise slots.SlotUnreadable(f"{directory} cannot be read: {report.reason}")
     names = sorted(path.name for path in directory.iterdir())
-    found = [slots.scan(directory / n) for n in names if n.endswith(slots.SEGMENT_SUFFIX)]
+    found = sorted(report.segments, key=lambda segment: segment.file)
     if report.format != 1 or any(s.newer for s in found):
         raise NotRepairable(
             f"slot {directory} has a newer format: drain it with the program that wrote it"
@@ -257,9 +257,8 @@ class _Planner:
 
     def _set_aside(self, segment: slots.Segment, why: str) -> None:
         self._result.aside.append(segment.file)
-        self._result.given_up.append(
-            f"{why}: {_contents([*segment.content, *segment.behind])} in it"
-        )
+        whole = slots.scan(Path(self._result.slot, segment.file))  # segment would keep the frames
+        self._result.given_up.append(f"{why}: {_contents([*whole.content, *whole.behind])} in it")
 
 
 def repair(slot: str | os.PathLike[str]) -> RepairPlan:

@@ -9,13 +9,14 @@ import contextlib
 import importlib.util
 import json
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from questdb_sf._engine import jar
+from questdb_sf._engine import jar, locales
 from questdb_sf.errors import ConfigError, ErrorCode, SetupError
 
 CONNECT_STRING_VARIABLE = "QDB_CLIENT_CONF"
@@ -26,12 +27,17 @@ FROM_ENVIRONMENT = "-"
 _QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"
 _SILENT = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
 _FAST_START = "-XX:TieredStopAtLevel=1"
+_MAX_CONNECT_STRING = 1 << 16
 
 
 def connect_string(server: str) -> str:
     """Turns a server argument (``host:port``, a connect string, or ``-``) into a connect string."""
     if server != FROM_ENVIRONMENT:
-        return server if "::" in server else f"ws::addr={server};"
+        if re.match(r"[^\[/:]*::|[^;]*addr=", server):
+            return server
+        address = server.strip().rstrip(";")
+        scheme = "wss" if address.lower().startswith(("https://", "wss://")) else "ws"
+        return f"{scheme}::addr={address};"
     found = os.environ.get(CONNECT_STRING_VARIABLE)
     if not found:
         raise ConfigError(
@@ -138,23 +144,31 @@ def _run(
     command: Sequence[str], server: str | None, silent: bool = True
 ) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [str(java()), _QUIET, *command],
+        [locales.encoded(word) for word in (str(java()), _QUIET, *command)],
         env=_environment(server),
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE if silent else None,
         text=True,
         encoding="utf-8",
+        errors="replace",
         check=False,
     )
 
 
-def _environment(server: str | None) -> dict[str, str]:
-    return {**os.environ, **({} if server is None else {CONNECT_STRING_VARIABLE: server})}
+def _environment(server: str | None) -> dict[bytes, bytes]:
+    if len(server or os.environ.get(CONNECT_STRING_VARIABLE, "")) > _MAX_CONNECT_STRING:
+        # The operating system may refuse such a variable before the engine can.
+        raise ConfigError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"the connect string is longer than the limit of {_MAX_CONNECT_STRING} characters",
+        )
+    changes = locales.variables() | ({} if server is None else {CONNECT_STRING_VARIABLE: server})
+    return {**os.environb, **{name.encode(): locales.encoded(v) for name, v in changes.items()}}
 
 
 def _report(result: subprocess.CompletedProcess[str]) -> dict[str, Any]:
     """The last line of standard output."""
-    lines = result.stdout.splitlines()
+    lines = result.stdout.strip().split("\n")
     try:
         report: dict[str, Any] = json.loads(lines[-1])
     except (IndexError, ValueError) as error:

@@ -12,9 +12,12 @@ from pathlib import Path
 
 from questdb_sf import doctor, frames, slot_commands, slots
 from questdb_sf._engine import commands
+from questdb_sf._text import saved
 from questdb_sf._text.output import print_table, say, say_row
 from questdb_sf._text.times import TIMESTAMP, readable
 from questdb_sf.slots import _side_files
+
+_MAX_HEX_BYTES = 1 << 27
 
 
 def list_slots(options: argparse.Namespace) -> int:
@@ -40,6 +43,8 @@ def list_slots(options: argparse.Namespace) -> int:
             ],
         )
         for report in reports:
+            if report.verdict == slots.BLOCKED:
+                say(f"blocked    {report.slot}: {report.reason}")
             _print_outage(Path(options.sf_dir, report.slot), report)
     return _status(reports)
 
@@ -62,7 +67,7 @@ def show(options: argparse.Namespace) -> int:
     say(f"verdict    {report.verdict}" + (f": {report.reason}" if report.reason else ""))
     if report.verdict == slots.UNREADABLE:
         return _status([report])
-    if report.newer:
+    if report.newer and report.verdict != slots.BLOCKED:
         say(
             f"newer      {report.newer}: this version cannot send it; drain it with the program that wrote it"
         )
@@ -93,6 +98,9 @@ def verify(options: argparse.Namespace) -> int:
         "refused": {r.slot: r.reason for r in reports if r.verdict == slots.REFUSED},
         "newer": {r.slot: r.newer for r in reports if r.newer},
         "unreadable": {r.slot: r.reason for r in reports if r.verdict == slots.UNREADABLE},
+        "blocked": {
+            r.slot: r.reason for r in reports if r.verdict == slots.BLOCKED and not r.newer
+        },
     }
     if options.json:
         print(json.dumps({"slots": len(reports), **bad}))
@@ -102,7 +110,7 @@ def verify(options: argparse.Namespace) -> int:
                 say(f"{what}: {slot}: {reason}")
         say(
             f"{len(reports)} slots checked, {len(bad['refused'])} refused, {len(bad['newer'])} in a newer format that "
-            f"this version cannot send, {len(bad['unreadable'])} unreadable"
+            f"this version cannot send, {len(bad['unreadable'])} unreadable, {len(bad['blocked'])} blocked"
         )
     return 1 if bad["newer"] else _status(reports)
 
@@ -120,7 +128,7 @@ def dump(options: argparse.Namespace) -> int:
         for block in line.get("tables", []) if options.rows else []:
             for row in readable(block):
                 say_row(row)
-    return _status([slots.inspect(options.slot)])
+    return _damage([slots.inspect(options.slot)])
 
 
 def extract(options: argparse.Namespace) -> int:
@@ -134,7 +142,7 @@ def extract(options: argparse.Namespace) -> int:
     say(f"{count} frames with {rows} rows; the slot is {report.verdict}", file=sys.stderr)
     if options.json and options.file != "-":
         print(json.dumps({"frames": count, "rows": rows, "verdict": report.verdict}))
-    return _status([report])
+    return _damage([report])
 
 
 def drain(options: argparse.Namespace) -> int:
@@ -199,9 +207,8 @@ def clear_failed(options: argparse.Namespace) -> int:
 
 
 def decode(options: argparse.Namespace) -> int:
-    text = sys.stdin.read() if options.hex == "-" else options.hex
     try:
-        message = bytes.fromhex(text)
+        message = bytes.fromhex(_standard_input() if options.hex == "-" else options.hex)
     except ValueError as error:
         raise frames.MalformedMessage(f"not hexadecimal: {error}") from error
     decoded = frames.decode(message).to_json()
@@ -221,6 +228,17 @@ def decode(options: argparse.Namespace) -> int:
     return 0
 
 
+def _standard_input() -> str:
+    content = sys.stdin.buffer.read(_MAX_HEX_BYTES + 1)
+    if len(content) > _MAX_HEX_BYTES:
+        raise ValueError(f"the input is larger than the limit of {_MAX_HEX_BYTES} bytes")
+    return saved.decode(content)
+
+
 def _status(reports: Sequence[slots.SlotReport]) -> int:
+    return _damage(reports) or int(any(r.verdict == slots.BLOCKED for r in reports))
+
+
+def _damage(reports: Sequence[slots.SlotReport]) -> int:
     verdicts = {r.verdict for r in reports}
     return 1 if slots.REFUSED in verdicts else 2 if slots.UNREADABLE in verdicts else 0

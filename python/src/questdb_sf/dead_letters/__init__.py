@@ -8,7 +8,6 @@ Only local directories work; for others see the Spark recipe in docs/operating.m
 
 from __future__ import annotations
 
-import codecs
 import json
 import os
 import re
@@ -22,7 +21,7 @@ from typing import Any, Final
 
 from questdb_sf import frames, slots
 from questdb_sf._engine import commands
-from questdb_sf._text import times
+from questdb_sf._text import saved, times
 from questdb_sf.dead_letters import _slot, _symbols
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 from questdb_sf.slot_commands import unused_name
@@ -127,22 +126,17 @@ def _decoded(file: Path) -> frames.Message:
 
 def _refusal_text(frame: Path) -> str:
     try:
-        return frame.with_suffix(".txt").read_text("utf-8", "replace").strip()
+        return saved.for_display(frame.with_suffix(".txt").read_bytes()).strip()
     except FileNotFoundError:
         return "(reason unknown: no .txt file)"
 
 
 def _texts(file: Path) -> dict[int, str]:
     """The lines by number, without blank ones. Users correct rows in editors, which may change the encoding."""
-    with file.open("rb") as raw:
-        wide = raw.read(2) in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
     try:
-        lines = file.read_text("utf-16" if wide else "utf-8-sig").split("\n")
-    except UnicodeDecodeError as error:
-        raise DataError(
-            ErrorCode.MESSAGE_MALFORMED,
-            f"{file} is not {error.encoding} at byte {error.start}; save it as UTF-8",
-        ) from error
+        lines = saved.decode(file.read_bytes()).split("\n")
+    except saved.NotText as error:
+        raise DataError(ErrorCode.MESSAGE_MALFORMED, f"{file} {error}") from error
     return {number: text for number, text in enumerate(lines, 1) if text.strip()}
 
 
@@ -150,14 +144,27 @@ def _lines(file: Path) -> Iterator[tuple[str, dict[str, Any]]]:
     """Each line as it is written, and parsed."""
     for number, text in _texts(file).items():
         try:
-            line = json.loads(text)
-            line["row"].items()
-        except (ValueError, KeyError, AttributeError, TypeError) as error:
+            line = _parsed(text)
+        except (ValueError, TypeError, RecursionError) as error:
             raise DataError(
                 ErrorCode.MESSAGE_MALFORMED,
-                f"{file}, line {number} is not a valid dead letter: {error!r}",
+                f"{file}, line {number} is not a valid dead letter: {error}; each must be a JSON object on one line",
             ) from error
         yield text, line if "table" in line else _completed(line)
+
+
+def _parsed(text: str) -> dict[str, Any]:
+    try:
+        line = json.loads(text)
+    except json.JSONDecodeError as error:
+        raise ValueError(f"{error.msg} at character {error.colno}") from error
+    if not isinstance(line, dict) or not isinstance(line.get("row"), dict):
+        raise TypeError('it has no object "row"')
+    for key in ("table", "code", "reason"):
+        if not isinstance(line.get(key), str | None):
+            raise TypeError(f'"{key}" is not a string')
+    line.setdefault("reason", "")
+    return line
 
 
 def _completed(line: dict[str, Any]) -> dict[str, Any]:
@@ -309,7 +316,7 @@ def _replay_frames(
         slot = Path(scratch, "replay")
         tables = {name for letter, _ in ready for name in letter.tables}
         _slot.create(slot, [frame for _, frame in ready], tables)
-        server = f"{target.rstrip(';')};{drops}"
+        server = target.replace("::", f"::{drops}", 1)
         _, report = commands.drain(
             slot, server, any_target=True, silent=True, timestamp_unit=timestamp_unit
         )

@@ -19,6 +19,7 @@ from collections.abc import Callable
 from typing import Any, Protocol, TypeVar
 
 from questdb_sf import __version__
+from questdb_sf._engine import locales
 from questdb_sf._engine.jar import MIN_JAVA, jar_path, mismatch
 from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError, UseError, error_of
 
@@ -175,7 +176,8 @@ def _start(jpype: Any) -> None:
         *os.environ.get("QUESTDB_SF_JVM_OPTIONS", "").split(),
     ]
     try:
-        jpype.startJVM(*options, classpath=[str(jar)], convertStrings=False)
+        with locales.for_jvm():
+            jpype.startJVM(*options, classpath=[str(jar)], convertStrings=False)
     except Exception as error:
         raise SetupError(
             ErrorCode.JAVA_MISSING,

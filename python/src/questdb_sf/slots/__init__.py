@@ -9,7 +9,6 @@ to a slot comes in here.
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
@@ -17,7 +16,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from questdb_sf import frames
-from questdb_sf.slots import _judge, _side_files
+from questdb_sf.slots import _judge, _obstacles, _side_files
 from questdb_sf.slots._segments import (
     FRAME_HEADER_BYTES,
     HEADER_BYTES,
@@ -30,6 +29,7 @@ from questdb_sf.slots._segments import (
 from questdb_sf.slots._side_files import DICTIONARY, MANIFEST, WATERMARK, WITNESS, watermark
 
 __all__ = [
+    "BLOCKED",
     "CLEAN",
     "CORRUPT_SUFFIX",
     "FRAME_HEADER_BYTES",
@@ -56,12 +56,12 @@ __all__ = [
 
 CLEAN: Final = "clean"
 TORN: Final = "torn"
+BLOCKED: Final = "blocked"
 REFUSED: Final = "refused"
 LIVE: Final = "live"
 UNREADABLE: Final = "unreadable"
 
 CORRUPT_SUFFIX: Final = ".corrupt"
-_NAME = re.compile(r"[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}")
 _LOCKS = (".lock", ".lock.pid")
 _TRACES = frozenset({".lock", ".failed", ".target", MANIFEST, WATERMARK, WITNESS})
 
@@ -72,8 +72,9 @@ class SlotReport:
 
     :param slot: the directory's name
     :param format: 1 without a manifest, 2 with one
-    :param verdict: ``clean``, ``torn``, ``refused``, ``live`` or ``unreadable``
-    :param reason: explains the last three verdicts
+    :param verdict: ``clean``, ``torn``, ``blocked`` (undamaged, but not sent until somebody acts), ``refused``,
+        ``live`` or ``unreadable``
+    :param reason: explains the last four verdicts
     :param base_fsn: first FSN of the segments that recovery keeps; None without frames
     :param published_fsn: FSN of the newest frame, or -1
     :param acked_fsn: highest acknowledged FSN, or -1
@@ -142,7 +143,7 @@ def list_slots(sf_dir: str | os.PathLike[str]) -> list[SlotReport]:
             entries = sorted(
                 Path(e.path)
                 for e in found
-                if _NAME.fullmatch(e.name) and e.is_dir(follow_symlinks=False)
+                if _obstacles.NAME.fullmatch(e.name) and e.is_dir(follow_symlinks=False)
             )
     except OSError as error:
         raise SlotUnreadable(f"cannot list {root}: {error.strerror}") from error
@@ -212,7 +213,7 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
             # Otherwise the frames of all segments would be in memory.
             last = segment.content[-1].crc32c if segment.content else None
             file = (directory / name).absolute()
-            segment._defer_content(partial(_content, file, segment.base_fsn, segment.frames, last))
+            segment._defer_frames(partial(_rescan, file, segment.base_fsn, segment.frames, last))
             segments.append(segment)
     newer_layout = MANIFEST in names or any(s.flagged for s in segments)
     if newer_layout:
@@ -221,10 +222,13 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
     else:
         found = _judge.judge(segments, clues(directory, names))
     torn = sum(s.torn_bytes for s in (segments if newer_layout else found.kept))
+    newer = _newer(names, segments, found.acked)
     reason = found.refusal
     verdict = REFUSED if reason else TORN if torn else CLEAN
     if held:
         verdict, reason = LIVE, "held by a running process: its last frame may be half written"
+    elif reason is None and (reason := _obstacle(directory, names, found, newer)):
+        verdict = BLOCKED
     return SlotReport(
         slot=directory.name,
         format=2 if newer_layout else 1,
@@ -239,21 +243,34 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
         held=held,
         pid=pid,
         failed=_side_files.read_text(directory / ".failed"),
-        newer=_newer(names, segments, found.acked),
+        newer=newer,
         missing=found.missing,
     )
 
 
-def _content(file: Path, base_fsn: int, count: int, last_crc: int | None) -> list[Frame]:
-    """The frames that an inspection counted in a segment. A sender may have appended others since."""
-    if not count:
-        return []
-    found = scan(file).content[:count]
-    if not found or (found[-1].fsn, found[-1].crc32c) != (base_fsn + count - 1, last_crc):
+def _obstacle(
+    directory: Path, names: list[str], found: _judge.Judgement, newer: str | None
+) -> str | None:
+    """Why a slot without damage is not sent, or None."""
+    if newer:
+        return f"this version cannot send it, as {newer}; drain it with the program that wrote it"
+    if found.published == found.acked:
+        return None
+    held = (frame for segment in found.kept for frame in scan(directory / segment.file).content)
+    pending = (frame for frame in held if frame.fsn is not None and frame.fsn > found.acked)
+    return _obstacles.find(directory, names, pending)
+
+
+def _rescan(file: Path, base_fsn: int, count: int, last_crc: int | None) -> Segment:
+    """A segment with the frames that an inspection counted. A sender may have appended others since."""
+    segment = scan(file)
+    del segment.content[count:]
+    last = [(frame.fsn, frame.crc32c) for frame in segment.content[-1:]]
+    if segment.unreadable or (count and last != [(base_fsn + count - 1, last_crc)]):
         raise SlotUnreadable(
             f"{file} was deleted or changed after inspect(); inspect the slot again"
         )
-    return found
+    return segment
 
 
 def clues(directory: Path, names: list[str]) -> _judge.Clues:
@@ -297,18 +314,20 @@ def _collect_symbols(segment: Segment, symbols: list[str]) -> None:
 def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str, Any]]:
     """Yields one dict per readable frame, in FSN order, even for a refused slot.
 
-    Frames that follow damage appear with their segment and have an ``fsn`` of None.
+    Frames that follow damage appear with their segment and have an ``fsn`` of None. One segment at a time is in
+    memory.
 
     :param slot: the slot's directory
     :param rows: whether to include the values
     :raises SlotUnreadable: if the directory cannot be read
     """
     directory = Path(slot)
-    ordered = in_order(scan(directory / n) for n in _names(directory) if n.endswith(SEGMENT_SUFFIX))
+    files = [directory / name for name in _names(directory) if name.endswith(SEGMENT_SUFFIX)]
+    files.sort(key=lambda file: scan(file).base_fsn)
     shared = _side_files.dictionary(directory / DICTIONARY)
-    for segment in ordered:
-        _collect_symbols(segment, shared)
-    for frame in (f for segment in ordered for f in (*segment.content, *segment.behind)):
+    for file in files:
+        _collect_symbols(scan(file), shared)
+    for frame in (f for segment in map(scan, files) for f in (*segment.content, *segment.behind)):
         line: dict[str, Any] = {
             "fsn": frame.fsn,
             "segment": frame.segment,

@@ -64,7 +64,7 @@ class Segment:
     :param unreadable: whether reading the file failed
     :param content: the frames before ``valid_end``. In a :class:`SlotReport` they are read on first use, which raises
         :class:`SlotUnreadable` if the file no longer has them
-    :param behind: readable frames after the damage
+    :param behind: readable frames after the damage; also read on first use
     :param leaning: FSN of the last frame that needs symbols from other frames, or -1
     """
 
@@ -87,18 +87,20 @@ class Segment:
         """FSN of the last frame; base - 1 if there is none."""
         return self.base_fsn + self.frames - 1
 
-    def _defer_content(self, read: Callable[[], list[Frame]]) -> None:
-        """Frees the frames. The next use of ``content`` calls ``read``."""
-        del self.content
-        self._read_content = read
+    def _defer_frames(self, read: Callable[[], Segment]) -> None:
+        """Frees the frames. The next use of ``content`` or ``behind`` calls ``read``."""
+        self._read_again = read
+        for name in ("content", "behind"):
+            if getattr(self, name):
+                delattr(self, name)
 
     if not TYPE_CHECKING:  # a type checker would accept every name
 
         def __getattr__(self, name):
-            if name != "content":
+            if name not in ("content", "behind"):
                 raise AttributeError(f"'Segment' object has no attribute {name!r}")
-            self.content = self._read_content()
-            return self.content
+            setattr(self, name, getattr(self._read_again(), name))
+            return getattr(self, name)
 
 
 def in_order(segments: Iterable[Segment]) -> list[Segment]:

@@ -33,8 +33,11 @@ _SCOPES = {
     "CREATE_TABLE": ("create_table=on", "on_missing_table=create"),
 }
 _REFERENCES = ("${env:", "${file:")
-_INTEGER = re.compile(r"[+-]?[0-9]+\Z")
-_SIZE = re.compile(r"([+-]?[0-9]+)([kmgt])b?\Z", re.IGNORECASE)
+_MAX_SECRET = 1 << 16
+_MAX_KEY = 128
+_PAIR = re.compile(r"([^=;]*)=?((?:[^;]|;;)*);?")
+_INTEGER = re.compile(r"[+-]?[0-9]{1,64}\Z")
+_SIZE = re.compile(r"([+-]?[0-9]{1,64})([kmgt])b?\Z", re.IGNORECASE)
 _OFFSET = re.compile(r"(?:Z|(?:UTC|GMT|UT)?[+-](?:\d|\d\d(?::?\d\d){0,2})|UTC|GMT|UT)\Z")
 
 
@@ -72,11 +75,11 @@ class SinkOptions(OptionFields):
     def of(cls, options: Mapping[str, Any]) -> SinkOptions:
         """Creates options from a mapping.
 
-        :param options: values by name or alias, in any case
+        :param options: values by name or alias, in any case; ``host`` and ``port`` may stand for ``addr``
         :raises ~questdb_sf.errors.ConfigError: if an option is unknown, invalid, missing or conflicts with another
         """
         known: dict[str, Any] = {}
-        for name, value in options.items():
+        for name, value in _with_addr(options).items():
             option = _by_alias().get(name.lower())
             if option is None:
                 raise unknown(name.lower())
@@ -151,6 +154,29 @@ def _by_alias() -> dict[str, dict[str, Any]]:
     }
 
 
+def _with_addr(options: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Replaces ``host`` and ``port`` with ``addr``, as the JVM does."""
+    given = {name.lower(): value for name, value in options.items() if value is not None}
+    host, port = given.get("host"), given.get("port")
+    if host is None and port is None:
+        return options
+    if "addr" in given:
+        raise _conflict("addr and host or port are both set; keep only addr=HOST:PORT.")
+    if host is None:
+        raise _missing("port is set without host; set addr=HOST:PORT instead.")
+    entries = []
+    for name in _text(host).split(","):
+        entry = name.strip().removesuffix("/")
+        entry = f"[{entry}]" if re.fullmatch("(?i)[0-9a-f]*:[0-9a-f]*:[^/]*", entry) else entry
+        if port is not None and re.search(r":[0-9]+\Z", entry):
+            raise _conflict("host has a port, and port is set too; keep one.")
+        entries.append(entry if port is None else f"{entry}:{str(port).strip()}")
+    others = {
+        name: v for name, v in options.items() if name.lower() not in ("addr", "host", "port")
+    }
+    return {**others, "addr": entries}
+
+
 def _typed(option: dict[str, Any], value: Any) -> Any:
     """Converts a value to the option's type, or raises an error with the JVM's code."""
     kind, name = option["kind"], option["key"]
@@ -196,14 +222,18 @@ def _number(option: dict[str, Any], text: str) -> int:
 def _text(value: Any) -> str:
     if isinstance(value, bool):
         return "on" if value else "off"
-    if isinstance(value, str | os.PathLike):
-        return os.fspath(value)
+    if isinstance(value, str | bytes | os.PathLike):
+        return os.fsdecode(value)
+    if isinstance(value, Mapping):
+        return ",".join(f"`{k}` {v}" if " " in k else f"{k} {v}" for k, v in value.items())
     if isinstance(value, Iterable):
         return ",".join(str(entry) for entry in value)
     return str(value)
 
 
 def _check_secret(name: str, text: str) -> None:
+    if len(text) > _MAX_SECRET:
+        raise _invalid(name, "", f"is longer than the limit of {_MAX_SECRET} characters")
     if not text.startswith("${"):
         return
     known = text.startswith(_REFERENCES) and text.endswith("}")
@@ -221,7 +251,8 @@ def _connect_string_options(text: str | None) -> dict[str, str]:
     """The options in a connect string; the JVM reports any errors in it."""
     if text is None or "::" not in text:
         return {}
-    pairs = re.findall(r"([a-z0-9_]+)=((?:[^;]|;;)*)(?:;|\Z)", text.split("::", 1)[1])
+    found = _PAIR.findall(text.split("::", 1)[1].rstrip())
+    pairs = [(name.lstrip(), value) for name, value in found]
     known = _by_alias()
     return {known[name]["key"]: value.replace(";;", ";") for name, value in pairs if name in known}
 
@@ -271,6 +302,12 @@ def _conflict(message: str) -> ConfigError:
 
 def unknown(name: str) -> ConfigError:
     """The error for an option that does not exist, with the nearest name."""
-    near = difflib.get_close_matches(name, _by_alias(), 1, 0.7)
+    if len(name) > _MAX_KEY:
+        return ConfigError(
+            ErrorCode.CONFIG_UNKNOWN_KEY,
+            f"'{name[:60]}…' is not a known key; a key has at most {_MAX_KEY} characters.",
+        )
+    is_address = name in ("host", "port", "url")
+    near = ["addr"] if is_address else difflib.get_close_matches(name, _by_alias(), 1, 0.7)
     advice = f"did you mean {near[0]}?" if near else "see the Options page of the documentation."
     return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' is not a known key; {advice}")
