@@ -13,10 +13,12 @@ class OptionFields:
     """One field an option of the sink; ``None`` leaves it at its default."""
 
     connect_string: str | None = None
-    """A ws::... or wss::... string that can set any other option."""
+    """A ws::... or wss::... string that can set any other option, up to 64 KiB."""
 
     addr: str | Sequence[str] | None = None
-    """Servers as host[:port]. The default port is 9000. Required, here or in connect_string."""
+    """Servers as host[:port] or URLs. The default port is 9000. Required, here, in
+    connect_string, or as the options host and port.
+    """
 
     tls: bool | None = None
     """Whether to use TLS. The wss scheme also turns it on. Default: off."""
@@ -30,19 +32,21 @@ class OptionFields:
     """
 
     tls_roots_password: str | None = None
-    """Password for the tls_roots file."""
+    """Password for the tls_roots file, up to 64 KiB."""
 
     username: str | None = None
     """User for HTTP basic authentication. Requires password."""
 
     password: str | None = None
-    """Password for HTTP basic authentication. Requires username."""
+    """Password for HTTP basic authentication, up to 64 KiB. Requires username."""
 
     token: str | None = None
-    """Bearer token. Cannot be combined with username and password."""
+    """Bearer token, up to 64 KiB. Cannot be combined with username and password."""
 
     table: str | None = None
-    """Table to write to. Either this or table_column is required."""
+    """Table to write to; save(name) and start(name) also set it. Either this or table_column is
+    required.
+    """
 
     table_column: str | None = None
     """String column that names each row's table. It is not written."""

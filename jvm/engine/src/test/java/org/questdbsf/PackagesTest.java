@@ -47,7 +47,7 @@ class PackagesTest {
       replay         error qwp qwp.encode slot.log
       ack            net.ws qwp replay
       deliver        ack config error fit net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
-      orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log status table target
+      orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
       sender         config deliver error fit net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
       arrow          error fit qwp qwp.encode sender status
       letters        config deliver error fit net net.sql qwp qwp.encode reject sender status table
