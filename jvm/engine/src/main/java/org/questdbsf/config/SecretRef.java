@@ -2,6 +2,7 @@ package org.questdbsf.config;
 
 import java.io.IOException;
 import java.io.Serializable;
+import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.UserText;
@@ -49,7 +50,7 @@ public record SecretRef(String key, String text) implements Serializable {
 
   /**
    * Resolves the current value of the secret. A file or variable may have a byte-order mark, and
-   * line ends around the value. Blanks belong to the secret.
+   * blank lines around the value. Blanks on its line belong to the secret.
    *
    * @throws SfException SECRET_UNRESOLVED if the variable is not set, or the file cannot be read
    */
@@ -73,7 +74,7 @@ public record SecretRef(String key, String text) implements Serializable {
     } catch (IOException e) {
       throw unresolved(variable + " " + e.getMessage() + ".", e);
     }
-    String secret = value == null ? "" : withoutLineEnds(UserText.withoutMark(value));
+    String secret = value == null ? "" : withoutBlankLines(UserText.withoutMark(value));
     if (secret.isEmpty()) {
       throw unresolved(variable + " is not set; set it and restart the process.", null);
     }
@@ -88,7 +89,7 @@ public record SecretRef(String key, String text) implements Serializable {
     String retry = ". The file is read again at the next connect.";
     String secret;
     try {
-      secret = withoutLineEnds(UserText.read(name, MAX_LENGTH));
+      secret = withoutBlankLines(UserText.read(name, MAX_LENGTH));
     } catch (IOException e) {
       throw unresolved("file " + name + " " + e.getMessage() + retry, e);
     }
@@ -98,16 +99,8 @@ public record SecretRef(String key, String text) implements Serializable {
     return secret;
   }
 
-  private static String withoutLineEnds(String text) {
-    int start = 0;
-    int end = text.length();
-    while (start < end && "\r\n".indexOf(text.charAt(start)) >= 0) {
-      start++;
-    }
-    while (start < end && "\r\n".indexOf(text.charAt(end - 1)) >= 0) {
-      end--;
-    }
-    return text.substring(start, end);
+  private static String withoutBlankLines(String text) {
+    return text.lines().filter(line -> !line.isBlank()).collect(Collectors.joining("\n"));
   }
 
   private SfException unresolved(String why, Exception cause) {

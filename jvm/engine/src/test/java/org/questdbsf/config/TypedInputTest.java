@@ -50,7 +50,7 @@ class TypedInputTest {
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
   void aSecretFileIsReadInAnyUnicodeForm(String charset) throws IOException {
     for (String start : List.of("", MARK, MARK + "\r\n")) {
-      for (String end : List.of("", "\n", "\r\n", "\r", "\r\n\r\n")) {
+      for (String end : List.of("", "\n", "\r\n", "\r", "\r\n  \r\n")) {
         assertEquals(SECRET, resolve(saved((start + SECRET + end).getBytes(charset))));
       }
     }

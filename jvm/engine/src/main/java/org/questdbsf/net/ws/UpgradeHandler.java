@@ -152,7 +152,7 @@ final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
                 role.isEmpty() ? "" : ", role " + role,
                 text.isEmpty() ? "" : ": " + text);
     if (status == 401 || status == 403) {
-      String hint = "; check username and password, or token";
+      String hint = "; check username and password, or token, also for a blank at the end";
       return failure(Kind.AUTH, status, message + hint, null);
     }
     if (status == 421 && !role.isEmpty()) {
