@@ -77,7 +77,7 @@ MISTAKES: tuple[Mistake, ...] = (
         "CONFIG_INVALID_VALUE",
         lambda b: b.save(table="new", create_table="on", ttl="3 fortnights"),
     ),
-    ("a URL as address", "CONFIG_INVALID_VALUE", lambda b: b.save(addr="http://localhost:9000")),
+    ("a URL without a port", "CONFIG_INVALID_VALUE", lambda b: b.save(addr="http://localhost")),
     ("a port out of range", "CONFIG_INVALID_VALUE", lambda b: b.save(addr="localhost:90000")),
     (
         "a connect string of ILP",
