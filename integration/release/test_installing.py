@@ -94,8 +94,9 @@ def demo(venv: Path, env: dict[str, str], interrupt_at: str | None = None) -> tu
             if interrupt_at and line.startswith(interrupt_at):
                 os.killpg(process.pid, signal.SIGINT)
         output = process.stdout.read()
-    with pytest.raises(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGKILL)
+    # Spark's start script leaves a zombie, which init reaps when it likes.
+    processes = [line.split() for line in run("ps", "-Ao", "pgid=,stat=,comm=").splitlines()]
+    assert [p for p in processes if p[0] == str(process.pid) and p[1][0] != "Z"] == []
     assert list(empty.iterdir()) == []
     assert not any(noise in said for noise in ("Traceback", "WARN", "ERROR")), said
     return process.returncode, output, said

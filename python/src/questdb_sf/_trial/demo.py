@@ -23,7 +23,7 @@ from questdb_sf._text.output import aligned, say
 from questdb_sf._trial import session, signals
 from questdb_sf._trial.rows import Row, Source
 from questdb_sf._trial.server import DESCRIPTION, LocalServer, free_port
-from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError
+from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError, UseError
 from questdb_sf.spark import FORMAT, counters, failure
 
 _FILES = 12
@@ -135,7 +135,9 @@ def _run(
     except QuestDBSfError:
         raise
     except Exception as error:
-        raise failure(error) or error from None
+        cause = f"{type(error).__name__}: {error}".partition("\n")[0]
+        advice = "--keep keeps Spark's log"
+        raise failure(error) or UseError(ErrorCode.INTERNAL_FAULT, f"{cause}; {advice}") from error
 
 
 class _Run:
@@ -182,7 +184,7 @@ class _Run:
             "drain_on_stop_millis": "0",
         }
         schema = ", ".join(f"`{name}` {kind}" for name, kind in source.columns.items())
-        stream = spark.readStream.schema(schema).csv((work / "source").as_uri())
+        stream = spark.readStream.schema(schema).csv(f"file:{work}/source")
         for table, keys in (
             (self._keyed, {"dedup_keys": ",".join(source.keys)}),
             (self._plain, {}),
@@ -190,7 +192,7 @@ class _Run:
             self._queries.append(
                 stream.writeStream.format(FORMAT)
                 .options(table=table, **options, **keys)
-                .option("checkpointLocation", (work / f"checkpoint-{table}").as_uri())
+                .option("checkpointLocation", f"file:{work}/checkpoint-{table}")
                 .trigger(processingTime="100 milliseconds")
                 .queryName(table)
                 .start()
@@ -278,6 +280,7 @@ class _Run:
             _say(line)
         summary = source.summary.format(table=self._keyed)
         head, rows = self._sql.table(summary)
+        rows = [[f"{cell:.1f}" if isinstance(cell, float) else cell for cell in r] for r in rows]
         for line in ("", summary, *aligned([head, *rows], numbers=True), ""):
             _say(line)
         _say("comparing every value of both tables with the source")

@@ -101,5 +101,5 @@ def readings(count: int = 120_000) -> Source:
         keys=("ts", "id"),
         symbols=("city",),
         rows=rows,
-        summary="SELECT city, count() readings, round(avg(celsius), 1) celsius FROM {table} ORDER BY city",
+        summary="SELECT city, count() readings, avg(celsius) celsius FROM {table} ORDER BY city",
     )
