@@ -27,8 +27,10 @@ def hosts(path: Path, *names: str) -> str:
 
 
 def is_watching(spark: Any) -> bool:
-    stacks = spark._jvm.Thread.getAllStackTraces().values().toArray()
-    return "ServerWatch.hold" in spark._jvm.java.util.Arrays.deepToString(stacks)
+    """Whether the driver's watch has its connection, and waits for it to close."""
+    threads = spark._jvm.Thread.getAllStackTraces().keySet().toArray()
+    watches = (one for one in threads if one.getName().startswith("questdb-sf-watch-"))
+    return any(at.getMethodName() == "tryAcquire" for one in watches for at in one.getStackTrace())
 
 
 def application(work: Path) -> None:

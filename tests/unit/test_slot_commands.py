@@ -148,8 +148,8 @@ def test_a_wrong_directory_or_an_unreadable_slot_is_no_all_clear(
             assert f"{slot.parent}?" in "".join(capsys.readouterr())
     os.mkfifo(slot / f"sf-{9:016x}.sfa")
     assert run("doctor", slot.parent) == 1
-    assert numbers(capsys.readouterr().out.splitlines()[0])[-3:] == [1, 0, 1], (
-        "slots, frames, unreadable"
+    assert numbers(capsys.readouterr().out.splitlines()[0])[-4:] == [1, 0, 0, 1], (
+        "slots, rows, frames, unreadable"
     )
 
 
