@@ -87,7 +87,7 @@ def test_available_now_with_the_server_down(
         availableNow=True,
     )
     if commit_on == "ack":
-        eventually("a task runs", lambda: spark.sparkContext.statusTracker().getActiveJobsIds())
+        eventually("the driver waits", lambda: down.addr in query.status["message"])
         assert query.isActive
     else:
         finish(query)

@@ -429,7 +429,9 @@ class MetricFields:
     """Bytes of frames that wait for acknowledgement. (bytes)"""
 
     oldest_unacked_millis: int = 0
-    """Age of the oldest unacknowledged frame. (milliseconds)"""
+    """Age of the oldest unacknowledged frame, or of a micro-batch that waits on the driver.
+    (milliseconds)
+    """
 
     undelivered_rows: int = 0
     """Rows committed with commit_on=store and not yet acknowledged, as of the last report.

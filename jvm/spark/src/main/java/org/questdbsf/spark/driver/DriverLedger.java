@@ -3,7 +3,6 @@ package org.questdbsf.spark.driver;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -98,7 +97,6 @@ public final class DriverLedger {
 
   private boolean driverWaiting;
   private long driverAttempts;
-  private Map<String, String> newestProgress; // null before the first
   private Consumer<String> healthListener = health -> {};
 
   DriverLedger(RunId run, CommitOn commitOn, Clock clock, HandlerList handlers) {
@@ -170,11 +168,7 @@ public final class DriverLedger {
   }
 
   private void showHealth() {
-    String health = health();
-    if (newestProgress != null) {
-      newestProgress.put("health", health);
-    }
-    healthListener.accept(health);
+    healthListener.accept(health());
   }
 
   /** Merges the task reports of one batch. */
@@ -433,15 +427,6 @@ public final class DriverLedger {
     ObjectNode bySlot = json.put("health", health()).putObject("undelivered_rows_by_slot");
     undeliveredBySlot().forEach(bySlot::put);
     return Json.text(json.put("commit_on", commitOn.text()));
-  }
-
-  /**
-   * Returns {@link #metrics} whose health stays current until the next call. Spark makes no
-   * progress report while a batch waits, so the last one would say "ok" throughout an outage.
-   */
-  synchronized Map<String, String> progress() {
-    newestProgress = Collections.synchronizedMap(metrics());
-    return newestProgress;
   }
 
   /**

@@ -50,7 +50,7 @@ public final class OutageGate implements AutoCloseable {
   private final ServerProbe probe;
   private final ServerWatch watch;
   private final QueryStatus status;
-  private boolean inBatch; // guarded by this
+  private boolean inBatch = true; // a run begins within one; guarded by this
   private boolean tasksRun; // guarded by this
   private long phaseBegan; // when tasks last started or ended; guarded by this
   private volatile boolean routeless; // only executors reach the server
@@ -120,6 +120,7 @@ public final class OutageGate implements AutoCloseable {
   }
 
   private synchronized void show(String health) {
+    status.showInLastProgress(health);
     if (inBatch && !health.equals(Health.OK.text())) {
       status.show("QuestDB: " + health);
     } else {

@@ -149,7 +149,7 @@ public final class QueryRegistry implements AutoCloseable {
     return all().stream()
         .filter(run -> run.stream() != null && run.stream().table() == table)
         .reduce((older, newer) -> newer)
-        .map(WriteRun::progress)
+        .map(WriteRun::metrics)
         .orElseGet(
             () -> {
               Map<String, String> zero = ledger(new RunId("", 0), options).metrics();

@@ -1,9 +1,11 @@
 package org.questdbsf.spark.driver;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.streaming.StreamingQueryProgress;
 import org.questdbsf.error.ShownLog;
 import org.slf4j.Logger;
 
@@ -43,6 +45,17 @@ final class QueryStatus {
     if (execution != null && !stopped()) {
       replaced = replaced == null ? execution.status().message() : replaced;
       set(message);
+    }
+  }
+
+  /**
+   * Updates the health in the last progress report, which keeps the sink's own map. Spark makes no
+   * report while a batch waits, so the last one would say "ok" throughout an outage.
+   */
+  void showInLastProgress(String health) {
+    StreamingQueryProgress last = execution == null || stopped() ? null : execution.lastProgress();
+    if (last != null && last.sink().metrics() instanceof LinkedHashMap<String, String> metrics) {
+      metrics.replace("health", health);
     }
   }
 

@@ -107,12 +107,6 @@ public final class WriteRun {
     }
   }
 
-  /** Returns the metrics for the query's progress report; see {@link DriverLedger#progress}. */
-  Map<String, String> progress() {
-    refresh();
-    return ledger.progress();
-  }
-
   /** Returns the current metrics. */
   Map<String, String> metrics() {
     refresh();
