@@ -101,7 +101,7 @@ upload_to_central() { # ZIP
 check_sources
 if [ "$publish" ]; then
   [ $((wrong + todo)) = 0 ] || die "nothing was published"
-  [ -n "${CENTRAL_URL:-}" ] && [ -n "${CENTRAL_TOKEN:-}" ] || die "set CENTRAL_URL and CENTRAL_TOKEN, see docs/development.md"
+  [ -n "${CENTRAL_URL:-}" ] && [ -n "${CENTRAL_TOKEN:-}" ] || die "set CENTRAL_URL and CENTRAL_TOKEN, see docs/internals/development.md"
   .venv/bin/python -m twine --version >/dev/null || die "twine is missing: .venv/bin/python -m pip install twine"
 fi
 

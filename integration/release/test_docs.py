@@ -58,7 +58,7 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
 
 def test_every_block_is_run() -> None:
     """Each block runs either with its page or in a dedicated test below."""
-    on_its_own = {"README.md": len(README_BLOCKS), "docs/development.md": 1, "docs/faq.md": 1}
+    on_its_own = {"README.md": len(README_BLOCKS), "docs/internals/development.md": 1, "docs/faq.md": 1}
     for page in PAGES:
         there = ANY_BLOCK.findall(page.read_text(encoding="utf-8"))
         followed = list(blocks(page))
@@ -69,7 +69,7 @@ def test_every_block_is_run() -> None:
 
 def test_a_single_junit_class_runs_as_the_page_says() -> None:
     done = subprocess.run(
-        ["bash", "-eu", "-c", block(REPO / "docs/development.md", "gradle")],
+        ["bash", "-eu", "-c", block(REPO / "docs/internals/development.md", "gradle")],
         cwd=REPO,
         capture_output=True,
         text=True,

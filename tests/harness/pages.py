@@ -12,7 +12,7 @@ from pathlib import Path
 from tests.harness.server import REPOSITORY, ServerProcess
 from tests.harness.waiting import PATIENCE_SECONDS
 
-BLOCK = re.compile(r"^<!-- run -->\n```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+BLOCK = re.compile(r"^<!-- (run|continue) -->\n```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 ANY_BLOCK = re.compile(r"^```(python|bash|sh|shell|console|sql|scala)\n(.*?)^```$", re.M | re.S)
 README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
@@ -21,8 +21,11 @@ _FAILURE = re.compile(r"^failed with (\d+): (.*)$", re.MULTILINE)
 
 
 def blocks(page: Path) -> Iterator[tuple[str, str]]:
-    """Yields the language and text of each runnable block, in order."""
-    yield from BLOCK.findall(page.read_text(encoding="utf-8"))
+    """Yields the language and text of each program on the page: a runnable block, and those that continue it."""
+    programs: list[tuple[str, str]] = []
+    for mark, language, text in BLOCK.findall(page.read_text(encoding="utf-8")):
+        programs.append((language, programs.pop()[1] + text if mark == "continue" else text))
+    yield from programs
 
 
 def block(page: Path, word: str) -> str:
@@ -32,7 +35,7 @@ def block(page: Path, word: str) -> str:
 
 
 class Reader:
-    """Runs a page's examples verbatim. Environment variables supply the server address and the slot directory."""
+    """Runs a page's examples, with the test's server in place of ``localhost:9000``."""
 
     def __init__(self, server: ServerProcess, work: Path, python: Path | None = None) -> None:
         self._server = server
@@ -43,6 +46,7 @@ class Reader:
             **theirs,
             "PATH": f"{python.parent}{os.pathsep}{os.environ['PATH']}",
             "QUESTDB_ADDR": server.addr,
+            "QDB_CLIENT_CONF": f"ws::addr={server.addr};",
             "SF_DIR": str(work / "sf"),
             "DEAD_LETTERS": str(work / "letters"),
         }
@@ -80,10 +84,10 @@ class Reader:
         :param also: extra environment variables
         """
         done = subprocess.run(
-            command,
+            [word.replace("localhost:9000", self._server.addr) for word in command],
             cwd=self._work,
             env={**self._environment, **also},
-            input=typed,
+            input=typed.replace("localhost:9000", self._server.addr),
             capture_output=True,
             text=True,
             timeout=2 * PATIENCE_SECONDS,

@@ -38,10 +38,9 @@ OTHERS = {
 
 
 def documented(page: str) -> set[str]:
-    """Names in a page's headings and in the first column of its tables."""
+    """Names in the first column of a page's tables."""
     lines = (REPO / "docs" / page).read_text(encoding="utf-8").splitlines()
     cells = [line.split("|")[1] for line in lines if line.startswith("| `")]
-    cells += [line for line in lines if line.startswith("### `")]
     return {name for cell in cells for name in re.findall(r"`(\w+)`", cell)}
 
 
@@ -88,7 +87,7 @@ def test_messages_and_pages_name_commands_and_pages_that_exist() -> None:
         assert accepted(list(command)), command
     for source in SOURCES:
         for text in texts(source):
-            for page in re.findall(r"docs/[\w-]+\.md", text):
+            for page in re.findall(r"docs/[\w/-]+\.md", text):
                 assert (REPO / page).is_file(), f"{source.name}: {page}"
 
 

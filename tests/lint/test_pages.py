@@ -9,26 +9,42 @@ from questdb_sf import __version__
 from tests.harness.pages import ANY_BLOCK, PAGES, README
 from tests.harness.server import REPOSITORY as REPO
 
-FOREIGN_CLASSES = {"DataWriter", "FileChannel", "HttpClient", "InternalError", "RandomAccessFile"}
-
-
+FOREIGN_CLASSES = {"FileChannel", "HttpClient", "InternalError"}
 CLASSES = {path.stem for path in (REPO / "jvm").glob("*/src/*/java/**/*.java")}
+GENERATED = {"options.md", "metrics.md", "errors.md"}
+OUTSIDE = ("CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "examples/README.md")
 
 
-def glossary() -> list[list[str]]:
-    """Returns the term, meaning and classes of each glossary row."""
-    lines = (REPO / "docs/glossary.md").read_text(encoding="utf-8").splitlines()
-    rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines if "|" in line]
-    return rows[2:]
+def prose(page: Path) -> str:
+    return re.sub(r"^```.*?^```$", "", page.read_text(encoding="utf-8"), flags=re.M | re.S)
 
 
-def test_links_of_pages_lead_somewhere() -> None:
-    for page in [
-        *PAGES,
-        *(REPO / name for name in ("CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md")),
-    ]:
-        for link in re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", page.read_text(encoding="utf-8")):
-            assert (page.parent / link).exists(), f"{page.name}: {link}"
+def anchors(page: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)
+    return {re.sub(r"[^\w-]", "", heading.lower().replace(" ", "-")) for heading in headings}
+
+
+def test_links_lead_to_files_and_headings_that_exist() -> None:
+    for page in [*PAGES, *(REPO / name for name in OUTSIDE)]:
+        for link, anchor in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", prose(page)):
+            target = page.parent / link if link else page
+            assert target.exists(), f"{page.name}: {link}"
+            assert not anchor or anchor in anchors(target), f"{page.name}: {link}#{anchor}"
+
+
+def test_the_readme_lists_every_page() -> None:
+    listed = set(re.findall(r"\]\((docs/[^)#]+)", README.read_text(encoding="utf-8")))
+    assert {str(page.relative_to(REPO)) for page in PAGES[1:]} <= listed
+
+
+def test_pages_read_without_sphinx() -> None:
+    assert [page.name for page in PAGES if re.search(r"^(```|:::)\{", page.read_text(), re.M)] == []
+
+
+def test_the_manual_stays_short() -> None:
+    manual = [page for page in (REPO / "docs").glob("*.md") if page.name not in GENERATED]
+    assert sum(len(page.read_text(encoding="utf-8").split()) for page in manual) <= 13_500
+    assert len(README.read_text(encoding="utf-8").splitlines()) <= 110
 
 
 def test_workflows_call_targets_that_exist() -> None:
@@ -48,26 +64,16 @@ def test_workflows_call_targets_that_exist() -> None:
         assert set(listed) <= targets
 
 
-def test_the_glossary_is_in_alphabetical_order() -> None:
-    words = [word.rstrip("*").lower() for word, _, _ in glossary()]
-    assert words == sorted(words)
-
-
-def test_the_classes_that_the_glossary_names_exist() -> None:
-    for word, _, where in glossary():
-        named = set(re.findall(r"`(\w+)`", where))
-        assert named, f"{word}: no class"
-        assert named <= CLASSES, f"{word}: {named - CLASSES}"
-
-
-@pytest.mark.parametrize("page", sorted((REPO / "docs/adr").glob("0*.md")), ids=lambda p: p.name)
-def test_the_classes_that_a_decision_names_exist(page: Path) -> None:
-    named = set(re.findall(r"`([A-Z]\w+[a-z]\w*)(?:\.\w+)?`", page.read_text(encoding="utf-8")))
+def test_the_classes_that_the_architecture_names_exist() -> None:
+    text = (REPO / "docs/internals/architecture.md").read_text(encoding="utf-8")
+    named = set(re.findall(r"`([A-Z]\w+[a-z]\w*)(?:\.\w+)?`", text))
+    assert len(named) > 30
     assert named - CLASSES - FOREIGN_CLASSES == set()
-    assert named & CLASSES or page.stem.endswith("modern"), "names no class of ours"
 
 
-@pytest.mark.parametrize("page", [README, REPO / "docs/python.md"], ids=lambda page: page.name)
+@pytest.mark.parametrize(
+    "page", [README, REPO / "docs/writing.md", REPO / "docs/python.md"], ids=lambda page: page.name
+)
 def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
     for _, text in ANY_BLOCK.findall(page.read_text()):
         assert [line for line in text.splitlines() if len(line) > 76] == []

@@ -1,4 +1,4 @@
-"""The Python readers decode every example in docs/protocol.md and docs/slot-format.md as documented.
+"""The Python readers decode every example of the protocol and the slot format as documented.
 
 Also checks that the code's references to the docs resolve.
 """
@@ -16,8 +16,8 @@ from questdb_sf import frames, slots
 from questdb_sf.slots import _side_files
 
 REPO = Path(__file__).resolve().parents[2]
-PROTOCOL = (REPO / "docs/protocol.md").read_text(encoding="utf-8")
-SLOT_FORMAT = (REPO / "docs/slot-format.md").read_text(encoding="utf-8")
+PROTOCOL = (REPO / "docs/internals/protocol.md").read_text(encoding="utf-8")
+SLOT_FORMAT = (REPO / "docs/internals/slot-format.md").read_text(encoding="utf-8")
 LINE = re.compile(r" *(\d+) {2}([0-9a-f]{2}(?: [0-9a-f]{2})*)(?: {2,}\S.*)?")
 
 
@@ -117,7 +117,7 @@ def test_headings_that_the_code_names_are_on_their_pages() -> None:
     for folder, suffix in (("jvm", "java"), ("python/src", "py")):
         for path in (REPO / folder).rglob(f"*.{suffix}"):
             text = re.sub(r"\n\s*(?:\*|//|#)? *", " ", path.read_text(encoding="utf-8"))
-            named |= set(re.findall(r"docs/([\w-]+\.md)(?:, \"([^\"]+)\")?", text))
+            named |= set(re.findall(r"docs/([\w/-]+\.md)(?:, \"([^\"]+)\")?", text))
     assert named
     for page, heading in sorted(named):
         text = (REPO / "docs" / page).read_text(encoding="utf-8").replace("`", "")

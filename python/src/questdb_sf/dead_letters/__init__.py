@@ -3,7 +3,7 @@
 A ``rows-….jsonl`` file holds rows that could not be encoded, one per line. A ``….qwp`` file holds a refused frame,
 with the server's message in ``….txt``. The engine replays both, frames from a temporary slot, and judges each value
 against the live table. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
-Only local directories work; for others see the Spark recipe in docs/operating.md.
+Only local directories work; for others read the files with Spark.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Writes the temporary slot from which frames are replayed (docs/slot-format.md)."""
+"""Writes the temporary slot from which frames are replayed (docs/internals/slot-format.md)."""
 
 from __future__ import annotations
 

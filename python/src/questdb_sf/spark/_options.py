@@ -309,5 +309,5 @@ def unknown(name: str) -> ConfigError:
         )
     is_address = name in ("host", "port", "url")
     near = ["addr"] if is_address else difflib.get_close_matches(name, _by_alias(), 1, 0.7)
-    advice = f"did you mean {near[0]}?" if near else "see the Options page of the documentation."
+    advice = f"did you mean {near[0]}?" if near else "`questdb-sf manual options` lists them."
     return ConfigError(ErrorCode.CONFIG_UNKNOWN_KEY, f"'{name}' is not a known key; {advice}")

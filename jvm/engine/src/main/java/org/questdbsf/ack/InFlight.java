@@ -3,7 +3,7 @@ package org.questdbsf.ack;
 /**
  * Maps the current connection's sequence numbers to FSNs. The server numbers the messages of a
  * connection from 0; frames are sent in the order of their FSN, after any dictionary messages, so
- * that {@code fsn = fsnAtZero + sequence} (docs/protocol.md, "Order"). Loop thread only.
+ * that {@code fsn = fsnAtZero + sequence} (docs/internals/protocol.md, "Order"). Loop thread only.
  */
 public final class InFlight {
   private long nextFsn;

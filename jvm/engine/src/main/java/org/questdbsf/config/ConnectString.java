@@ -311,7 +311,7 @@ public final class ConnectString {
     }
     return EditDistance.nearest(name, names)
         .map(near -> "; did you mean " + near)
-        .orElse("; see the Options page of the documentation");
+        .orElse("; `questdb-sf manual options` lists them");
   }
 
   private void addTls(boolean tls) {

@@ -33,7 +33,7 @@ import org.questdbsf.status.TerminalFailure;
 final class RefusalHandler {
   /**
    * Close codes that fail a plain sender but count as ordinary strikes for the sink
-   * (docs/protocol.md, "Replies").
+   * (docs/internals/protocol.md, "Replies").
    */
   private static final Set<Integer> TERMINAL = Set.of(1002, 1003, 1007, 1008, 1009, 1010);
 

@@ -58,7 +58,7 @@ public enum ErrorCode {
   SLOT_REFUSED(
       "The slot is damaged, or was written for a different server. Nothing was changed.",
       "Run `questdb-sf slots show SLOT`, `slots extract SLOT FILE`, then `slots repair SLOT`; see"
-          + " `operating.md`."),
+          + " `commands.md`."),
   SLOT_NEWER_FORMAT(
       "A newer version or another client wrote the slot in an unknown format. Nothing was changed.",
       "Drain it with the program that wrote it, or use another `sender_id`."),
@@ -96,7 +96,7 @@ public enum ErrorCode {
   SERVER_REJECTED(
       "The server refused a frame, and a retry cannot succeed or is disabled (`on_*_error`).",
       "Read the server's error in the message, and [what it"
-          + " means](operating.md#what-the-server-refuses). Fix the table, the rows or the server."
+          + " means](troubleshooting.md#what-the-server-refuses). Fix the table, the rows or the server."
           + " To save such frames as dead letters, set `on_*_error=drop` and `dead_letter_dir` (or"
           + " `sf_dir` for a plain `Sender`)."),
   POISON_FRAME(

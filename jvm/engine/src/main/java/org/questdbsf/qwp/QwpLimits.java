@@ -1,6 +1,6 @@
 package org.questdbsf.qwp;
 
-/** Limits of the wire format (docs/protocol.md, "Limits"). */
+/** Limits of the wire format (docs/internals/protocol.md, "Limits"). */
 public final class QwpLimits {
   /** Table blocks per message. */
   public static final int MAX_TABLES = 65_535;

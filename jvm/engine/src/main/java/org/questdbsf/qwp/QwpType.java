@@ -1,6 +1,6 @@
 package org.questdbsf.qwp;
 
-/** Column types of the wire format and their codes (docs/protocol.md, "Columns"). */
+/** Column types of the wire format and their codes (docs/internals/protocol.md, "Columns"). */
 public enum QwpType {
   BOOLEAN(0x01, 0),
   BYTE(0x02, 1),

@@ -1,6 +1,6 @@
 package org.questdbsf.qwp;
 
-/** Unsigned LEB128, at most 10 bytes (docs/protocol.md). */
+/** Unsigned LEB128, at most 10 bytes (docs/internals/protocol.md). */
 public final class Varint {
   public static final int MAX_BYTES = 10;
 

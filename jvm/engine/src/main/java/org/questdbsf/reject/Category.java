@@ -3,7 +3,7 @@ package org.questdbsf.reject;
 import org.questdbsf.Stable;
 
 /**
- * The category of a refusal (docs/protocol.md, "Replies") or client-side failure. Unrecognised
+ * The category of a refusal (docs/internals/protocol.md, "Replies") or client-side failure. Unrecognised
  * statuses map to {@link #UNKNOWN}.
  */
 @Stable

@@ -106,7 +106,7 @@ class ConnectStringTest {
           ws::addr=h;reconect_max_duration_millis=1 | 'reconect_max_duration_millis' | did you mean reconnect_max_duration_millis
           ws::addr=h;sf_dri=/x        | 'sf_dri' | did you mean sf_dir
           ws::addr=h;tokne=x          | 'tokne' | did you mean token
-          ws::addr=h;completely_other=x | 'completely_other' | Options page
+          ws::addr=h;completely_other=x | 'completely_other' | manual options
           ws::addr=h;max_in_flight=4  | 'max_in_flight' | sf_max_total_bytes
           ws::addr=h;sf_fsync=on      | 'sf_fsync' | sf_durability=flush
           ws::addr=h;sf_fsync_every=on | 'sf_fsync_every' | sf_durability=flush

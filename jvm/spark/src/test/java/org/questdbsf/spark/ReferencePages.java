@@ -26,6 +26,8 @@ public final class ReferencePages {
   private static final String METRICS_NOTE =
       "<!-- Made by `make reference`: the table is `SfMetric`; `DriverLedger` computes the values."
           + " -->\n\n";
+  private static final String OPTIONS_HEAD =
+      "| option | value | default | what it does |\n|---|---|---|---|\n";
   private static final List<SfOption> FIRST =
       List.of(
           SfOption.ADDR,
@@ -34,7 +36,12 @@ public final class ReferencePages {
           SfOption.SYMBOLS,
           SfOption.CREATE_TABLE,
           SfOption.DEDUP_KEYS,
-          SfOption.COMMIT_ON);
+          SfOption.COLUMN_NAMES,
+          SfOption.UPDATE_KEYS,
+          SfOption.COMMIT_ON,
+          SfOption.SF_DIR,
+          SfOption.ON_ROW_ERROR,
+          SfOption.DEAD_LETTER_DIR);
   private static final Map<SfOption, String> GROUPS = new LinkedHashMap<>();
   private static final Map<ErrorCode, String> ERROR_GROUPS = new LinkedHashMap<>();
 
@@ -86,19 +93,18 @@ public final class ReferencePages {
 
         ## Start with these
 
-        Most queries need no others. A stream also needs Spark's `checkpointLocation`.
+        Most writes need no others. A stream also needs Spark's `checkpointLocation`.
 
-        | option | what it does |
-        |---|---|
         """);
-    for (SfOption option : FIRST) {
-      row(page, "[`" + option.key() + "`](#" + option.key() + ")", option.doc());
-    }
+    page.append(OPTIONS_HEAD);
+    FIRST.forEach(option -> row(page, option));
     for (SfOption option : SfOption.values()) {
       if (GROUPS.containsKey(option)) {
-        page.append("\n## ").append(GROUPS.get(option)).append('\n');
+        page.append("\n## ").append(GROUPS.get(option)).append("\n\n").append(OPTIONS_HEAD);
       }
-      section(page, option);
+      if (!FIRST.contains(option)) {
+        row(page, option);
+      }
     }
     page.append(
         """
@@ -112,35 +118,22 @@ public final class ReferencePages {
         |---|---|---|---|
         """);
     for (ConnectKey key : ConnectKey.values()) {
-      String alias =
-          key.aliases().stream().map(name -> ", `" + name + "`").reduce("", String::concat);
-      String byDefault = key.defaultText(ConfigPreset.ENGINE);
       row(
           page,
-          "`" + key.key() + "`" + alias,
+          names(key.key(), key.aliases()),
           value(key.type()),
-          byDefault == null ? "–" : "`" + byDefault + "`",
+          code(key.defaultText(ConfigPreset.ENGINE)),
           key.doc());
     }
     return page.toString();
   }
 
-  /** A heading for each option, so that pages and messages can link to it. */
-  private static void section(StringBuilder page, SfOption option) {
-    page.append("\n### `").append(option.key()).append("`\n\n");
-    page.append("Value: ").append(value(option.type())).append('.');
-    if (option.defaultValue() != null) {
-      page.append(" Default: `").append(option.defaultValue()).append("`.");
-    }
-    String aliases =
-        option.connectKey().stream()
-            .flatMap(key -> key.aliases().stream())
-            .map(name -> "`" + name + "`")
-            .collect(Collectors.joining(", "));
-    if (!aliases.isEmpty()) {
-      page.append(" Other name: ").append(aliases).append('.');
-    }
-    page.append("\n\n").append(option.doc()).append(reach(option.where())).append('\n');
+  private static String names(String key, List<String> aliases) {
+    return code(key) + aliases.stream().map(name -> ", " + code(name)).collect(Collectors.joining());
+  }
+
+  private static String code(String text) {
+    return text == null ? "–" : "`" + text + "`";
   }
 
   private static String value(ValueType type) {
@@ -182,18 +175,9 @@ public final class ReferencePages {
     StringBuilder page = new StringBuilder("# Metrics\n\n").append(METRICS_NOTE);
     page.append(
         """
-        Counters grow within a run of a query; gauges say how it is now. All of them are in the
-        query's progress (`query.lastProgress["sink"]["metrics"]`), as text, together with
-        `health`: `ok`, or the state of the executor that is worst off (reconnecting, rejecting,
-        unanswered, backpressure, failed, since when and why). Those with a name in the SQL
-        tab show there and in its REST API as well, added up over the tasks of a write; a task is
-        asked once more when it has committed, so the values of a finished write are final. With
-        `commit_on=store` frames are acknowledged after the commit, and show with the tasks that
-        come next. Over executors counters and gauges are added up; for gauges in milliseconds and
-        for `suspended_tables` the maximum is shown, and for
-        `failed_slots` and `stranded_slots` the maximum of each host, added up. With speculation,
-        what a task counted that ended second is missing where Spark ignored its result. What to
-        alert on: [monitoring](monitoring.md#alerts).
+        Counters grow within a run of a query; gauges show the present. [Monitoring](monitoring.md)
+        says where to read them. Beside them, `health` is `ok` or the state of the executor that is
+        worst off, with its cause and start.
 
         | metric | unit | kind | in the SQL tab | what |
         |---|---|---|---|---|
@@ -210,15 +194,18 @@ public final class ReferencePages {
     page.append(
         """
 
-        `suspended_tables` is as of the last look at the tables: before a frame, once in a second
-        where frames follow each other, at once after a pause of 100 ms. What was suspended or resumed
-        when the last row had gone shows with the next one. A lane that closes, 10 s after its last row,
-        counts no more, and on the driver what an executor said holds for a minute: 0 where no rows
-        flow does not say that no table is suspended; `wal_tables()` does.
+        Values are added up over executors. Exceptions: milliseconds and `suspended_tables` are the
+        maximum, and `failed_slots` and `stranded_slots` count each host once.
 
-        Spark's own `recordsWritten` and `bytesWritten` are filled too. While rows wait in slots
-        the progress also has `undelivered_rows_by_slot`: host and slot, and how many rows wait
-        there as of the last report.
+        With `commit_on=store`, frames are acknowledged after their task has committed, so the SQL
+        tab shows them with later tasks. Without the plugin, the counts of a speculative copy that
+        Spark ignored are missing.
+
+        `suspended_tables` is checked only while rows flow, and the driver keeps its value for a
+        minute. So 0 does not prove that no table is suspended.
+
+        While rows wait in slots, the progress also has `undelivered_rows_by_slot`. Spark's own
+        `recordsWritten` and `bytesWritten` are filled too.
         """);
     return page.toString();
   }
@@ -227,19 +214,14 @@ public final class ReferencePages {
     StringBuilder page = new StringBuilder("# Errors\n\n").append(NOTE);
     page.append(
         """
-        Every error begins with one of these codes, then says what went wrong, the value, where
-        (table, column, slot, segment, offset, frame number) and what to do next. A code never
-        changes its meaning. Messages never hold a secret or a password.
+        Each error begins with a code, then says what went wrong, where, and what to do. A code never
+        changes its meaning, and a message never holds a secret.
 
-        What the driver finds wrong before a row is written (options, columns, tables, servers) is an
-        `IllegalArgumentException`, and a use of Spark that the sink does not support is an
-        `UnsupportedOperationException`. PySpark has classes of the same names, and shows the
-        sentence without a Java stack trace. Both are errors of Spark's own kind: the error condition
-        is `QUESTDB_SF.` and the code, and the SQLSTATE is the one in the tables. In Python that
-        is `error.getCondition()` (`getErrorClass()` in Spark 3.5) and `error.getSqlState()`;
-        `error.getMessage()` knows Spark's own conditions only, so take `str(error)`. What fails in a
-        task, or ends a query, is shown in one sentence as well if the session was made with
-        `questdb_sf.spark.configure`, and `failure(error)` gives it with its code.
+        Errors that the driver finds before a row is written are an `IllegalArgumentException`, or an
+        `UnsupportedOperationException` for a use of Spark that the sink lacks. Their error condition
+        is `QUESTDB_SF.` and the code: in Python `error.getCondition()`, or `getErrorClass()` on
+        Spark 3.5. Take the text from `str(error)`. For an error in a task, `failure(error)` gives
+        code and text.
         """);
     for (ErrorCode code : ErrorCode.values()) {
       if (ERROR_GROUPS.containsKey(code)) {
@@ -253,12 +235,35 @@ public final class ReferencePages {
           code.meaning(),
           linked(code.advice()));
     }
+    page.append(
+        """
+
+        ## Python and the command line
+
+        | code | what it means | what to do |
+        |---|---|---|
+        | `JAVA_MISSING` | No Java 17 or later was found. | Install one, or set `JAVA_HOME`. |
+        | `JAR_MISSING` | The package lacks a jar. | Install the package again. |
+        | `PACKAGE_MISSING` | An optional Python package is needed. | Install the one that the message names. |
+        | `USAGE` | The command's arguments are wrong. | See its `--help`. |
+        | `CANNOT_READ` | A file or directory cannot be read. | Check the path and its permissions. |
+        | `SLOT_NOT_REPAIRABLE` | `slots repair` cannot handle this slot. | Save its rows with `slots extract`. |
+        """);
     return page.toString();
   }
 
   /** Names of pages become links. */
   private static String linked(String text) {
     return text.replaceAll("`([a-z]+)\\.md`", "[$1]($1.md)");
+  }
+
+  private static void row(StringBuilder page, SfOption option) {
+    row(
+        page,
+        names(option.key(), option.connectKey().map(ConnectKey::aliases).orElse(List.of())),
+        value(option.type()),
+        code(option.defaultValue()),
+        option.doc() + reach(option.where()));
   }
 
   private static void row(StringBuilder page, String... cells) {

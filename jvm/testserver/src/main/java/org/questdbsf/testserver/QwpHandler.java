@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes one connection's WebSocket frames. A message must be one unfragmented binary
- * frame (docs/protocol.md, "Messages and frames"); any other data closes the connection with the
+ * frame (docs/internals/protocol.md, "Messages and frames"); any other data closes the connection with the
  * matching code. Replies are queued, so a scripted delay never blocks the event loop.
  */
 final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implements SessionOutput {

@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** Encodes the server's replies, little-endian (docs/protocol.md, "Replies"). */
+/** Encodes the server's replies, little-endian (docs/internals/protocol.md, "Replies"). */
 final class Replies {
   private static final byte OK = 0x00;
   private static final byte DURABLE_ACK = 0x02;

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
- * Tracks which frames of a connection are durable (docs/protocol.md, "Order"). An OK does not
+ * Tracks which frames of a connection are durable (docs/internals/protocol.md, "Order"). An OK does not
  * release its frames. It is queued until the durable watermark of each of its tables reaches its
  * transaction. One per connection; not thread-safe.
  *

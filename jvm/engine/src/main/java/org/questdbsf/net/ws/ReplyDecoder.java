@@ -9,7 +9,7 @@ import java.util.List;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
- * Reads the server's replies, little-endian (docs/protocol.md, "Replies"):
+ * Reads the server's replies, little-endian (docs/internals/protocol.md, "Replies"):
  *
  * <pre>
  * OK           00 | i64 sequence | u16 n | n × (u16 length, name, i64 seqTxn)

@@ -2,7 +2,7 @@ package org.questdbsf.net.ws;
 
 import java.util.List;
 
-/** A message from the server (docs/protocol.md, "Replies"). */
+/** A message from the server (docs/internals/protocol.md, "Replies"). */
 public sealed interface ServerReply {
 
   /**

@@ -9,7 +9,7 @@ import org.questdbsf.qwp.LittleEndian;
 /**
  * Decimals of 8, 16 or 32 bytes: the unscaled number in two's complement. The scale belongs to the
  * column: the first value since the block was cleared fixes it. Later values are rescaled exactly
- * or refused (docs/protocol.md, "Columns").
+ * or refused (docs/internals/protocol.md, "Columns").
  */
 final class DecimalStore extends FixedStore {
   private static final int UNKNOWN = -1;

@@ -11,7 +11,7 @@ import org.questdbsf.qwp.Varint;
 
 /**
  * Encodes table blocks as messages with flags 0x08: a delta section, never Gorilla, never deferred
- * (docs/protocol.md, "Messages and frames"). The caller chooses which ids the delta section
+ * (docs/internals/protocol.md, "Messages and frames"). The caller chooses which ids the delta section
  * carries: it must reach {@link TableBlock#symbolLimit()}, or the receiver must know the ids below
  * {@code deltaStart} already.
  *

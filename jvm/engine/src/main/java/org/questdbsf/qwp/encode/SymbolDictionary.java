@@ -10,7 +10,7 @@ import org.questdbsf.qwp.Utf8;
 import org.questdbsf.qwp.Varint;
 
 /**
- * Maps symbol texts to dense ids starting at 0 (docs/protocol.md, "Columns"). Texts are stored
+ * Maps symbol texts to dense ids starting at 0 (docs/internals/protocol.md, "Columns"). Texts are stored
  * contiguously in the format of a delta section, so one copy writes a range of ids.
  *
  * <p>Only the producer thread writes. Another thread may read the ids below any size that the

@@ -13,7 +13,7 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * One column of a {@link StoredFrame} (docs/protocol.md, "Columns"). Each getter takes a row that
+ * One column of a {@link StoredFrame} (docs/internals/protocol.md, "Columns"). Each getter takes a row that
  * is not null, and must suit the type.
  */
 public final class StoredColumn {

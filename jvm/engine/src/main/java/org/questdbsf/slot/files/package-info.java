@@ -1,5 +1,5 @@
 /**
- * The files of a slot directory and their layouts (docs/slot-format.md): segments ({@code
+ * The files of a slot directory and their layouts (docs/internals/slot-format.md): segments ({@code
  * DiskStorage}), the ring's progress ({@code AckWatermark} and {@code SlotWitness}, each a {@code
  * MarkFile}), and the notes for operators and adopters ({@code MetadataFile}).
  *

@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.util.regex.Pattern;
 
 /**
- * Layout of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/slot-format.md, "Segments"). All
+ * Layout of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/internals/slot-format.md, "Segments"). All
  * integers are little-endian.
  *
  * <pre>

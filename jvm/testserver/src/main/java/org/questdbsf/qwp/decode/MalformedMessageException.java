@@ -3,7 +3,7 @@ package org.questdbsf.qwp.decode;
 /**
  * Reports an invalid message and the offset of its first invalid byte. {@link
  * Reason#DICTIONARY_GAP} is a separate reason because it has its own reply status
- * (docs/protocol.md, "Replies").
+ * (docs/internals/protocol.md, "Replies").
  */
 public final class MalformedMessageException extends Exception {
   private static final long serialVersionUID = 1L;

@@ -14,7 +14,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.MalformedMessageException.Reason;
 
 /**
- * Decodes messages into rows (docs/protocol.md). The decoder is strict: it checks every length
+ * Decodes messages into rows (docs/internals/protocol.md). The decoder is strict: it checks every length
  * before allocating, and refuses trailing bytes and invalid UTF-8. A refused message leaves the
  * connection's dictionary unchanged.
  *
