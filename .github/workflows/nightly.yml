@@ -1,5 +1,4 @@
-# Written, never run: the project has had no CI on GitHub so far. Runners that bring a current Gradle use that one, on which the
-# build was not run either (docs/internals/development.md, Traps of Gradle 4.4.1).
+# Not run on GitHub.
 # What takes longer than a pull request should wait for.
 name: nightly
 

@@ -1,5 +1,4 @@
-# Written, never run: the project has had no CI on GitHub so far. Runners that bring a current Gradle use that one, on which the
-# build was not run either (docs/internals/development.md, Traps of Gradle 4.4.1).
+# Not run on GitHub. Runners that bring a current Gradle use that one; the build is tested with Gradle 4.4.1.
 # Each job calls targets of the Makefile only, so that it does what a developer does.
 name: test
 

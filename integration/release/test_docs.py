@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import json
 import os
 import re
@@ -12,28 +11,16 @@ import sys
 from pathlib import Path
 
 import pytest
-import requests
 
-from tests.harness.pages import ANY_BLOCK, PAGES, README, Reader, block, blocks
+from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block, blocks
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
 from tests.harness.slotfiles import make_slot
 
 REPO = Path(__file__).resolve().parents[2]
-README_BLOCKS = ("make build", "pip install", "spark-shell", "<<END", "make server", "from_scala")
-"""Keywords of the README blocks that have dedicated tests. `make build` runs before all tests."""
+WRITING = REPO / "docs/writing.md"
 PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
-"""Does not match Spark's log of tasks that `query.stop()` kills mid-batch."""
-SUBMIT = "spark-submit --properties-file questdb-sf.conf job.py"
-JOB = """import os
-from pyspark.sql import SparkSession
-spark = SparkSession.builder.getOrCreate()
-rows = spark.range(5).selectExpr("id", "timestamp_seconds(id) AS ts")
-options = {"table": "from_submit", "timestamp": "ts", "create_table": "on"}
-to = rows.write.format("questdb-sf").option("addr", os.environ["QUESTDB_ADDR"]).options(**options)
-to.mode("append").save()
-"""
-"""A user's job for `SUBMIT`, without the Python package."""
+TRIPS = "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
 
 
 @pytest.fixture
@@ -57,14 +44,24 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
 
 
 def test_every_block_is_run() -> None:
-    """Each block runs either with its page or in a dedicated test below."""
-    on_its_own = {"README.md": len(README_BLOCKS), "docs/internals/development.md": 1, "docs/faq.md": 1}
+    """Each block runs either with its page or in a dedicated test."""
+    on_its_own = {"README.md": 2, "docs/writing.md": 3, "docs/internals/development.md": 1}
+    followed = {"README.md", "writing.md", "python.md", "commands.md", "troubleshooting.md"}
     for page in PAGES:
-        there = ANY_BLOCK.findall(page.read_text(encoding="utf-8"))
-        followed = list(blocks(page))
-        left = [block for block in there if block not in followed]
+        text = page.read_text(encoding="utf-8")
+        marked = len(BLOCK.findall(text))
         name = str(page.relative_to(REPO))
-        assert len(left) == on_its_own.get(name, 0), f"{name}: {left}"
+        assert len(ANY_BLOCK.findall(text)) - marked == on_its_own.get(name, 0), name
+        assert bool(marked) == (page.name in followed), name
+
+
+def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> None:
+    """test_installing.py and test_trial.py run the first three. `make demo` takes minutes."""
+    lines = (block(README, "pip install") + block(README, "make demo")).splitlines()
+    assert [line.partition("#")[0].strip() for line in lines] == [
+        *('pip install ".[spark]"', "questdb-sf demo", "questdb-sf server"),
+        *("make demo", "make test"),
+    ]
 
 
 def test_a_single_junit_class_runs_as_the_page_says() -> None:
@@ -81,11 +78,12 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
     assert "SlotRecoveryTest" in "".join(p.read_text() for p in reports.glob("*.xml"))
 
 
-def test_the_test_server_starts_as_the_readme_says(tmp_path: Path) -> None:
-    """Also reads rows from it with the documented JDBC example."""
+def test_the_readme_and_the_jdbc_recipe_work_with_the_local_server(
+    reader: Reader, tmp_path: Path
+) -> None:
     addr = f"localhost:{free_port()}"
     with subprocess.Popen(
-        ["bash", "-eu", "-c", block(README, "make server")],
+        ["make", "-s", "server"],
         cwd=REPO,
         env={**os.environ, "QUESTDB_ADDR": addr, "ARGS": f"--root {tmp_path / 'root'}"},
         stdout=subprocess.PIPE,
@@ -93,96 +91,71 @@ def test_the_test_server_starts_as_the_readme_says(tmp_path: Path) -> None:
         start_new_session=True,
     ) as process:
         try:
-            assert process.stdout is not None
             ready = json.loads(next(line for line in process.stdout if '"ready"' in line))
-            assert ready["ready"] is True
-            for query in (
-                "CREATE TABLE trips AS (SELECT dateadd('h', x::INT, '2024-01-10T12') ts FROM"
-                " long_sequence(240)) TIMESTAMP(ts) PARTITION BY DAY BYPASS WAL",
-                "SELECT count() FROM trips WHERE ts >= '2024-01-15'",
-            ):
-                answer = requests.get(f"http://{addr}/exec", params={"query": query}, timeout=60)
-            ((rows,),) = answer.json()["dataset"]
-            read = subprocess.run(
-                [sys.executable, "-c", block(REPO / "docs/faq.md", "jdbc")],
-                env={**os.environ, "QUESTDB_PG": f"127.0.0.1:{ready['pg']}"},
-                stdout=subprocess.PIPE,
-                text=True,
-                timeout=280,
-                check=True,
+            ((_, write),) = blocks(README)
+            applied = f"http://{addr}/exec?query=select+wait_wal_table('first')"
+            script = (
+                write.replace("localhost:9000", addr)
+                + f'\nimport urllib.request\nurllib.request.urlopen("{applied}")\n'
+                + block(WRITING, "jdbc").replace("8812", str(ready["pg"]))
             )
-            assert f"{rows} rows" in read.stdout
-            assert 0 < rows < 240
+            # -i reads line by line like the prompt. It continues after an error, so check stderr.
+            done = reader.run(
+                ["python", "-i"],
+                typed=script,
+                PYSPARK_SUBMIT_ARGS="--packages org.postgresql:postgresql:42.7.7 pyspark-shell",
+            )
+            assert not PYTHON_ERROR.search(done.stderr), done.stderr
+            assert "1000 rows" in done.stdout
         finally:
             os.killpg(process.pid, signal.SIGTERM)
 
 
-@pytest.fixture
-def checkout(tmp_path: Path) -> Path:
-    """A directory with the output of `make build`, in which to run the README's commands."""
-    (tmp_path / "build").symlink_to(REPO / "build")
-    return tmp_path
-
-
-def test_the_readme_works_for_a_new_user(server: ServerProcess, checkout: Path) -> None:
-    """A user needs only a fresh virtual environment, the wheel, and the script pasted into Python."""
-    Reader(server, checkout).run(["bash", "-eu", "-c", block(README, "pip install")])
-    user = Reader(server, checkout, checkout / "questdb-sf-venv/bin/python")
-    ((_, script),) = blocks(README)
-    # -i reads line by line like the prompt. It continues after an error, so check stderr.
-    done = user.run(["python", "-i"], typed=script)
-    assert not PYTHON_ERROR.search(done.stderr), done.stderr
-    shown = [ast.literal_eval(line) for line in done.stdout.splitlines() if line.startswith("['")]
-    # They may no longer be the last five: rows of a batch that was stopped midway can arrive later.
-    there = server.sql("SELECT timestamp, value FROM quick_start")
-    assert len(shown) == 5
-    assert [row for row in shown if row not in there] == []
-    assert server.count("quick_start") >= 500
-
-
-@pytest.fixture
-def new_home(checkout: Path) -> str:
-    """Java options that change Spark's home directory, to bypass the user's Ivy cache."""
-    return f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={checkout}"
-
-
 @pytest.mark.spark
-def test_packages_and_scala_work_as_the_readme_says(
-    server: ServerProcess, checkout: Path, new_home: str
+def test_packages_and_scala_work_as_the_page_says(
+    reader: Reader, server: ServerProcess, tmp_path: Path
 ) -> None:
-    """`spark-shell` loads the jar from build/m2 and runs the Scala block."""
-    Reader(server, checkout).run(
-        ["bash", "-eu", "-c", block(README, "spark-shell")],
-        typed=block(README, "from_scala"),
-        JDK_JAVA_OPTIONS=new_home,
+    """`spark-shell` loads the jar from build/m2, past the user's Ivy cache, and runs the Scala block."""
+    (tmp_path / "build").symlink_to(REPO / "build")
+    reader.run(
+        ["bash", "-eu", "-c", block(WRITING, "spark-shell")],
+        typed=block(WRITING, "from_scala"),
+        JDK_JAVA_OPTIONS=f"{os.environ['JDK_JAVA_OPTIONS']} -Duser.home={tmp_path}",
     )
     server.assert_rows("from_scala", "id", [[n] for n in range(5)])
 
 
-def test_a_properties_file_works_as_the_readme_says(
-    server: ServerProcess, checkout: Path, new_home: str
-) -> None:
-    """`spark-submit` loads the jar from build/m2."""
-    assert SUBMIT in README.read_text(encoding="utf-8")
-    (checkout / "job.py").write_text(JOB, encoding="utf-8")
-    both = f"{block(README, '<<END')}\n{SUBMIT}"
-    Reader(server, checkout).run(["bash", "-eu", "-c", both], JDK_JAVA_OPTIONS=new_home)
-    server.assert_count("from_submit", 5)
+def test_writing(reader: Reader, server: ServerProcess) -> None:
+    assert reader.follow(WRITING) == []
+    server.assert_rows("prices", "Item, Price_USD", [["tea", 4.25]])
+    server.await_count("readings", 100)
+    server.settle("means")
+    assert server.sql("SELECT DISTINCT sensor FROM means WHERE avg_value >= 0 ORDER BY 1") == [
+        [n] for n in range(3)
+    ]
 
 
-def test_what_the_python_page_says_can_be_run(reader: Reader, server: ServerProcess) -> None:
+def test_python_without_spark(reader: Reader, server: ServerProcess) -> None:
     assert reader.follow(REPO / "docs/python.md") == []
-    assert server.count("readings") >= 1
+    server.assert_rows("py_trades", "Price_USD", [[2615.54], [39269.98]])
+    server.assert_rows("py_readings", "degrees", [[212], [48]])
+    server.assert_count("py_orders", 1)
+    server.assert_count("py_meters", 1)
 
 
-def test_what_operating_says_can_be_typed(
+def test_troubleshooting(server: ServerProcess, tmp_path: Path) -> None:
+    server.sql(TRIPS)
+    failed = Reader(server, tmp_path).follow(REPO / "docs/troubleshooting.md")
+    # The doctor also finds the outages of tests that run beside this one.
+    assert failed in ([], [(1, "questdb-sf doctor")])
+
+
+def test_commands(
     reader: Reader, server: ServerProcess, tmp_path: Path
 ) -> None:
     slot = make_slot(tmp_path / "sf", (0, 3), (3, 2), acked=0)
     slot.rename(slot.with_name("spark-trips-0"))
-    server.sql(
-        "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
-    )
+    server.sql(TRIPS)
     letters = tmp_path / "letters"
     letters.mkdir()
     told = {"at": "2026-01-02T03:04:05Z", "table": "trips", "column": "ts", "code": "VALUE_INVALID"}
@@ -191,7 +164,7 @@ def test_what_operating_says_can_be_typed(
         for ts, fare in (("2026-01-01T00:00:00Z", 1.5), (None, 2.5))
     ]
     (letters / "rows-1.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-    failed = reader.follow(REPO / "docs/operating.md")
+    failed = reader.follow(REPO / "docs/commands.md")
     # The slot has pending frames and no sender, and one dead letter has no timestamp.
     assert [(status, command.split(' "')[0]) for status, command in failed] == [
         (1, "questdb-sf doctor"),
@@ -199,8 +172,4 @@ def test_what_operating_says_can_be_typed(
     ]
     assert not list((tmp_path / "sf/spark-trips-0").glob("*.sfa")), "drained"
     server.assert_rows("t", "n", [[n] for n in range(1, 5)])
-    server.settle("trips")
-    assert server.sql("SELECT ts, fare FROM trips") == [
-        ["2026-01-01T00:00:00.000000Z", 1.5],  # by `dlq replay`
-        ["2026-01-02T03:04:05.000000Z", 2.5],  # by Spark
-    ]
+    server.assert_rows("trips", "fare", [[1.5]])

@@ -45,7 +45,7 @@ def test_the_server_keeps_its_data_and_the_demo_leaves_it_as_it_was(tmp_path: Pa
     with local_server(tmp_path, signal.SIGINT, "--pg-port", str(pg_port)) as ready:
         http = f"http://{ready['addr']}"
         assert (ready["pg"], ready["dir"]) == (pg_port, str(tmp_path))
-        assert "<html" in requests.get(http, timeout=60).text
+        assert "<html" in requests.get(f"{http}/index.html", timeout=60).text
         sql("CREATE TABLE readings AS (SELECT x FROM long_sequence(2))")
         assert cli.main(["server", "--json", "--port", "0", "--dir", str(tmp_path)]) == 2
         assert json.loads(capsys.readouterr().out)["error"]["code"] == "CONFIG_CONFLICT"

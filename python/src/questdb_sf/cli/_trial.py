@@ -55,7 +55,7 @@ def _announce(local: server.LocalServer, as_json: bool) -> None:
     for line in (
         f"This is {server.DESCRIPTION}.",
         f"  addr        {local.addr}",
-        f"  console     http://{local.addr}",
+        f"  console     http://{local.addr}/index.html",
         f"  PostgreSQL  {server.LOOPBACK}:{local.ready['pg']} (user admin, password quest, database qdb)",
         f"  data        {local.directory} (kept when the server stops)",
         "Ready. Ctrl-C stops it.",

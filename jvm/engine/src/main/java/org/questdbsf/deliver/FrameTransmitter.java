@@ -361,7 +361,8 @@ final class FrameTransmitter {
 
   /**
    * Sends a new connection the symbols below {@code end}, which earlier frames defined
-   * (docs/internals/protocol.md, "Columns"): as many messages as the server's cap requires, in order.
+   * (docs/internals/protocol.md, "Columns"): as many messages as the server's cap requires, in
+   * order.
    *
    * @throws Disconnect with nothing sent, if a single symbol exceeds the server's cap
    */

@@ -28,7 +28,8 @@ public enum ErrorCode {
   // Rows
   NAME_INVALID(
       "A table or column name is not valid in QuestDB.",
-      "Rename the column or the table. In the sink, `column_names=clean` renames columns."),
+      "Rename the column or the table. In the sink and in `Sender.write`, `column_names=clean`"
+          + " renames columns."),
   VALUE_INVALID(
       "The column cannot store a value unchanged.",
       "Fix the value, or set `on_row_error`, `nulls_*` or `sentinel_values`; see `types.md`."),
@@ -96,9 +97,9 @@ public enum ErrorCode {
   SERVER_REJECTED(
       "The server refused a frame, and a retry cannot succeed or is disabled (`on_*_error`).",
       "Read the server's error in the message, and [what it"
-          + " means](troubleshooting.md#what-the-server-refuses). Fix the table, the rows or the server."
-          + " To save such frames as dead letters, set `on_*_error=drop` and `dead_letter_dir` (or"
-          + " `sf_dir` for a plain `Sender`)."),
+          + " means](troubleshooting.md#what-the-server-refuses). Fix the table, the rows or the"
+          + " server. To save such frames as dead letters, set `on_*_error=drop` and"
+          + " `dead_letter_dir` (or `sf_dir` for a plain `Sender`)."),
   POISON_FRAME(
       "The same frame was refused repeatedly, with a permanent error or while others succeeded.",
       "See `SERVER_REJECTED`; the message includes the server's last error."),

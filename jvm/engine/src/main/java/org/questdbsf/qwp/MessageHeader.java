@@ -2,8 +2,9 @@ package org.questdbsf.qwp;
 
 /**
  * The 12 bytes before a payload: magic u32, version u8, flags u8, table count u16, payload length
- * u32, all little-endian (docs/internals/protocol.md, "Messages and frames"). The accessors read fields
- * without decoding the message. The caller must ensure that {@link #SIZE} bytes are available.
+ * u32, all little-endian (docs/internals/protocol.md, "Messages and frames"). The accessors read
+ * fields without decoding the message. The caller must ensure that {@link #SIZE} bytes are
+ * available.
  */
 public final class MessageHeader {
   /** Header size in bytes. */

@@ -3,8 +3,8 @@ package org.questdbsf.reject;
 import org.questdbsf.Stable;
 
 /**
- * The category of a refusal (docs/internals/protocol.md, "Replies") or client-side failure. Unrecognised
- * statuses map to {@link #UNKNOWN}.
+ * The category of a refusal (docs/internals/protocol.md, "Replies") or client-side failure.
+ * Unrecognised statuses map to {@link #UNKNOWN}.
  */
 @Stable
 public enum Category {

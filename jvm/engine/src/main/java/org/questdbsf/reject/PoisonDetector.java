@@ -4,10 +4,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Counts how often the head frame was refused (docs/internals/protocol.md, "Replies"). A refusal that is not
- * caused by a transient server condition is a strike. A frame is poison when it has enough strikes
- * and the first of them is old enough. Acknowledging the frame resets the count; a reconnect does
- * not. Send loop's thread only.
+ * Counts how often the head frame was refused (docs/internals/protocol.md, "Replies"). A refusal
+ * that is not caused by a transient server condition is a strike. A frame is poison when it has
+ * enough strikes and the first of them is old enough. Acknowledging the frame resets the count; a
+ * reconnect does not. Send loop's thread only.
  */
 public final class PoisonDetector {
   private static final long NONE = -1;

@@ -83,13 +83,16 @@ public final class ReferencePages {
     StringBuilder page = new StringBuilder("# Options\n\n").append(NOTE);
     page.append(
         """
-        Options of `format("questdb-sf")`. Each may also be a key of `connect_string`; the same
-        option with two values is an error, and so is one that does not exist or has no effect
-        beside the others. Case does not matter. Switches take on and off, or true and false.
-        Sizes take bytes or a whole number with k, m, g or t (1024-based). Lists are separated by
-        commas. Secrets take a literal, `${env:NAME}` or `${file:/path}`; the latter two are
-        resolved at each connect, by the driver at the start and by executors, so that a changed
-        file needs no restart.
+        Options of `format("questdb-sf")`. Each may also be a key of `connect_string`. An option that
+        is unknown, has two values, or has no effect beside the others is an error. Case does not
+        matter, and a name has at most 128 characters.
+
+        | value | how to write it |
+        |---|---|
+        | switch | `on`, `off`, `true` or `false` |
+        | size | bytes, or a whole number with `k`, `m`, `g` or `t` (1024-based) |
+        | list | separated by commas, or a Python list. `column_types` and `timestamp_units` also take a dict |
+        | secret | the text, `${env:NAME}` or `${file:/path}`. A reference is resolved at each connect |
 
         ## Start with these
 
@@ -129,7 +132,8 @@ public final class ReferencePages {
   }
 
   private static String names(String key, List<String> aliases) {
-    return code(key) + aliases.stream().map(name -> ", " + code(name)).collect(Collectors.joining());
+    return code(key)
+        + aliases.stream().map(name -> ", " + code(name)).collect(Collectors.joining());
   }
 
   private static String code(String text) {

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes one connection's WebSocket frames. A message must be one unfragmented binary
- * frame (docs/internals/protocol.md, "Messages and frames"); any other data closes the connection with the
- * matching code. Replies are queued, so a scripted delay never blocks the event loop.
+ * frame (docs/internals/protocol.md, "Messages and frames"); any other data closes the connection
+ * with the matching code. Replies are queued, so a scripted delay never blocks the event loop.
  */
 final class QwpHandler extends SimpleChannelInboundHandler<ClientFrame> implements SessionOutput {
   private static final Logger LOG = LoggerFactory.getLogger(QwpHandler.class);

@@ -19,7 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Refuses a WebSocket upgrade or starts a {@link Session} (docs/internals/protocol.md, "Upgrade"). */
+/**
+ * Refuses a WebSocket upgrade or starts a {@link Session} (docs/internals/protocol.md, "Upgrade").
+ */
 final class Upgrade {
   private static final int KEY_CHARS = 24;
   private static final Pattern PATH = Pattern.compile("/+(write/v4|api/v4/write)");

@@ -7,9 +7,9 @@ import java.util.Map;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
- * Tracks which frames of a connection are durable (docs/internals/protocol.md, "Order"). An OK does not
- * release its frames. It is queued until the durable watermark of each of its tables reaches its
- * transaction. One per connection; not thread-safe.
+ * Tracks which frames of a connection are durable (docs/internals/protocol.md, "Order"). An OK does
+ * not release its frames. It is queued until the durable watermark of each of its tables reaches
+ * its transaction. One per connection; not thread-safe.
  *
  * <p>A table's transaction numbers increase. A lower number than in an earlier OK means that the
  * table was dropped and recreated, so the old watermark is discarded. A watermark that arrives

@@ -20,7 +20,10 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
 
-/** Performs the WebSocket upgrade and interprets the response (docs/internals/protocol.md, "Upgrade"). */
+/**
+ * Performs the WebSocket upgrade and interprets the response (docs/internals/protocol.md,
+ * "Upgrade").
+ */
 final class UpgradeHandler extends HttpExchange<QwpConnection, ConnectFailure> {
   private static final int VERSION = 1;
   private static final int MAX_BODY_BYTES = 4096;

@@ -11,9 +11,9 @@ import org.questdbsf.qwp.Varint;
 
 /**
  * Encodes table blocks as messages with flags 0x08: a delta section, never Gorilla, never deferred
- * (docs/internals/protocol.md, "Messages and frames"). The caller chooses which ids the delta section
- * carries: it must reach {@link TableBlock#symbolLimit()}, or the receiver must know the ids below
- * {@code deltaStart} already.
+ * (docs/internals/protocol.md, "Messages and frames"). The caller chooses which ids the delta
+ * section carries: it must reach {@link TableBlock#symbolLimit()}, or the receiver must know the
+ * ids below {@code deltaStart} already.
  *
  * <p>The encoder is reusable and grows as needed. Not thread-safe. A message is valid until the
  * next call.

@@ -10,8 +10,8 @@ import org.questdbsf.qwp.Utf8;
 import org.questdbsf.qwp.Varint;
 
 /**
- * Maps symbol texts to dense ids starting at 0 (docs/internals/protocol.md, "Columns"). Texts are stored
- * contiguously in the format of a delta section, so one copy writes a range of ids.
+ * Maps symbol texts to dense ids starting at 0 (docs/internals/protocol.md, "Columns"). Texts are
+ * stored contiguously in the format of a delta section, so one copy writes a range of ids.
  *
  * <p>Only the producer thread writes. Another thread may read the ids below any size that the
  * producer published to it by release and acquire. It may use {@link #utf8}, {@link #encodedBytes}

@@ -17,8 +17,8 @@ import org.questdbsf.qwp.Varint;
 /**
  * Buffers the rows of one table by column. To add a row, put values into columns, then call {@link
  * #endRow()} or {@link #cancelRow()}. Columns keep the order in which they were first requested.
- * The designated timestamp goes last (docs/internals/protocol.md, "Messages and frames"). Columns and
- * capacity outlive {@link #clear()}, so that a steady stream allocates nothing.
+ * The designated timestamp goes last (docs/internals/protocol.md, "Messages and frames"). Columns
+ * and capacity outlive {@link #clear()}, so that a steady stream allocates nothing.
  *
  * <p>Producer thread only. More than {@link QwpLimits#MAX_FRAME_ROWS} rows may be buffered; a
  * message takes at most that many of them.

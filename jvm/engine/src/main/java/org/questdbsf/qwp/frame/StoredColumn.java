@@ -13,8 +13,8 @@ import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * One column of a {@link StoredFrame} (docs/internals/protocol.md, "Columns"). Each getter takes a row that
- * is not null, and must suit the type.
+ * One column of a {@link StoredFrame} (docs/internals/protocol.md, "Columns"). Each getter takes a
+ * row that is not null, and must suit the type.
  */
 public final class StoredColumn {
   private static final int NO_BITMAP = -1;

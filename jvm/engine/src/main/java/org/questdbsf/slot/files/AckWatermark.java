@@ -9,7 +9,8 @@ import org.questdbsf.slot.io.DiskIo;
 
 /**
  * The file {@code .ack-watermark}: the highest acknowledged FSN, so that a restart does not resend
- * the acknowledged frames of the oldest segment (docs/internals/slot-format.md, "Watermark and witness").
+ * the acknowledged frames of the oldest segment (docs/internals/slot-format.md, "Watermark and
+ * witness").
  *
  * <pre>
  *  0  u32  magic 0x31574B41 "AKW1"     4  u32  reserved, 0     8  i64  FSN, -1 or more

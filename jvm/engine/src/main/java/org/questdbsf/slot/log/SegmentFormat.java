@@ -5,8 +5,8 @@ import java.nio.ByteOrder;
 import java.util.regex.Pattern;
 
 /**
- * Layout of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/internals/slot-format.md, "Segments"). All
- * integers are little-endian.
+ * Layout of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/internals/slot-format.md,
+ * "Segments"). All integers are little-endian.
  *
  * <pre>
  * header, 24 bytes                        frame, tightly packed from offset 24

@@ -24,10 +24,10 @@ import org.questdbsf.slot.recovery.SlotJudge.Evidence;
 import org.questdbsf.slot.recovery.SlotJudge.ScannedFile;
 
 /**
- * Recovers the segments of a locked slot in numbered passes (docs/internals/slot-format.md, "Recovery").
- * Passes 1 to 5 only read, so a refusal leaves every byte unchanged. The caller inspects the frames
- * and then calls {@link #activate}, which changes the slot. Problems are never just logged:
- * findings go into the report, and failures throw.
+ * Recovers the segments of a locked slot in numbered passes (docs/internals/slot-format.md,
+ * "Recovery"). Passes 1 to 5 only read, so a refusal leaves every byte unchanged. The caller
+ * inspects the frames and then calls {@link #activate}, which changes the slot. Problems are never
+ * just logged: findings go into the report, and failures throw.
  */
 public final class SlotRecovery {
   private static final String MANIFEST = "sf-manifest.bin";

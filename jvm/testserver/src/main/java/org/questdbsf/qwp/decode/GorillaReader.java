@@ -3,9 +3,9 @@ package org.questdbsf.qwp.decode;
 import org.questdbsf.qwp.LittleEndian;
 
 /**
- * Decodes delta-of-delta timestamps, least significant bit first (docs/internals/protocol.md, "Columns"). Two
- * plain values come first. After them, 0 repeats the previous delta, and the prefixes 10, 110, 1110
- * and 1111 (in reading order) introduce 7, 9, 12 and 32 bits.
+ * Decodes delta-of-delta timestamps, least significant bit first (docs/internals/protocol.md,
+ * "Columns"). Two plain values come first. After them, 0 repeats the previous delta, and the
+ * prefixes 10, 110, 1110 and 1111 (in reading order) introduce 7, 9, 12 and 32 bits.
  */
 final class GorillaReader {
   private static final int[] WIDTHS = {7, 9, 12, 32};

@@ -14,9 +14,9 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.MalformedMessageException.Reason;
 
 /**
- * Decodes messages into rows (docs/internals/protocol.md). The decoder is strict: it checks every length
- * before allocating, and refuses trailing bytes and invalid UTF-8. A refused message leaves the
- * connection's dictionary unchanged.
+ * Decodes messages into rows (docs/internals/protocol.md). The decoder is strict: it checks every
+ * length before allocating, and refuses trailing bytes and invalid UTF-8. A refused message leaves
+ * the connection's dictionary unchanged.
  *
  * <p>It accepts more than {@code MessageEncoder} writes: Gorilla timestamps, deferred messages,
  * null sentinels, a designated timestamp in any position, and per-column symbol dictionaries.

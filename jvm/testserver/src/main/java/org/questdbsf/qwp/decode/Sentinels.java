@@ -3,8 +3,8 @@ package org.questdbsf.qwp.decode;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * QuestDB's null sentinels, used in columns without a bitmap (docs/internals/protocol.md, "Columns").
- * BOOLEAN, BYTE, SHORT, CHAR, strings, symbols, arrays and decimals have none.
+ * QuestDB's null sentinels, used in columns without a bitmap (docs/internals/protocol.md,
+ * "Columns"). BOOLEAN, BYTE, SHORT, CHAR, strings, symbols, arrays and decimals have none.
  */
 final class Sentinels {
   private Sentinels() {}
