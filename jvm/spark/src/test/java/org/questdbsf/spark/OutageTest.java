@@ -193,7 +193,8 @@ class OutageTest {
       try {
         Await.until("no server has answered yet", () -> health(query).startsWith("unknown"));
         addFile(directory);
-        Await.until("the first batch", () -> health(query).equals("ok"));
+        Await.until("the first batch", () -> total(query, "rows_written") == 10);
+        Await.until("a server has answered", () -> health(query).equals("ok"));
         relay.down();
         Await.until("the last progress says so", () -> health(query).startsWith("reconnecting"));
         addFile(directory);
