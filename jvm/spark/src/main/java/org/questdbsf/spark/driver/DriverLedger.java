@@ -150,6 +150,7 @@ public final class DriverLedger {
     for (ExecutorState state : executors.values()) {
       state.health = state.health.equals(healthAtStart) ? Health.OK : state.health;
     }
+    driverWaiting = false;
     onDriver = Health.OK;
     healthAtStart = Health.OK;
     if (changed) {

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
@@ -132,6 +133,16 @@ class DriverLedgerTest {
     new Reports("1").at(1, 3).with(SENT, 4).to(ledger);
     assertEquals("failed", ledger.health().split(" ")[0]);
     new Reports("1").at(1, 4).with(SENT, 5).to(ledger);
+    assertEquals("ok", ledger.health());
+  }
+
+  @Test
+  void theWaitOnTheDriverHasAnAgeUntilAServerAnswers() {
+    var since = driver.clock.now().minusSeconds(7);
+    ledger.driverWaits(new Health(Kind.RECONNECTING, since, "down", "db:9000", 1));
+    assertEquals(7000, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
+    ledger.serverAnswered();
+    assertEquals(0, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
     assertEquals("ok", ledger.health());
   }
 
