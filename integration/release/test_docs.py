@@ -20,7 +20,9 @@ from tests.harness.slotfiles import make_slot
 REPO = Path(__file__).resolve().parents[2]
 WRITING = REPO / "docs/writing.md"
 PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
-TRIPS = "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
+TRIPS = (
+    "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
+)
 
 
 @pytest.fixture
@@ -150,9 +152,7 @@ def test_troubleshooting(server: ServerProcess, tmp_path: Path) -> None:
     assert failed in ([], [(1, "questdb-sf doctor")])
 
 
-def test_commands(
-    reader: Reader, server: ServerProcess, tmp_path: Path
-) -> None:
+def test_commands(reader: Reader, server: ServerProcess, tmp_path: Path) -> None:
     slot = make_slot(tmp_path / "sf", (0, 3), (3, 2), acked=0)
     slot.rename(slot.with_name("spark-trips-0"))
     server.sql(TRIPS)

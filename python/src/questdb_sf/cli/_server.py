@@ -19,7 +19,7 @@ _ADDR = "QUESTDB_ADDR"
 _NO_SERVER = doctor.Finding(
     doctor.WARNING,
     "server",
-    "none was checked; no process of this user on this host reports an outage, which takes 10 seconds",
+    "none was checked; no process of this user on this host has had rows waiting for 10 s or more",
     "questdb-sf doctor --addr HOST:PORT; with commit_on=store, also questdb-sf doctor SF_DIR",
 )
 _NO_TABLE = "(no table named)"

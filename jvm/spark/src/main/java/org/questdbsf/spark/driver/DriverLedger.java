@@ -97,6 +97,7 @@ public final class DriverLedger {
 
   private boolean driverWaiting;
   private long driverAttempts;
+  private long driverReconnects;
   private Consumer<String> healthListener = health -> {};
 
   DriverLedger(RunId run, CommitOn commitOn, Clock clock, HandlerList handlers) {
@@ -147,6 +148,7 @@ public final class DriverLedger {
   /** Records that the driver, or an executor that it asked, has reached a server. */
   synchronized void serverAnswered() {
     boolean changed = !onDriver.isOk() || !healthAtStart.isOk();
+    driverReconnects += driverWaiting && !onDriver.isOk() && healthAtStart.isOk() ? 1 : 0;
     for (ExecutorState state : executors.values()) {
       state.health = state.health.equals(healthAtStart) ? Health.OK : state.health;
     }
@@ -243,7 +245,8 @@ public final class DriverLedger {
   private void changeHealth(ExecutorId executor, ExecutorState state, Health health) {
     boolean changed = health.kind() != state.health.kind();
     state.health = health;
-    if (changed) {
+    // An executor whose idle lanes have closed says "ok", though the driver still finds no server.
+    if (changed && (onDriver.isOk() || !health.isOk())) {
       logHealth(executor, health.text());
       emitHealth(executor.id(), executor.host(), health);
     }
@@ -342,6 +345,7 @@ public final class DriverLedger {
             case ERROR_NOTIFICATIONS_DELIVERED -> notificationsDelivered.sum();
             case ERROR_NOTIFICATIONS_DROPPED -> notificationsDropped.sum();
             case RECONNECT_ATTEMPTS -> driverAttempts;
+            case RECONNECTS_SUCCEEDED -> driverReconnects;
             default -> 0;
           };
       return own + executors.values().stream().mapToLong(state -> state.counter(metric)).sum();

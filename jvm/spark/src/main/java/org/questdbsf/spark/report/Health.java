@@ -40,7 +40,7 @@ public record Health(SenderState.Kind kind, Instant since, String cause, String 
       text.append(", host ").append(host);
     }
     if (attempts > 0) {
-      text.append(", ").append(attempts).append(" attempts");
+      text.append(", ").append(attempts).append(attempts == 1 ? " attempt" : " attempts");
     }
     return cause == null ? text.toString() : text + ": " + Shown.message(cause);
   }

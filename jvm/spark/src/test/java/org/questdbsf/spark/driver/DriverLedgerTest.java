@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import org.questdbsf.spark.report.Health;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -124,6 +125,20 @@ class DriverLedgerTest {
     new Reports("1").at(1, 2).health(Kind.RECONNECTING).to(ledger);
     new Reports("1").at(1, 3).with(SENT, 1).to(ledger);
     assertEquals(List.of(atStart, "ok"), List.of(events.take().message(), events.take().message()));
+  }
+
+  @Test
+  void idleLanesThatCloseWhileTheDriverWaitsAnnounceNoRecovery() throws Exception {
+    BlockingQueue<SfEvent> events = driver.events();
+    new Reports("1").at(1, 1).with(SENT, 4).health(Kind.RECONNECTING).to(ledger);
+    ledger.driverWaits(new Health(Kind.RECONNECTING, driver.clock.now(), "down", "db:9000", 1));
+    new Reports("1").at(1, 2).with(SENT, 4).to(ledger);
+    new Reports("2").health(Kind.FAILED).to(ledger);
+    for (String expected : List.of("reconnecting", "reconnecting", "failed")) {
+      assertEquals(expected, events.take().message().split(" ")[0]);
+    }
+    ledger.serverAnswered();
+    assertEquals(1, ledger.value(SfMetric.RECONNECTS_SUCCEEDED));
   }
 
   @Test
