@@ -35,7 +35,7 @@ final class BusyRing {
    * @param storage {@code memory}, or {@code disk}: a slot in the working directory, not forced
    */
   BusyRing(String storage) throws IOException, InterruptedException {
-    RingSettings settings = new RingSettings(SEGMENT_BYTES, Durability.MEMORY, 1_000, 0);
+    RingSettings settings = new RingSettings(SEGMENT_BYTES, Durability.MEMORY, 1_000, 0, 2);
     SegmentBudget.Share share = new SegmentBudget(TOTAL_BYTES).open(SEGMENT_BYTES);
     if (storage.equals("disk")) {
       directory = Files.createTempDirectory(Path.of("").toAbsolutePath(), "ring");

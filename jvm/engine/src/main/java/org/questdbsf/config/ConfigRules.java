@@ -80,9 +80,6 @@ final class ConfigRules {
     if (!disk && c.isSet(ConnectKey.DRAIN_ORPHANS) && c.drainOrphans() != DrainOrphans.OFF) {
       throw conflict("drain_orphans is on without sf_dir; set the directory to scan.");
     }
-    if ("2".equals(c.value(ConnectKey.SF_FORMAT))) {
-      throw invalid("sf_format=2 is not supported by this version; remove it or use 1.");
-    }
   }
 
   private static void budget(SenderConfig c) {

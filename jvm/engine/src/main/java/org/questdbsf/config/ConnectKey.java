@@ -120,7 +120,11 @@ public enum ConnectKey {
       "When to sync frames to disk. memory: never. periodic: every sf_sync_interval_millis. flush:"
           + " on every flush. append is not supported."),
   SF_SYNC_INTERVAL_MILLIS(millis(1), is("5000"), "Sync interval for sf_durability=periodic."),
-  SF_FORMAT(oneOf("1", "2"), is("1"), "Format version of new slots. Only 1 is supported."),
+  SF_FORMAT(
+      oneOf("1", "2"),
+      is("2"),
+      "Format of new slots. 2 is that of today's QuestDB clients. 1 repeats all symbols in each"
+          + " frame; version 0.1.0 reads only that. A slot keeps its format until it is empty."),
   SF_APPEND_DEADLINE_MILLIS(millis(1), is("30000"), "How long to wait for space in a full ring."),
   DRAIN_ORPHANS(
       oneOf("off", "false=off", "own", "all", "on=all", "true=all"),

@@ -334,7 +334,12 @@ public class SenderConfig implements Serializable {
 
   /** The settings for a ring. */
   public RingSettings ringSettings() {
-    return new RingSettings(segmentBytes(), durability(), syncIntervalMillis(), minFreeBytes());
+    return new RingSettings(
+        segmentBytes(),
+        durability(),
+        syncIntervalMillis(),
+        minFreeBytes(),
+        Integer.parseInt((String) value(ConnectKey.SF_FORMAT)));
   }
 
   public long syncIntervalMillis() {

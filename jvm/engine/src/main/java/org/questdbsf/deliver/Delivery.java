@@ -73,7 +73,7 @@ public final class Delivery implements AutoCloseable {
       SendLoopContext context, SendLoop loop, AutoCloseable storage, SlotTargetFile targetFile) {
     this.context = context;
     this.ring = context.ring();
-    this.outbox = new Outbox(context);
+    this.outbox = new Outbox(context, storage != ring);
     this.loop = loop;
     this.storage = storage;
     this.targetFile = targetFile;

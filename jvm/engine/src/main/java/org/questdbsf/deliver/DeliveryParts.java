@@ -11,7 +11,6 @@ import org.questdbsf.config.Policy;
 import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.SendLoopContext.Frames;
-import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
@@ -23,6 +22,7 @@ import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.slot.log.Symbols;
 import org.questdbsf.slot.recovery.RecoveryReport;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.ErrorInbox;
@@ -181,9 +181,14 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private Delivery assemble(Slot slot, SegmentRing ring, AdmissionCheck check)
       throws InterruptedException {
     String name = this.name != null ? this.name : defaultName(slot);
-    SymbolDictionary dictionary = SymbolEpochs.dictionary();
-    // Do this first, so that a slot that this version cannot send stays unchanged.
-    ReplayPlan plan = new ReplayPlan(ring, name, dictionary);
+    // Do this first, so that a slot that cannot be sent stays unchanged.
+    ReplayPlan plan = new ReplayPlan(ring, slot == null ? List.of() : slot.takeStoredSymbols());
+    if (plan.damage().isPresent()) {
+      throw slot.refused(plan.damage().get());
+    }
+    SymbolEpochs symbols = plan.epochs(slot == null || slot.format() > 1);
+    // The dictionary file may lack symbols of frames that are about to be deleted.
+    ring.refersTo(new Symbols(symbols.recovered(), symbols.current()::encoded));
     SlotTargetFile targetFile = null;
     DeadLetterSink sink = deadLetters;
     if (slot != null) {
@@ -205,7 +210,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
             context,
             name,
             ring,
-            new SymbolEpochs(slot != null, dictionary, plan.dictionaryStarts()),
+            symbols,
             plan,
             config,
             policyDefaults,

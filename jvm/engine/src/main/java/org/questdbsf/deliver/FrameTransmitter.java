@@ -319,7 +319,7 @@ final class FrameTransmitter {
       }
       if (catchUp != null && inFlight.fresh()) {
         int known = FramePeek.at(message.array(), offset, length).deltaStart();
-        sendDictionary(symbols.shipping(), known);
+        sendDictionary(symbols.shipping(), Math.max(known, symbols.recovered()));
       }
       if (replacement == null) {
         message.writerIndex(message.writerIndex() + length);

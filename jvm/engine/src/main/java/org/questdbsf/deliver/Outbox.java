@@ -16,6 +16,7 @@ import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.slot.log.Symbols;
 import org.questdbsf.status.SenderState;
 
 /**
@@ -23,14 +24,21 @@ import org.questdbsf.status.SenderState;
  * frames. Producer's thread only, except for the limits.
  */
 public final class Outbox {
+  /** A backlog above this is not waited for, unless the dictionary can take no more. */
+  private static final long SHORT_BACKLOG_BYTES = 32L << 20;
+
+  private static final long SHORT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final SendLoopContext context;
+  private final boolean onDisk;
   private final SegmentRing ring;
   private final FrameSizeLimit sizeLimit;
   private final long deadlineMillis; // negative for no limit
   private final Supplier<String> stallDetail = this::describeState;
   private volatile long appendingSince;
 
-  Outbox(SendLoopContext context) {
+  Outbox(SendLoopContext context, boolean onDisk) {
+    this.onDisk = onDisk;
     this.context = context;
     this.ring = context.ring();
     this.sizeLimit = context.sizeLimit();
@@ -44,6 +52,54 @@ public final class Outbox {
   /** The dictionaries that new frames refer to. */
   public SymbolEpochs symbols() {
     return context.symbols();
+  }
+
+  /** Records that the next frame needs this many symbols, so that a slot keeps them. */
+  public void refersTo(int symbols) {
+    if (onDisk && !symbols().inEachFrame()) {
+      ring.refersTo(new Symbols(symbols, symbols().current()::encoded));
+    }
+  }
+
+  /**
+   * Whether {@link #retireSymbols} need not wait for a server. Waits briefly if the server is well
+   * and nearly done; in an outage, a slot goes on with the dictionary that it has.
+   */
+  public boolean canRetireSymbols() throws InterruptedException {
+    boolean soon =
+        context.progress().state().kind() == SenderState.Kind.OK
+            && context.counters().unackedBytes() <= SHORT_BACKLOG_BYTES;
+    return !onDisk
+        || isDrained()
+        || (soon && context.progress().await(this::isDrained, SHORT_WAIT_NANOS));
+  }
+
+  private boolean isDrained() {
+    return ring.ackedFsn() >= ring.publishedFsn();
+  }
+
+  /**
+   * Begins an empty dictionary. A slot is emptied first, which waits for all acknowledgements. If
+   * this throws, call it again before the next append.
+   *
+   * @throws SfException as {@link #append}
+   */
+  public void retireSymbols() throws InterruptedException {
+    if (onDisk) {
+      appendingSince = context.clock().nanoTime();
+      try {
+        while (!isDrained()) { // each acknowledgement renews the deadline
+          long head = context.head();
+          await(
+              () -> ring.ackedFsn() >= head || isDrained(),
+              "its slot to empty, because the symbol dictionary is full");
+        }
+        ring.clear(deadlineMillis, stallDetail);
+      } finally {
+        appendingSince = 0;
+      }
+    }
+    symbols().retire(nextFsn());
   }
 
   /** The FSN that the next frame gets. */

@@ -1,22 +1,19 @@
 package org.questdbsf.replay;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.MessageHeader;
-import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.slot.log.SegmentRing;
 
 /**
  * Describes how the send loop must replay a slot's recovered frames. Other clients write groups in
  * which only the last frame commits (flag DEFER_COMMIT). The server acknowledges only that frame.
- * An unfinished group is an aborted transaction and must never be sent. Immutable.
+ * An unfinished group is an aborted transaction and must never be sent. Immutable once constructed.
  */
 public final class ReplayPlan {
   /** Frames that commit or fail together: a deferred group or a single frame. */
@@ -30,69 +27,82 @@ public final class ReplayPlan {
 
   private final NavigableMap<Long, Long> groups = new TreeMap<>();
   private final List<Long> dictionaryStarts = new ArrayList<>();
-  private final long tailFirst; // NONE if the last group is complete
+  private final SymbolDictionary dictionary = SymbolEpochs.dictionary();
+  private final long acked;
   private final long last;
-  private final long bytes;
+  private final boolean distinct;
+
+  private long tailFirst = NONE; // NONE if the last group is complete
+  private long bytes;
+  private boolean deltas; // an unacknowledged frame needs the symbols of earlier ones
+  private String gap; // describes the first frame whose earlier symbols are unknown, or null
+  private boolean pendingGap; // an unacknowledged frame has such a gap
+  private String redefinition; // describes the first frame that redefines an id, or null
 
   /**
-   * Reads all unacknowledged frames of a recovered ring, before its loop starts.
+   * Reads all frames of a recovered ring, before its loop starts.
    *
-   * @param dictionary filled with the symbols of the last frames, so that ids keep their meaning;
-   *     null if nothing will be appended
-   * @throws SfException SLOT_NEWER_FORMAT if frames depend on an external dictionary. This is not
-   *     damage, so the caller must not abandon the slot
+   * @param stored the symbols in the slot's dictionary file
    */
-  public ReplayPlan(SegmentRing ring, String slot, SymbolDictionary dictionary)
-      throws InterruptedException {
-    RecoveredSymbols symbols = new RecoveredSymbols();
-    byte[] frame = new byte[0];
-    long open = NONE;
-    long total = 0;
+  public ReplayPlan(SegmentRing ring, List<byte[]> stored) throws InterruptedException {
+    acked = ring.ackedFsn();
     last = ring.publishedFsn();
-    for (long fsn = ring.ackedFsn() + 1; fsn <= last; fsn++) {
-      if (Thread.interrupted()) { // the ring may hold gigabytes
-        throw new InterruptedException();
-      }
-      int length = ring.frameLength(fsn);
-      total += length;
-      frame = frame.length < length ? new byte[length + length / 2] : frame;
-      ring.copyFrame(fsn, frame, 0);
-      symbols.redefined = false;
-      FramePeek peek = FramePeek.at(frame, 0, length, symbols);
-      if (peek.deltaStart() > 0) {
-        throw new SfException(
-            ErrorCode.SLOT_NEWER_FORMAT,
-            ("slot '%s', frame %s needs the symbols 0..%s, which are not in it; the slot was"
-                    + " written in a newer format, drain it with the client that wrote it")
-                .formatted(slot, fsn, peek.deltaStart() - 1));
-      }
-      if (symbols.redefined && open == NONE) { // a group stays on one connection
-        dictionaryStarts.add(fsn);
-      }
-      boolean deferred =
-          MessageHeader.isQwp(frame, 0, length) && MessageHeader.isDeferred(frame, 0);
-      if (deferred && open == NONE) {
-        open = fsn;
-      } else if (!deferred && open != NONE) {
-        groups.put(open, fsn);
-        open = NONE;
-      }
-    }
-    if (dictionary != null && !symbols.into(dictionary)) {
-      dictionaryStarts.add(last + 1);
-    }
-    tailFirst = open;
-    bytes = total;
+    RecoveredSymbols symbols = new RecoveredSymbols(stored);
+    ring.forEachRecovered((fsn, frame, length) -> read(fsn, frame, length, symbols));
+    distinct = symbols.into(dictionary);
   }
 
-  /** The total size of the recovered frames. */
+  private void read(long fsn, byte[] frame, int length, RecoveredSymbols symbols) {
+    final int known = symbols.size();
+    final int deltaStart = FramePeek.at(frame, 0, length, symbols).deltaStart();
+    final boolean redefined = symbols.takeRedefined();
+    if (deltaStart > known && !pendingGap) {
+      pendingGap = fsn > acked;
+      gap =
+          "frame %s needs the symbols %s to %s, which are neither in .symbol-dict nor in an earlier frame"
+              .formatted(fsn, known, deltaStart - 1);
+    }
+    if (redefined && redefinition == null) {
+      redefinition =
+          "frame " + fsn + " gives a symbol another text than .symbol-dict or an earlier frame";
+    }
+    if (fsn <= acked) {
+      return;
+    }
+    bytes += length;
+    deltas |= deltaStart > 0;
+    if (redefined && tailFirst == NONE) { // a group stays on one connection
+      dictionaryStarts.add(fsn);
+    }
+    boolean deferred = MessageHeader.isQwp(frame, 0, length) && MessageHeader.isDeferred(frame, 0);
+    if (deferred && tailFirst == NONE) {
+      tailFirst = fsn;
+    } else if (!deferred && tailFirst != NONE) {
+      groups.put(tailFirst, fsn);
+      tailFirst = NONE;
+    }
+  }
+
+  /** Why the frames cannot be sent: a server would store wrong symbols, or none. */
+  public Optional<String> damage() {
+    return Optional.ofNullable(pendingGap ? gap : deltas ? redefinition : null);
+  }
+
+  /**
+   * Returns the dictionaries for these frames and for new ones.
+   *
+   * @param wantsDeltas whether new frames should carry only new symbols. They do anyway after
+   *     recovered frames that do
+   */
+  public SymbolEpochs epochs(boolean wantsDeltas) {
+    boolean inEachFrame = !wantsDeltas && !deltas;
+    boolean sound = gap == null && (inEachFrame ? distinct : redefinition == null);
+    return new SymbolEpochs(inEachFrame, dictionary, dictionaryStarts, sound);
+  }
+
+  /** The total size of the unacknowledged frames. */
   public long bytes() {
     return bytes;
-  }
-
-  /** FSNs of the frames that redefine symbol ids, in ascending order. */
-  public List<Long> dictionaryStarts() {
-    return dictionaryStarts;
   }
 
   /** The unit a frame belongs to. */
@@ -128,45 +138,5 @@ public final class ReplayPlan {
    */
   public long appendAfter() {
     return tailFirst == NONE ? -1 : last;
-  }
-
-  /**
-   * The union of the dictionaries of a slot's last frames. A frame that redefines an id starts a
-   * new union. The dictionary can be continued only if each text has one id and every server
-   * accepts its size.
-   */
-  public static final class RecoveredSymbols implements FramePeek.Symbols {
-    private final List<byte[]> texts = new ArrayList<>();
-    private boolean gap;
-    private boolean redefined; // the current frame redefined an id of an earlier frame
-
-    @Override
-    public void symbol(int id, byte[] bytes, int offset, int length) {
-      if (id < texts.size()) {
-        byte[] known = texts.get(id);
-        if (Arrays.equals(known, 0, known.length, bytes, offset, offset + length)) {
-          return;
-        }
-        texts.subList(id, texts.size()).clear();
-        redefined = true;
-      }
-      gap |= id > texts.size();
-      texts.add(Arrays.copyOfRange(bytes, offset, offset + length));
-    }
-
-    /** Fills an empty dictionary. If that is not possible, leaves it empty and returns false. */
-    public boolean into(SymbolDictionary dictionary) {
-      if (gap || texts.size() > QwpLimits.MAX_SYMBOLS) {
-        return false;
-      }
-      for (int id = 0; id < texts.size(); id++) {
-        byte[] text = texts.get(id);
-        if (dictionary.idOf(text, 0, text.length) != id) {
-          dictionary.rollbackTo(0);
-          return false;
-        }
-      }
-      return true;
-    }
   }
 }

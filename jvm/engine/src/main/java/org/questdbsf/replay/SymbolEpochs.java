@@ -7,24 +7,30 @@ import org.questdbsf.qwp.encode.SymbolDictionary;
 
 /**
  * The successive dictionaries of a ring. When one grows too large, the next frame starts an empty
- * one. A server keeps one dictionary per connection, so each needs a new connection. The producer
- * retires dictionaries and the loop follows.
+ * one. A server keeps one dictionary per connection, so each needs a new connection. A slot must be
+ * empty before a new one begins, because other clients take it to have one. The producer retires
+ * dictionaries and the loop follows.
  */
 public final class SymbolEpochs {
   private record Epoch(long firstFsn, SymbolDictionary dictionary) {}
 
   private final boolean inEachFrame;
+  private final boolean sound;
   private final Queue<Epoch> later = new ConcurrentLinkedQueue<>();
   private SymbolDictionary current; // producer thread only
+  private int recovered; // loop thread only, once it runs
   private SymbolDictionary shipping; // loop thread only
 
   /**
-   * @param inEachFrame whether frames carry all symbols from id 0, as in a slot, or only new
-   *     symbols
+   * @param inEachFrame whether frames carry all symbols from id 0, as in a slot of format 1, or
+   *     only new symbols
    * @param first the dictionary that new frames start with
    * @param starts FSNs of the recovered frames that redefine symbol ids
+   * @param sound whether new frames can continue {@code first}
    */
-  public SymbolEpochs(boolean inEachFrame, SymbolDictionary first, List<Long> starts) {
+  SymbolEpochs(boolean inEachFrame, SymbolDictionary first, List<Long> starts, boolean sound) {
+    this.sound = sound;
+    this.recovered = sound && !inEachFrame ? first.size() : 0;
     this.inEachFrame = inEachFrame;
     this.current = first;
     this.shipping = first;
@@ -34,6 +40,19 @@ public final class SymbolEpochs {
   /** Whether each frame carries all symbols from id 0. */
   public boolean inEachFrame() {
     return inEachFrame;
+  }
+
+  /** Whether new frames can continue the recovered dictionary. If not, it must be retired first. */
+  public boolean canContinue() {
+    return sound;
+  }
+
+  /**
+   * The number of ids of {@link #shipping} that were recovered. A connection gets them all, because
+   * the frames that introduced some of them may be gone. Loop thread only.
+   */
+  public int recovered() {
+    return recovered;
   }
 
   /** The dictionary that assigns ids for new frames. Producer thread only. */
@@ -66,6 +85,7 @@ public final class SymbolEpochs {
   public void enter(long fsn) {
     while (begins(fsn)) {
       shipping = later.remove().dictionary;
+      recovered = 0;
     }
   }
 

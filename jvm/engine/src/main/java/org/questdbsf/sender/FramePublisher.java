@@ -7,6 +7,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.RowSize;
+import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.table.TableSpec;
@@ -35,6 +36,7 @@ final class FramePublisher {
   private final MessageEncoder encoder;
   private final RowSize rowSize = new RowSize();
 
+  private boolean retiring; // no frame may use the current dictionary any more
   private int publishedSymbols; // number of symbols in the current dictionary already published
 
   /**
@@ -44,7 +46,8 @@ final class FramePublisher {
     this.config = config;
     this.outbox = outbox;
     this.symbols = outbox.symbols();
-    this.publishedSymbols = symbols.inEachFrame() ? symbols.current().size() : 0;
+    this.publishedSymbols = symbols.current().size();
+    this.retiring = !symbols.canContinue();
     this.tables = tables;
     // The buffer never needs to exceed the maximum frame size.
     this.encoder = new MessageEncoder((int) Math.min(config.initBufSize(), outbox.segmentLimit()));
@@ -71,7 +74,7 @@ final class FramePublisher {
     }
     outbox.awaitAppendable();
     while (block.published() < block.rows()) {
-      if (isFull(publishedSymbols)) {
+      if (retiring || (isFull(publishedSymbols) && outbox.canRetireSymbols())) {
         retireSymbols();
       }
       block.moveTo(symbols.current());
@@ -117,8 +120,10 @@ final class FramePublisher {
             && symbols.current().encodedBytes(0, ids) > outbox.frameLimit() / 4;
   }
 
-  private void retireSymbols() {
-    symbols.retire(outbox.nextFsn());
+  private void retireSymbols() throws InterruptedException {
+    retiring = true;
+    outbox.retireSymbols();
+    retiring = false;
     publishedSymbols = 0;
   }
 
@@ -128,12 +133,36 @@ final class FramePublisher {
     if (to > from) {
       return to;
     }
-    if (outbox.fits(rowSize.messageBytes(block, from))) {
-      // The row fits alone, so start a dictionary without the symbols of earlier rows.
+    if (!outbox.fits(rowSize.messageBytes(block, from))) {
+      return largestFrame(block, from, rows);
+    }
+    // The row fits alone, but not with the symbols of other rows that have lower ids.
+    if (!symbols.inEachFrame()) {
+      appendSymbols(deltaEnd(block, from, from + 1));
+    }
+    if (largestFrame(block, from, rows) == from) {
       retireSymbols();
       block.moveTo(symbols.current());
     }
     return largestFrame(block, from, rows);
+  }
+
+  /** Publishes the symbols below {@code end} in frames without rows, as far as they fit. */
+  private void appendSymbols(int end) throws InterruptedException {
+    SymbolDictionary dictionary = symbols.current();
+    while (publishedSymbols < end && end <= QwpLimits.MAX_SYMBOLS) {
+      int limit = outbox.frameLimit();
+      int to = publishedSymbols;
+      while (to < end
+          && MessageEncoder.overheadBytes(dictionary, publishedSymbols, to + 1) <= limit) {
+        to++;
+      }
+      if (to == publishedSymbols) {
+        return;
+      }
+      encoder.encodeDictionary(dictionary, publishedSymbols, to);
+      appendEncoded(0, to);
+    }
   }
 
   private int largestFrame(TableBlock block, int from, int rows) {
@@ -181,7 +210,14 @@ final class FramePublisher {
   private void append(TableBlock block, int from, int to) throws InterruptedException {
     int deltaEnd = deltaEnd(block, from, to);
     encoder.encode(block, from, to, symbols.current(), deltaStart(), deltaEnd);
-    outbox.append(encoder.array(), encoder.length(), to - from);
+    appendEncoded(to - from, deltaEnd);
+  }
+
+  private void appendEncoded(int rows, int deltaEnd) throws InterruptedException {
+    if (deltaEnd > publishedSymbols) {
+      outbox.refersTo(deltaEnd);
+    }
+    outbox.append(encoder.array(), encoder.length(), rows);
     publishedSymbols = Math.max(publishedSymbols, deltaEnd);
   }
 

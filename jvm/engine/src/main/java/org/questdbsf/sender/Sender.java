@@ -370,10 +370,10 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
-   * Whether the dictionary is full, so that the next frame starts an empty one. The limit is {@code
-   * max_symbols_per_slot}. In a slot, each frame carries the whole dictionary, so it is also
-   * limited to a quarter of the maximum frame size. A caller with several senders may prefer to
-   * open another. Producer's thread only.
+   * Whether the dictionary is full, so that an empty one is begun: in a slot, once all its frames
+   * are acknowledged. The limit is {@code max_symbols_per_slot}. In a slot of format 1, each frame
+   * carries the whole dictionary, so it is also limited to a quarter of the maximum frame size. A
+   * caller with several senders may prefer to open another. Producer's thread only.
    */
   public boolean mustRetire() {
     return publisher.isFull(dictionary().size());

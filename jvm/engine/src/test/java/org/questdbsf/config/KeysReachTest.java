@@ -1,24 +1,18 @@
 package org.questdbsf.config;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
 
 /** In every preset, each connect key either changes the sender's settings or is refused. */
 class KeysReachTest {
@@ -27,9 +21,6 @@ class KeysReachTest {
 
   /** What else must be set for it. */
   private static final Map<ConnectKey, String> WITH = new EnumMap<>(ConnectKey.class);
-
-  /** The one other value is of a format that this version does not write. */
-  private static final Set<ConnectKey> REFUSED = EnumSet.of(ConnectKey.SF_FORMAT);
 
   static {
     other("addr", "other:1");
@@ -56,7 +47,7 @@ class KeysReachTest {
     other("target_id", "db");
     other("sf_durability", "periodic", "sf_dir=/sf;");
     other("sf_sync_interval_millis", "7", "sf_dir=/sf;sf_durability=periodic;");
-    other("sf_format", "2");
+    other("sf_format", "1");
     other("drain_orphans", "all", "sf_dir=/sf;");
     other("max_name_len", "100");
     other("reconnect_max_backoff_millis", "77", "reconnect_initial_backoff_millis=1;");
@@ -80,7 +71,6 @@ class KeysReachTest {
 
   static Stream<Case> cases() {
     return Arrays.stream(ConnectKey.values())
-        .filter(key -> !REFUSED.contains(key))
         .flatMap(key -> Arrays.stream(ConfigPreset.values()).map(preset -> new Case(key, preset)));
   }
 
@@ -135,17 +125,5 @@ class KeysReachTest {
             : config(one.preset, keys);
     assertNotEquals(before.value(one.key), after.value(one.key), "the test must change it");
     assertNotEquals(seen(before), seen(after), one.key + " is set, and nothing asks for it");
-  }
-
-  @Test
-  void whatIsNotWrittenYetIsRefused() {
-    for (ConnectKey key : REFUSED) {
-      for (ConfigPreset preset : ConfigPreset.values()) {
-        SfException e =
-            assertThrows(
-                SfException.class, () -> config(preset, key.key() + "=" + OTHER.get(key) + ";"));
-        assertEquals(ErrorCode.CONFIG_INVALID_VALUE, e.code());
-      }
-    }
   }
 }

@@ -114,7 +114,6 @@ class SenderConfigTest {
           addr=h;sf_durability=flush                 | CONFIG_CONFLICT | sf_durability=flush | sf_dir
           addr=h;sf_dir=/d;sf_sync_interval_millis=5 | CONFIG_CONFLICT | sf_sync_interval_millis | periodic
           addr=h;drain_orphans=on                    | CONFIG_CONFLICT | drain_orphans | directory
-          addr=h;sf_format=2                         | CONFIG_INVALID_VALUE | sf_format=2 | use 1
           addr=h;reconnect_max_backoff_millis=50     | CONFIG_CONFLICT | reconnect_max_backoff_millis=50 is below reconnect_initial_backoff_millis=100 | raise
           addr=h;init_buf_size=2m;max_buf_size=1m    | CONFIG_CONFLICT | init_buf_size=2097152 | max_buf_size
           addr=h:1,h:1                               | CONFIG_CONFLICT | h:1 twice | once

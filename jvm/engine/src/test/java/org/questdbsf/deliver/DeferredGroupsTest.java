@@ -39,7 +39,7 @@ import org.questdbsf.table.AdmissionCheck;
 class DeferredGroupsTest {
   private final SegmentRing ring =
       SegmentRing.memory(
-          new RingSettings(1 << 16, Durability.MEMORY, 5000, 0),
+          new RingSettings(1 << 16, Durability.MEMORY, 5000, 0, 2),
           new SegmentBudget(1 << 20).open(1 << 16),
           SegmentKeeper.of(EngineContext.shared()));
   private final SymbolDictionary dictionary = new SymbolDictionary();
@@ -71,14 +71,15 @@ class DeferredGroupsTest {
 
   private void start(ScriptServer server, String keys) throws InterruptedException {
     SenderCounters counters = new SenderCounters();
+    ReplayPlan plan = new ReplayPlan(ring, List.of());
     SenderBuilder builder = Senders.builder(server.address(), keys);
     context =
         new SendLoopContext(
             EngineContext.shared(),
             "foreign",
             ring,
-            new SymbolEpochs(true, new SymbolDictionary(), List.of()),
-            new ReplayPlan(ring, "foreign", null),
+            plan.epochs(false),
+            plan,
             builder.config,
             ConfigPreset.ENGINE,
             AdmissionCheck.ADMIT_ALL,
@@ -214,8 +215,8 @@ class DeferredGroupsTest {
   void planOfARingWithoutGroups() throws Exception {
     append(0, false);
     append(1, false);
-    SymbolDictionary read = new SymbolDictionary();
-    ReplayPlan plan = new ReplayPlan(ring, "s", read);
+    ReplayPlan plan = new ReplayPlan(ring, List.of());
+    SymbolDictionary read = plan.epochs(false).current();
     assertEquals(-1, plan.appendAfter());
     assertEquals(2, read.size());
     assertEquals(1, plan.boundary(1));
@@ -231,9 +232,10 @@ class DeferredGroupsTest {
     MessageEncoder encoder = new MessageEncoder();
     encoder.encode(block, 0, 1, other, 0, 1);
     ring.append(encoder.array(), 0, encoder.length(), 1000, () -> "");
-    SymbolDictionary read = new SymbolDictionary();
-    ReplayPlan plan = new ReplayPlan(ring, "s", read);
-    assertEquals(List.of(1L), plan.dictionaryStarts());
+    ReplayPlan plan = new ReplayPlan(ring, List.of());
+    SymbolEpochs epochs = plan.epochs(false);
+    SymbolDictionary read = epochs.current();
+    assertEquals(List.of(false, true), List.of(epochs.begins(0), epochs.begins(1)));
     assertEquals(-1, plan.appendAfter(), "new frames need not wait");
     assertEquals("s7", new String(read.utf8(0), StandardCharsets.UTF_8));
   }

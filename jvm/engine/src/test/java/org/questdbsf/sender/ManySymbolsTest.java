@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.Logs;
@@ -130,16 +131,17 @@ class ManySymbolsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {Integer.MAX_VALUE, 5})
-  void inASlotAsWell(int resetEvery) throws Exception {
+  @CsvSource({"1, 1000000", "1, 5", "2, 1000000", "2, 5"})
+  void inASlotAsWell(int format, int resetEvery) throws Exception {
     Server script = new Server();
     script.resetEvery = resetEvery;
     script.cap = "20000";
+    String keys = "initial_connect_retry=on;max_symbols_per_slot=500;auto_flush_rows=100;sf_format=";
     try (ScriptServer server = new ScriptServer(script);
-        Sender sender = Senders.open(server, slot() + "initial_connect_retry=on;")) {
-      write(sender, "t", 0, 5_000);
+        Sender sender = Senders.open(server, slot() + keys + format)) {
+      write(sender, "t", 0, 2_000);
       assertTrue(sender.drain(30_000));
-      script.assertHas("t", 5_000);
+      script.assertHas("t", 2_000);
     }
   }
 

@@ -1,11 +1,9 @@
 package org.questdbsf.sender;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToIntFunction;
@@ -21,13 +19,11 @@ import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
-import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.QwpMessage;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
-import org.questdbsf.replay.ReplayPlan.RecoveredSymbols;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
@@ -109,18 +105,5 @@ class ServerLimitsTest {
     assertEquals(ErrorCode.SYMBOLS_EXHAUSTED, e.code());
     assertTrue(e.getMessage().contains("1000000 symbols"), e.getMessage());
     assertEquals(7, dictionary.idOf("s7"));
-  }
-
-  /** Another client's slot may have more: its frames are sent, and new ones start over. */
-  @Test
-  void aLargerRecoveredDictionaryIsNotCarriedOn() {
-    RecoveredSymbols recovered = new RecoveredSymbols();
-    for (int i = 0; i <= QwpLimits.MAX_SYMBOLS; i++) {
-      byte[] text = ("s" + i).getBytes(StandardCharsets.UTF_8);
-      recovered.symbol(i, text, 0, text.length);
-    }
-    SymbolDictionary dictionary = new SymbolDictionary();
-    assertFalse(recovered.into(dictionary));
-    assertEquals(0, dictionary.size());
   }
 }

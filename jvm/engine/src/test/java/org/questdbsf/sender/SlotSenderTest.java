@@ -83,12 +83,12 @@ class SlotSenderTest {
       long atOpen = sender.counters().unackedBytes();
       assertEquals(0, sender.counters().bytesSettled.sum());
       Senders.publish(sender, "t", 10, 12);
-      assertTrueEventually(() -> silent.all().size() == 2, "both frames");
-      server.run(() -> server.open.get(0).ok(0));
+      assertTrueEventually(() -> silent.all().size() == 3, "the catch-up and both frames");
+      server.run(() -> server.open.get(0).ok(1));
       sender.awaitAcked(0);
       assertEquals(recovered, sender.counters().bytesSettled.sum());
       assertEquals(sender.counters().bytesWritten(), sender.counters().unackedBytes());
-      server.run(() -> server.open.get(0).ok(1));
+      server.run(() -> server.open.get(0).ok(2));
       sender.awaitAcked(1);
       assertEquals(0, sender.counters().unackedBytes());
       assertEquals(recovered, atOpen);
@@ -106,13 +106,13 @@ class SlotSenderTest {
       assertEquals(10, sender.dictionary().size());
       assertEquals(3, sender.dictionary().idOf("s3"));
       Senders.publish(sender, "t", 10, 12);
-      assertTrueEventually(() -> silent.all().size() == 2, "both frames");
+      assertTrueEventually(() -> silent.all().size() == 3, "the catch-up and both frames");
       assertEquals(12, sender.dictionary().size());
     }
   }
 
   @Test
-  void everyFrameOfASlotCarriesItsSymbols() throws Exception {
+  void everyFrameOfFormatOneCarriesItsSymbols() throws Exception {
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(
@@ -125,7 +125,7 @@ class SlotSenderTest {
               }
             });
     try (ScriptServer server = new ScriptServer(self[0]);
-        Sender sender = builder(server.address(), "").build()) {
+        Sender sender = builder(server.address(), "sf_format=1;").build()) {
       for (int n = 0; n < 10; n++) {
         Senders.publish(sender, "t", n, n + 1);
       }
@@ -315,7 +315,7 @@ class SlotSenderTest {
     Files.write(slot.resolve(".ack-watermark"), new byte[16]);
     SfException e =
         assertThrows(SfException.class, () -> builder("127.0.0.1:1", "").build().close());
-    assertEquals(ErrorCode.SLOT_NEWER_FORMAT, e.code());
+    assertEquals(ErrorCode.SLOT_REFUSED, e.code());
     try (Stream<Path> left = Files.walk(directory)) {
       assertEquals(4, left.count(), "directory, slot and its two files");
     }

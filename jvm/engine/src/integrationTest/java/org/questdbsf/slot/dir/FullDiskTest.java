@@ -39,7 +39,7 @@ class FullDiskTest {
         run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", mount.toString()) == 0,
         "may not mount");
     try {
-      RingSettings s = new RingSettings(200_000, Durability.FLUSH, 1000, 0);
+      RingSettings s = new RingSettings(200_000, Durability.FLUSH, 1000, 0, 2);
       SegmentBudget budget = new SegmentBudget(100 << 20);
       DiskIo unsuspecting =
           new FaultyDiskIo() {

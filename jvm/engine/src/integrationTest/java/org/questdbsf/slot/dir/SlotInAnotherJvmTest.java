@@ -37,7 +37,7 @@ class SlotInAnotherJvmTest {
   /** Holds a slot with one frame until it is killed. */
   static final class Holder {
     public static void main(String[] args) throws Exception {
-      RingSettings s = new RingSettings(4096, Durability.MEMORY, 1000, 0);
+      RingSettings s = new RingSettings(4096, Durability.MEMORY, 1000, 0, 2);
       Slot slot =
           Slot.open(
               Path.of(args[0]),
@@ -75,7 +75,7 @@ class SlotInAnotherJvmTest {
   /** Truncates the segment under its map and goes on. */
   static final class Truncated {
     public static void main(String[] args) throws Exception {
-      RingSettings s = new RingSettings(1 << 20, Durability.FLUSH, 1000, 0);
+      RingSettings s = new RingSettings(1 << 20, Durability.FLUSH, 1000, 0, 2);
       Slot slot =
           Slot.open(
               Path.of(args[0]),
@@ -140,7 +140,7 @@ class SlotInAnotherJvmTest {
   /** A ring in memory, where there is no JNA. */
   static final class WithoutJna {
     public static void main(String[] args) throws Exception {
-      RingSettings s = new RingSettings(4096, Durability.MEMORY, 1000, 0);
+      RingSettings s = new RingSettings(4096, Durability.MEMORY, 1000, 0, 2);
       SegmentBudget budget = new SegmentBudget(1 << 20);
       try (SegmentRing ring =
           SegmentRing.memory(s, budget.open(4096), SegmentKeeper.of(EngineContext.shared()))) {

@@ -14,8 +14,8 @@ import org.questdbsf.qwp.Varint;
  * stored contiguously in the format of a delta section, so one copy writes a range of ids.
  *
  * <p>Only the producer thread writes. Another thread may read the ids below any size that the
- * producer published to it by release and acquire. It may use {@link #utf8}, {@link #encodedBytes}
- * and {@link MessageEncoder} on those ids.
+ * producer published to it by release and acquire. It may use {@link #utf8}, {@link #encoded},
+ * {@link #encodedBytes} and {@link MessageEncoder} on those ids.
  */
 public final class SymbolDictionary {
   /** Replaced as a whole when either array grows, so a reader always sees a matching pair. */
@@ -86,6 +86,15 @@ public final class SymbolDictionary {
 
   int idOf(byte[] utf8, int off, int len, CellLocation cell) {
     int hash = hash(utf8, off, len);
+    int id = find(utf8, off, len, hash);
+    if (id >= 0) {
+      return id;
+    }
+    add(utf8, off, len, hash, cell);
+    return size - 1;
+  }
+
+  private int find(byte[] utf8, int off, int len, int hash) {
     int mask = slots.length - 1;
     Texts known = texts;
     int slot = hash & mask;
@@ -98,8 +107,7 @@ public final class SymbolDictionary {
         }
       }
     }
-    add(utf8, off, len, hash, cell);
-    return size - 1;
+    return -1;
   }
 
   private void add(byte[] utf8, int off, int len, int hash, CellLocation cell) {
@@ -111,6 +119,22 @@ public final class SymbolDictionary {
       throw refused(
           ErrorCode.VALUE_INVALID, "the symbol is not UTF-8 at byte " + (bad - off), cell);
     }
+    put(utf8, off, len, hash, cell);
+  }
+
+  /**
+   * Gives a stored text the next id, unchecked and even if it has one already.
+   *
+   * @return whether the text is new
+   */
+  public boolean append(byte[] utf8) {
+    int hash = hash(utf8, 0, utf8.length);
+    boolean isNew = find(utf8, 0, utf8.length, hash) < 0;
+    put(utf8, 0, utf8.length, hash, null);
+    return isNew;
+  }
+
+  private void put(byte[] utf8, int off, int len, int hash, CellLocation cell) {
     int start = texts.starts[size];
     int bytes = Varint.size(len) + len;
     if (size >= maxSymbols || start + bytes > QwpLimits.MAX_DICTIONARY_BYTES) {
@@ -186,6 +210,12 @@ public final class SymbolDictionary {
   public long encodedBytes(int fromId, int toId) {
     int[] starts = texts.starts;
     return starts[toId] - starts[fromId];
+  }
+
+  /** A copy of the bytes that {@link #encodedBytes} counts. */
+  public byte[] encoded(int fromId, int toId) {
+    Texts known = texts;
+    return Arrays.copyOfRange(known.encoded, known.starts[fromId], known.starts[toId]);
   }
 
   /**

@@ -72,7 +72,7 @@ public final class Slot implements AutoCloseable {
     lock = SlotLock.acquire(directory.getParent(), name, io);
     List<SegmentFile> segments = List.of();
     try {
-      recovery = SlotRecovery.inspect(directory, name, io, abandoned);
+      recovery = SlotRecovery.inspect(directory, name, request.settings().format(), io, abandoned);
       segments = recovery.map();
       segments.forEach(s -> request.share().adopt(s.capacity()));
       report = recovery.report();
@@ -201,6 +201,21 @@ public final class Slot implements AutoCloseable {
     return report;
   }
 
+  /** The slot's format: that of its frames, or the configured one if it started empty. */
+  public int format() {
+    return recovery.files().format().number();
+  }
+
+  /** Hands over the entries of {@code .symbol-dict}, once. */
+  public List<byte[]> takeStoredSymbols() {
+    return recovery.files().symbols().takeStored();
+  }
+
+  /** Creates the error for damage that only a look into the frames shows. */
+  public SfException refused(String reason) {
+    return recovery.refused(reason, null);
+  }
+
   /** The absolute path of the slot directory. */
   public Path directory() {
     return directory;
@@ -326,6 +341,7 @@ public final class Slot implements AutoCloseable {
         }
       } finally {
         end.all().forEach(segment -> ((SegmentFile) segment).unmap());
+        recovery.files().format().close();
         end.closeShare();
       }
     }

@@ -17,6 +17,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.WarnOnce;
 import org.questdbsf.slot.files.MetadataFile;
+import org.questdbsf.slot.files.SlotManifest;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.SegmentFormat;
@@ -34,6 +35,8 @@ import org.slf4j.Logger;
  *     sf-GENERATION.sfa       see SegmentFormat
  *     .ack-watermark          see AckWatermark
  *     .witness                see SlotWitness
+ *     sf-manifest.bin         see SlotManifest
+ *     .symbol-dict            see SymbolFile
  *     .target .failed .last_error .outage   see MetadataFile
  * </pre>
  */
@@ -156,7 +159,16 @@ public final class SlotDirectory {
         holder.held(),
         holder.pid(),
         Optional.empty(),
-        files.contains(MetadataFile.TARGET) ? MetadataFile.readTarget(directory, io) : Map.of());
+        hasOwnTarget(directory, files, io) ? MetadataFile.readTarget(directory, io) : Map.of());
+  }
+
+  /**
+   * Another client that empties a slot and reuses it leaves the {@code .target} of earlier frames.
+   */
+  private static boolean hasOwnTarget(Path directory, List<String> files, DiskIo io)
+      throws IOException {
+    return files.contains(MetadataFile.TARGET)
+        && SlotManifest.read(directory, io).map(SlotManifest.Bounds::ours).orElse(true);
   }
 
   /**

@@ -10,50 +10,45 @@ import org.questdbsf.slot.io.DiskIo;
 /**
  * The file {@code .ack-watermark}: the highest acknowledged FSN, so that a restart does not resend
  * the acknowledged frames of the oldest segment (docs/internals/slot-format.md, "Watermark and
- * witness").
+ * witness"). In format 2 it is a {@link RecordPair}; in format 1:
  *
  * <pre>
  *  0  u32  magic 0x31574B41 "AKW1"     4  u32  reserved, 0     8  i64  FSN, -1 or more
  * </pre>
- *
- * <p>Not thread-safe: the keeper is the only writer.
  */
 public final class AckWatermark {
   public static final String FILE = ".ack-watermark";
+
   static final int BYTES = 16;
+
   private static final int MAGIC = 0x31574B41;
   private static final int FSN_OFFSET = 8;
 
-  private final MarkFile file;
+  private AckWatermark() {}
 
-  /**
-   * @param exists whether a valid file already exists
-   */
-  public AckWatermark(Path directory, DiskIo io, boolean exists) {
-    this.file = new MarkFile(directory, FILE, io, exists);
-  }
-
-  /**
-   * Reads the FSN; empty if the file is invalid. The 8192-byte layout of other clients is not
-   * supported. It is not needed, because such a slot has a manifest and is never opened.
-   */
+  /** Reads the FSN from either layout; empty if the file is invalid. */
   public static OptionalLong read(Path directory, DiskIo io) throws IOException {
-    ByteBuffer b = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    try (DiskIo.Reader reader = io.open(directory.resolve(FILE))) {
-      if (reader.size() != BYTES || reader.read(b, 0) != BYTES) {
-        return OptionalLong.empty();
-      }
+    byte[] bytes = io.readHead(directory.resolve(FILE), RecordPair.FILE_BYTES + 1);
+    if (bytes.length != BYTES) {
+      return RecordPair.newest(bytes, MAGIC, record -> record.first() >= -1).stream()
+          .mapToLong(RecordPair.Record::first)
+          .findAny();
     }
+    ByteBuffer b = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     long fsn = b.getLong(FSN_OFFSET);
     return b.getInt(0) == MAGIC && b.getInt(4) == 0 && fsn >= -1
         ? OptionalLong.of(fsn)
         : OptionalLong.empty();
   }
 
-  /** Writes an FSN and optionally forces the file and its directory entry. */
-  public void write(long fsn, boolean force) throws IOException {
+  /** The file in format 1. */
+  static byte[] plain(long fsn) {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
-    bytes.putInt(0, MAGIC).putLong(FSN_OFFSET, fsn);
-    file.write(bytes.array(), force);
+    return bytes.putInt(0, MAGIC).putLong(FSN_OFFSET, fsn).array();
+  }
+
+  /** A record of the file in format 2. */
+  static RecordPair.Record record(long generation, long fsn) {
+    return new RecordPair.Record(MAGIC, generation, fsn, 0);
   }
 }

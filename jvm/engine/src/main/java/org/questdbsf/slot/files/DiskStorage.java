@@ -9,6 +9,7 @@ import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.Segment;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentStorage;
+import org.questdbsf.slot.log.Symbols;
 
 /** Stores segments as files in a slot directory. */
 public final class DiskStorage implements SegmentStorage {
@@ -25,13 +26,7 @@ public final class DiskStorage implements SegmentStorage {
    * @param nextGeneration higher than that of any existing file. Generations are never reused, so a
    *     file that could not be deleted is not written to again
    */
-  public record SlotFiles(AckWatermark watermark, SlotWitness witness, long nextGeneration) {
-    /** Writes the watermark, then the witness. Recovery relies on this order. */
-    public void writeMarks(Marks marks, boolean force) throws IOException {
-      watermark.write(marks.acked(), force);
-      witness.write(marks, force);
-    }
-  }
+  public record SlotFiles(SlotFormat format, SymbolFile symbols, long nextGeneration) {}
 
   public DiskStorage(
       Path directory, DiskIo io, Clock clock, RingSettings settings, SlotFiles files) {
@@ -57,7 +52,7 @@ public final class DiskStorage implements SegmentStorage {
       region = io.map(path, segmentBytes);
       SegmentFile segment = new SegmentFile(path, region, 0);
       segment.prefault();
-      segment.begin(0, clock);
+      segment.begin(0, files.format().segmentFlags(), clock);
       return segment;
     } catch (IOException | RuntimeException | Error e) {
       if (region != null) {
@@ -66,6 +61,28 @@ public final class DiskStorage implements SegmentStorage {
       DiskIo.cleanUp(e, () -> io.delete(path));
       throw e;
     }
+  }
+
+  /** The header goes first, so that a manifest never names a segment that does not exist. */
+  @Override
+  public void begin(Segment spare, long baseFsn, Clock now) {
+    spare.begin(baseFsn, files.format().segmentFlags(), now);
+    files.format().began(baseFsn);
+  }
+
+  @Override
+  public void writeSymbols(Symbols symbols, boolean force) throws IOException {
+    files.symbols().write(symbols, force);
+  }
+
+  @Override
+  public void clearSymbols() throws IOException {
+    files.symbols().clear();
+  }
+
+  @Override
+  public void forceSegmentList() throws IOException {
+    files.format().forceSegmentList();
   }
 
   @Override
@@ -88,7 +105,7 @@ public final class DiskStorage implements SegmentStorage {
 
   @Override
   public void writeMarks(Marks marks, boolean force) throws IOException {
-    files.writeMarks(marks, force);
+    files.format().writeMarks(marks, force);
   }
 
   @Override

@@ -18,14 +18,10 @@ final class MarkFile {
   private boolean contentForced;
   private boolean nameForced;
 
-  /**
-   * @param exists whether a valid file already exists; it is overwritten in place
-   */
-  MarkFile(Path directory, String name, DiskIo io, boolean exists) {
+  MarkFile(Path directory, String name, DiskIo io) {
     this.directory = directory;
     this.file = directory.resolve(name);
     this.io = io;
-    this.exists = exists;
   }
 
   /**
@@ -48,12 +44,13 @@ final class MarkFile {
   private void put(byte[] bytes) throws IOException {
     content = null;
     contentForced = false;
-    if (exists) {
+    // In place if possible: a crash after a truncation would leave an empty file.
+    if (exists || (io.exists(file) && io.readHead(file, bytes.length + 1).length == bytes.length)) {
       io.write(file, 0, bytes);
     } else {
       io.rewrite(file, bytes);
-      exists = true;
     }
+    exists = true;
     content = bytes;
   }
 

@@ -26,7 +26,8 @@ public final class MetadataFile {
   private MetadataFile() {}
 
   public static boolean isTemporary(String name) {
-    return name.startsWith(".") && name.endsWith(DiskIo.TEMPORARY_SUFFIX);
+    return (name.startsWith(".") || name.startsWith(SlotManifest.FILE))
+        && name.endsWith(DiskIo.TEMPORARY_SUFFIX);
   }
 
   /** Replaces a file atomically and durably by renaming a temporary file. */

@@ -34,7 +34,7 @@ public final class SlotWitness {
   private final DiskIo io;
 
   public SlotWitness(Path directory, DiskIo io) {
-    this.file = new MarkFile(directory, FILE, io, false);
+    this.file = new MarkFile(directory, FILE, io);
     this.io = io;
   }
 

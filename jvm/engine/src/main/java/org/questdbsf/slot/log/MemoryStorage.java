@@ -1,6 +1,7 @@
 package org.questdbsf.slot.log;
 
 import java.nio.ByteBuffer;
+import org.questdbsf.runtime.Clock;
 
 /**
  * Stores segments in heap arrays. Unlike direct memory, an array needs no cleaner, and a late
@@ -22,6 +23,20 @@ final class MemoryStorage implements SegmentStorage {
     recycled = null;
     return new Segment("memory-" + created++, ByteBuffer.wrap(array), 0);
   }
+
+  @Override
+  public void begin(Segment spare, long baseFsn, Clock clock) {
+    spare.begin(baseFsn, 0, clock);
+  }
+
+  @Override
+  public void writeSymbols(Symbols symbols, boolean force) {}
+
+  @Override
+  public void clearSymbols() {}
+
+  @Override
+  public void forceSegmentList() {}
 
   @Override
   public void remove(Segment segment) {

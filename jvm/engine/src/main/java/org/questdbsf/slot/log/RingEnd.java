@@ -53,14 +53,16 @@ public final class RingEnd {
   /** Leaves all segments to the next owner, forced unless durability is MEMORY. */
   public void keepAll() throws IOException {
     boolean force = state.settings.durability() != Durability.MEMORY && !state.diskFailed();
-    if (force) {
+    try {
+      state.storage.writeSymbols(state.symbols, force);
+    } finally { // the frames that are left carry their own symbols
       for (Segment segment : segments) {
-        if (!segment.endsBy(state.forcedFsn)) {
+        if (force && !segment.endsBy(state.forcedFsn)) {
           state.storage.force(segment);
         }
       }
+      state.storage.forceNames();
     }
-    state.storage.forceNames();
     if (force) {
       state.forced(state.publishedFsn());
     }

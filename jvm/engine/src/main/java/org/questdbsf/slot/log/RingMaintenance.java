@@ -9,8 +9,8 @@ import org.questdbsf.slot.log.RingSettings.Durability;
 import org.slf4j.Logger;
 
 /**
- * The keeper's work for one ring, in order: trim, create a spare, force, write marks. Keeper thread
- * only.
+ * The keeper's work for one ring, in order: trim, clear, create a spare, force, write marks. Keeper
+ * thread only.
  */
 final class RingMaintenance implements SegmentKeeper.Task {
   private static final Logger LOG = ShownLog.of(RingMaintenance.class);
@@ -67,6 +67,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
   public long service(long now) {
     try {
       long pause = trim(now);
+      clear();
       pause = Math.min(pause, createSpare(now));
       pause = Math.min(pause, force(now));
       return Math.min(pause, marks(now));
@@ -111,15 +112,35 @@ final class RingMaintenance implements SegmentKeeper.Task {
     return Long.MAX_VALUE;
   }
 
+  /** Forgets the symbols if the producer asks for it, once only an empty segment is left. */
+  private void clear() {
+    if (state.clearing
+        && !state.diskFailed()
+        && (state.head == null || state.head.next() == null)) {
+      try {
+        storage.clearSymbols();
+        state.cleared();
+      } catch (IOException e) {
+        failForce("the empty dictionary", e);
+      }
+    }
+  }
+
+  /** The symbols go first: once the marks release a frame, nobody reads those in it. */
+  private void writeMarks(Marks marks, boolean force) throws IOException {
+    storage.writeSymbols(state.symbols, force);
+    storage.writeMarks(marks, force);
+    written = marks;
+  }
+
   private boolean forceMarks(long acked) {
     Marks marks = state.marks(acked);
     if (forced.acked() >= acked && forced.head() >= marks.head()) {
       return true;
     }
     try {
-      storage.writeMarks(marks, true);
+      writeMarks(marks, true);
       forced = marks;
-      written = marks;
       return true;
     } catch (IOException e) {
       failForce("watermark and witness", e);
@@ -206,19 +227,22 @@ final class RingMaintenance implements SegmentKeeper.Task {
   }
 
   private void forceUpTo(long published) {
-    Segment at = state.head;
+    String what = "the dictionary";
     try {
-      for (; at != null && at.baseFsn() <= published; at = at.next()) {
+      storage.writeSymbols(state.symbols, true);
+      for (Segment at = state.head; at != null && at.baseFsn() <= published; at = at.next()) {
         if (!at.endsBy(state.forcedFsn)) {
+          what = "segment " + at.label();
           storage.force(at);
         }
       }
+      if (!namesDirty || forceNames()) {
+        what = "the list of segments";
+        storage.forceSegmentList();
+        state.forced(published);
+      }
     } catch (IOException e) {
-      failForce("segment " + at.label(), e);
-      return;
-    }
-    if (!namesDirty || forceNames()) {
-      state.forced(published);
+      failForce(what, e);
     }
   }
 
@@ -249,8 +273,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
       return MARKS_PAUSE_NANOS - since;
     }
     try {
-      storage.writeMarks(marks, false);
-      written = marks;
+      writeMarks(marks, false);
       lastMarks = now;
     } catch (IOException e) {
       lastMarks = now + FULL_RETRY_NANOS;

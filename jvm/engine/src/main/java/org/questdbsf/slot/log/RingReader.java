@@ -13,6 +13,7 @@ import org.questdbsf.error.SfException;
  */
 final class RingReader {
   private final RingState state;
+  private final boolean readsAcked;
   private final CRC32C crc = new CRC32C();
   private final byte[] header = new byte[SegmentFormat.FRAME_HEADER_BYTES];
   private final ByteBuffer headerView = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN);
@@ -25,8 +26,12 @@ final class RingReader {
   private int length;
   private int expectedCrc;
 
-  RingReader(RingState state) {
+  /**
+   * @param readsAcked whether to read acknowledged frames too; safe only while none is trimmed
+   */
+  RingReader(RingState state, boolean readsAcked) {
     this.state = state;
+    this.readsAcked = readsAcked;
   }
 
   int frameLength(long wanted) {
@@ -74,7 +79,7 @@ final class RingReader {
   }
 
   private void seek(long wanted) {
-    if (wanted <= state.ackedFsn) {
+    if (wanted <= state.ackedFsn && !readsAcked) {
       throw new IllegalArgumentException(
           "FSN " + wanted + " is already acknowledged (up to " + state.ackedFsn + ")");
     }

@@ -11,9 +11,14 @@ import org.questdbsf.error.SfException;
  * @param durability when frames are forced; a memory ring ignores it
  * @param syncIntervalMillis interval between forces with {@link Durability#PERIODIC}, above 0
  * @param minFreeBytes free space that a new segment file must leave on the file system, 0 or more
+ * @param format the format of a slot that starts empty, 1 or 2
  */
 public record RingSettings(
-    long segmentBytes, Durability durability, long syncIntervalMillis, long minFreeBytes) {
+    long segmentBytes,
+    Durability durability,
+    long syncIntervalMillis,
+    long minFreeBytes,
+    int format) {
 
   /** When frames of a disk ring are forced to stable storage (option {@code sf_durability}). */
   public enum Durability {

@@ -42,6 +42,12 @@ final class RingState {
   /** Written by the producer when it begins to wait. */
   volatile long stalls;
 
+  /** Covers all published frames. Written by the producer, and by the keeper while clearing. */
+  volatile Symbols symbols = Symbols.NONE;
+
+  /** Set by the producer, which then appends nothing until the keeper has reset it. */
+  volatile boolean clearing;
+
   volatile boolean closed;
 
   /** Set after a disk failure. From then on, no further frame counts as forced. */
@@ -200,6 +206,20 @@ final class RingState {
     while (forcedFsn < fsn && failure == null && !closed) {
       wait();
     }
+  }
+
+  /** Waits for {@link #cleared}, a failure, a close or the timeout. May return early. */
+  @SuppressWarnings("WaitNotInLoop") // the caller loops
+  synchronized void awaitCleared(long millis) throws InterruptedException {
+    if (clearing && failure == null && !closed) {
+      wait(millis);
+    }
+  }
+
+  synchronized void cleared() {
+    symbols = Symbols.NONE;
+    clearing = false;
+    notifyAll();
   }
 
   synchronized void forced(long fsn) {

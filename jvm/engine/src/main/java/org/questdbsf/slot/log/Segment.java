@@ -60,9 +60,9 @@ public class Segment {
   }
 
   /** Activates a spare: writes a header with the first FSN and the current time. */
-  public final void begin(long firstFsn, Clock clock) {
+  public final void begin(long firstFsn, int flags, Clock clock) {
     baseFsn = firstFsn;
-    bytes.put(0, SegmentFormat.header(firstFsn, clock.epochMillis() * 1000));
+    bytes.put(0, SegmentFormat.header(firstFsn, flags, clock.epochMillis() * 1000));
   }
 
   /** Fills a spare with zeros, so that page faults happen now and not on the producer thread. */

@@ -5,14 +5,14 @@ import java.nio.ByteOrder;
 import java.util.regex.Pattern;
 
 /**
- * Layout of a segment file ({@code sf-<gen>.sfa}), format 1 (docs/internals/slot-format.md,
- * "Segments"). All integers are little-endian.
+ * Layout of a segment file ({@code sf-<gen>.sfa}) (docs/internals/slot-format.md, "Segments"). All
+ * integers are little-endian.
  *
  * <pre>
  * header, 24 bytes                        frame, tightly packed from offset 24
  *  0  u32  magic 0x31304653 "SF01"         0  u32  CRC-32C of (payload length || payload)
  *  4  u8   version 1                       4  i32  payload length, 1 or more
- *  5  u8   flags, 0                        8       payload: one QWP message
+ *  5  u8   flags                           8       payload: one QWP message
  *  6  u16  reserved, 0
  *  8  i64  base FSN: that of the first frame, 0 or more
  * 16  i64  created, microseconds since 1970 (informational)
@@ -24,6 +24,10 @@ import java.util.regex.Pattern;
 public final class SegmentFormat {
   public static final int MAGIC = 0x31304653;
   public static final int VERSION = 1;
+
+  /** The slot has format 2: without its manifest, segments may be missing unnoticed. */
+  public static final int FLAG_MANIFEST = 1;
+
   public static final int HEADER_BYTES = 24;
   public static final int FRAME_HEADER_BYTES = 8;
 
@@ -56,12 +60,12 @@ public final class SegmentFormat {
   }
 
   /** A segment's header. */
-  public static byte[] header(long baseFsn, long createdMicros) {
+  public static byte[] header(long baseFsn, int flags, long createdMicros) {
     return ByteBuffer.allocate(HEADER_BYTES)
         .order(ByteOrder.LITTLE_ENDIAN)
         .putInt(MAGIC)
         .put((byte) VERSION)
-        .put((byte) 0)
+        .put((byte) flags)
         .putShort((short) 0)
         .putLong(baseFsn)
         .putLong(createdMicros)

@@ -74,7 +74,7 @@ public final class SegmentRing implements AutoCloseable {
     this.active = segments.isEmpty() ? null : segments.get(segments.size() - 1);
     this.nextFsn = state.publishedFsn() + 1;
     this.maxFrameBytes = (int) state.settings.segmentBytes() - SegmentFormat.OVERHEAD_BYTES;
-    this.reader = new RingReader(state);
+    this.reader = new RingReader(state, false);
     this.clock = keeper.context().clock();
     this.maintenance = new RingMaintenance(state, clock.nanoTime());
     this.registration = keeper.add(maintenance);
@@ -194,7 +194,7 @@ public final class SegmentRing implements AutoCloseable {
     }
     try {
       fence();
-      next.begin(nextFsn, clock);
+      state.storage.begin(next, nextFsn, clock);
     } catch (InternalError e) {
       throw state.failMap(e, active);
     }
@@ -288,6 +288,63 @@ public final class SegmentRing implements AutoCloseable {
             state.ackedFsn + 1,
             state.publishedFsn(),
             detail.get());
+  }
+
+  /**
+   * Names the symbols that frames refer to, before such a frame is appended. Producer thread only.
+   */
+  public void refersTo(Symbols symbols) {
+    state.symbols = symbols;
+  }
+
+  /**
+   * Deletes all frames, which must be acknowledged, and then the stored symbols, so that a new
+   * dictionary can begin. FSNs go on. Producer thread only. If this throws, call it again before
+   * the next append.
+   *
+   * @throws SfException as {@link #append}
+   */
+  public void clear(long deadlineMillis, Supplier<String> stallDetail) throws InterruptedException {
+    state.checkUsable();
+    if (state.ackedFsn < nextFsn - 1) {
+      throw new IllegalStateException("frame " + (nextFsn - 1) + " is not acknowledged");
+    }
+    if (active != null && position > SegmentFormat.HEADER_BYTES) {
+      rotate(0, deadlineMillis, stallDetail); // the newest segment is never deleted
+    }
+    state.clearing = true;
+    registration.wake();
+    for (long start = clock.nanoTime(); state.clearing; state.checkUsable()) {
+      long waited = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start);
+      if (deadlineMillis >= 0 && waited >= deadlineMillis) {
+        throw new SfException(
+            ErrorCode.BACKPRESSURE_TIMEOUT,
+            "slot %s: its acknowledged segments were not deleted within %s ms; check the disk"
+                .formatted(state.slot, waited));
+      }
+      state.awaitCleared(deadlineMillis < 0 ? WARN_MILLIS : deadlineMillis - waited);
+    }
+  }
+
+  /** Receives a frame, whose bytes are valid only during the call. */
+  @FunctionalInterface
+  public interface FrameVisitor {
+    void frame(long fsn, byte[] bytes, int length);
+  }
+
+  /** Reads all frames in the segments, acknowledged ones too. Only before the ring is used. */
+  public void forEachRecovered(FrameVisitor visitor) throws InterruptedException {
+    RingReader all = new RingReader(state, true);
+    byte[] frame = new byte[0];
+    for (long fsn = state.head == null ? nextFsn : state.head.baseFsn(); fsn < nextFsn; fsn++) {
+      if (Thread.interrupted()) { // the ring may hold gigabytes
+        throw new InterruptedException();
+      }
+      int length = all.frameLength(fsn);
+      frame = frame.length < length ? new byte[length + length / 2] : frame;
+      all.copyFrame(fsn, frame, 0);
+      visitor.frame(fsn, frame, length);
+    }
   }
 
   /** The largest frame that fits: segment size − 32. */

@@ -1,14 +1,27 @@
 package org.questdbsf.slot.log;
 
 import java.io.IOException;
+import org.questdbsf.runtime.Clock;
 
 /**
- * Stores a ring's segments. All methods except {@link #fence} are called by one thread at a time:
- * the keeper's, and finally the one that closes the slot.
+ * Stores a ring's segments. All methods except {@link #begin} and {@link #fence} are called by one
+ * thread at a time: the keeper's, and finally the one that closes the slot.
  */
 public interface SegmentStorage {
   /** Creates an empty segment. */
   Segment create() throws IOException;
+
+  /** Makes a spare the newest segment. Called by the producer; makes no system call. */
+  void begin(Segment spare, long baseFsn, Clock clock);
+
+  /** Stores the symbols that are not stored yet. Call it before marks release their frames. */
+  void writeSymbols(Symbols symbols, boolean force) throws IOException;
+
+  /** Durably forgets all symbols. No frame may be left. */
+  void clearSymbols() throws IOException;
+
+  /** Forces the record of which segments there are. The segments must be forced first. */
+  void forceSegmentList() throws IOException;
 
   /**
    * Deletes a segment that is no longer read. Callers delete the oldest first and stop at the first

@@ -37,6 +37,7 @@ public final class SegmentScanner {
   /**
    * The contents of a segment file.
    *
+   * @param flagged whether the header requires a manifest
    * @param baseFsn −1 if there is no valid header
    * @param validEnd offset just after the last valid frame
    * @param tornBytes bytes from there to the end of the file if any is non-zero, otherwise 0
@@ -44,6 +45,7 @@ public final class SegmentScanner {
    */
   public record Scan(
       Kind kind,
+      boolean flagged,
       long fileBytes,
       long baseFsn,
       long frames,
@@ -86,7 +88,8 @@ public final class SegmentScanner {
       return headerFailure(Kind.DAMAGED, "is too large for a segment (" + size + " bytes)");
     }
     if (firstNonZero(0) < 0) {
-      return new Scan(Kind.EMPTY, size, -1, 0, Math.min(size, SegmentFormat.HEADER_BYTES), 0, null);
+      return new Scan(
+          Kind.EMPTY, false, size, -1, 0, Math.min(size, SegmentFormat.HEADER_BYTES), 0, null);
     }
     if (size < SegmentFormat.HEADER_BYTES) {
       return headerFailure(Kind.DAMAGED, "is shorter than a header");
@@ -106,7 +109,7 @@ public final class SegmentScanner {
     if (version == 0) {
       return headerFailure(Kind.DAMAGED, "has version 0");
     }
-    if (flags != 0) {
+    if ((flags & ~SegmentFormat.FLAG_MANIFEST) != 0) {
       return headerFailure(Kind.NEWER, "has flags 0x%02x".formatted(flags));
     }
     if (reserved != 0) {
@@ -116,14 +119,14 @@ public final class SegmentScanner {
     if (baseFsn < 0 || baseFsn > MAX_BASE_FSN) {
       return headerFailure(Kind.DAMAGED, "has invalid base FSN " + baseFsn);
     }
-    return frames(baseFsn);
+    return frames(baseFsn, flags != 0);
   }
 
   private Scan headerFailure(Kind kind, String problem) {
-    return new Scan(kind, size, -1, 0, 0, size, problem);
+    return new Scan(kind, false, size, -1, 0, 0, size, problem);
   }
 
-  private Scan frames(long baseFsn) throws IOException {
+  private Scan frames(long baseFsn, boolean flagged) throws IOException {
     long at = SegmentFormat.HEADER_BYTES;
     long frames = 0;
     long length;
@@ -132,16 +135,17 @@ public final class SegmentScanner {
       frames++;
     }
     if (firstNonZero(at) < 0) {
-      return new Scan(frames == 0 ? Kind.EMPTY : Kind.FRAMES, size, baseFsn, frames, at, 0, null);
+      return new Scan(
+          frames == 0 ? Kind.EMPTY : Kind.FRAMES, flagged, size, baseFsn, frames, at, 0, null);
     }
     long next = nextValidFrame(at);
     if (next >= 0) {
       String problem =
           "has a bad frame at offset %s (FSN %s), followed by a valid one at offset %s"
               .formatted(at, baseFsn + frames, next);
-      return new Scan(Kind.DAMAGED, size, baseFsn, frames, at, size - at, problem);
+      return new Scan(Kind.DAMAGED, flagged, size, baseFsn, frames, at, size - at, problem);
     }
-    return new Scan(Kind.FRAMES, size, baseFsn, frames, at, size - at, null);
+    return new Scan(Kind.FRAMES, flagged, size, baseFsn, frames, at, size - at, null);
   }
 
   /**

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.questdbsf.slot.files.SlotManifest;
 import org.questdbsf.slot.files.SlotWitness;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
@@ -74,7 +75,9 @@ final class SlotJudge {
    * Evidence for recovery from the files next to a slot's segments.
    *
    * @param watermark FSN in the watermark file, empty when it holds none
-   * @param witness the record in {@code .witness}, empty if there is no valid one
+   * @param witness the record in {@code .witness}, empty if there is no valid one, or if the
+   *     manifest shows that it is a leftover
+   * @param manifest empty in format 1
    * @param ours whether this engine created the slot. A {@code .target} proves this even if an
    *     earlier version wrote no witness. This engine never leaves a gap at the front
    * @param quarantined names of segments that another client set aside as damaged
@@ -82,6 +85,7 @@ final class SlotJudge {
   record Evidence(
       OptionalLong watermark,
       Optional<SlotWitness.Contents> witness,
+      Optional<SlotManifest.Bounds> manifest,
       boolean ours,
       List<String> quarantined) {
 
@@ -90,16 +94,24 @@ final class SlotJudge {
      * end of the log.
      */
     long released() {
-      return Math.max(watermark.orElse(-1), witness.isPresent() ? byWitness() : -1);
+      return Math.max(releasedAtFront(), witness.isPresent() ? byWitness() : -1);
+    }
+
+    /** Highest FSN whose segment may have been deleted. Both files are forced before that. */
+    long releasedAtFront() {
+      return Math.max(watermark.orElse(-1), manifest.isPresent() ? manifest.get().head() - 1 : -1);
     }
 
     /**
      * Highest FSN that need not be sent: the lower of watermark and witness, because resending is
-     * safe. A witness without a watermark may refer to earlier frames with the same FSNs.
+     * safe. A witness without a watermark may refer to earlier frames with the same FSNs. In format
+     * 2 the watermark has a checksum, and stands alone.
      */
     long acked() {
       long byWatermark = watermark.orElse(-1);
-      return witness.isPresent() ? Math.min(byWatermark, byWitness()) : byWatermark;
+      return witness.isPresent() && manifest.isEmpty()
+          ? Math.min(byWatermark, byWitness())
+          : byWatermark;
     }
 
     /**
@@ -115,6 +127,9 @@ final class SlotJudge {
      * then reused, until the slot is emptied, is repaired, or holds as many frames as were forced.
      */
     boolean witnessIsStale() {
+      if (manifest.isPresent()) {
+        return false; // it has vouched for the witness
+      }
       if (witness.isEmpty() || watermark.isEmpty()) {
         return witness.isPresent();
       }
@@ -160,8 +175,10 @@ final class SlotJudge {
     framed.sort(
         Comparator.comparingLong((ScannedFile f) -> f.scan().baseFsn())
             .thenComparing(ScannedFile::name));
+    checkManifest(found);
     if (framed.isEmpty()) {
       checkEnd(-1);
+      reportLostActive(-1);
       return new Decision(framed, List.of(), empty, -1, -1, -1, missing, notes);
     }
     return judgeFrames();
@@ -169,7 +186,7 @@ final class SlotJudge {
 
   private Decision judgeFrames() throws Refusal {
     long published = framed.get(framed.size() - 1).scan().lastFsn();
-    final long acked = trustedAck(published);
+    final long acked = Math.max(trustedAck(published), belowHead());
     for (int i = 0; i < framed.size() - 1; i++) {
       long end = lastHeld(framed.get(i).scan(), framed.get(i + 1).scan());
       (end > acked ? keep : drop).add(framed.get(i));
@@ -180,8 +197,75 @@ final class SlotJudge {
     checkFront(lowest, published);
     checkContiguous();
     checkEnd(published);
+    reportLostActive(published);
     long ackedFsn = Math.max(acked, lowest - 1);
     return new Decision(keep, drop, empty, published, ackedFsn, forced(published), missing, notes);
+  }
+
+  /**
+   * Checks that the segments which the manifest names exist, and that none holds later frames. The
+   * manifest and a new segment reach the disk in any order, so after a power cut the witness
+   * decides instead.
+   */
+  private void checkManifest(List<ScannedFile> found) throws Refusal {
+    if (evidence.manifest().isEmpty()) {
+      for (ScannedFile f : found) {
+        if (f.scan().flagged()) {
+          throw new Refusal(
+              f.name() + " requires " + SlotManifest.FILE + ", which is missing or damaged");
+        }
+      }
+      return;
+    }
+    SlotManifest.Bounds bounds = evidence.manifest().get();
+    if (isDrained(bounds) || evidence.witness().filter(w -> !w.sameBoot()).isPresent()) {
+      return;
+    }
+    for (long base : new long[] {bounds.head(), bounds.active()}) {
+      if (!begins(base)) {
+        throw new Refusal(
+            "the segment with base FSN %s, named by %s, is missing"
+                .formatted(base, SlotManifest.FILE));
+      }
+    }
+    ScannedFile newest = framed.get(framed.size() - 1);
+    if (newest.scan().baseFsn() > bounds.active()) {
+      throw new Refusal(
+          newest.name() + " holds frames beyond the active segment of " + SlotManifest.FILE);
+    }
+  }
+
+  /** Whether the slot is as a new one, or as the deletion of a drained one leaves it. */
+  private boolean isDrained(SlotManifest.Bounds bounds) {
+    return framed.isEmpty() && bounds.head() == bounds.active();
+  }
+
+  /** Whether a segment begins with an FSN. An empty one counts only where the frames end. */
+  private boolean begins(long base) {
+    if (framed.isEmpty()) {
+      return false;
+    }
+    boolean atEnd = base == framed.get(framed.size() - 1).scan().lastFsn() + 1;
+    return framed.stream().anyMatch(f -> f.scan().baseFsn() == base)
+        || (atEnd && empty.stream().anyMatch(f -> f.scan().baseFsn() == base));
+  }
+
+  /** Highest FSN of the segments that an interrupted trim has left, or −1. */
+  private long belowHead() {
+    return evidence.manifest().filter(m -> begins(m.head())).map(m -> m.head() - 1).orElse(-1L);
+  }
+
+  /** Reports a newest segment that a power cut has taken before the witness knew of its frames. */
+  private void reportLostActive(long published) {
+    long first = Math.max(published, evidence.released()) + 1;
+    evidence
+        .manifest()
+        .filter(
+            m -> missing.isEmpty() && !isDrained(m) && m.active() >= first && !begins(m.active()))
+        .ifPresent(
+            m ->
+                reportMissing(
+                    first, m.active(), "and any later ones were not forced to disk, and are lost"));
   }
 
   /** Highest FSN that a segment held. A torn segment is assumed to have reached the next one. */
@@ -250,7 +334,7 @@ final class SlotJudge {
    * refer to earlier frames with the same FSNs.
    */
   private void checkFront(long lowest, long published) throws Refusal {
-    long released = evidence.watermark().orElse(-1);
+    long released = evidence.releasedAtFront();
     if (lowest - 1 <= released) {
       noteOtherClient(lowest);
       return;
@@ -266,7 +350,7 @@ final class SlotJudge {
     ScannedFile first = keep.get(0);
     String gap =
         "frames " + (released + 1) + " to " + (lowest - 1) + " are missing before " + first.name();
-    if (evidence.watermark().isPresent()) {
+    if (evidence.watermark().isPresent() || evidence.manifest().isPresent()) {
       throw new Refusal(gap + ": they are above the watermark");
     }
     if (evidence.ours()) {

@@ -3,9 +3,11 @@ package org.questdbsf.slot.recovery;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -13,7 +15,10 @@ import org.questdbsf.slot.files.AckWatermark;
 import org.questdbsf.slot.files.DiskStorage.SegmentFile;
 import org.questdbsf.slot.files.DiskStorage.SlotFiles;
 import org.questdbsf.slot.files.MetadataFile;
+import org.questdbsf.slot.files.SlotFormat;
+import org.questdbsf.slot.files.SlotManifest;
 import org.questdbsf.slot.files.SlotWitness;
+import org.questdbsf.slot.files.SymbolFile;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
@@ -30,8 +35,7 @@ import org.questdbsf.slot.recovery.SlotJudge.ScannedFile;
  * just logged: findings go into the report, and failures throw.
  */
 public final class SlotRecovery {
-  private static final String MANIFEST = "sf-manifest.bin";
-  private static final String DICTIONARY = ".symbol-dict";
+
   private static final String CORRUPT = SegmentFormat.SUFFIX + ".corrupt";
   private static final int ZEROS = 1 << 16;
 
@@ -39,7 +43,8 @@ public final class SlotRecovery {
   public static final List<String> LEFTOVERS =
       List.of(
           AckWatermark.FILE,
-          DICTIONARY,
+          SymbolFile.FILE,
+          SlotManifest.FILE,
           MetadataFile.TARGET,
           MetadataFile.LAST_ERROR,
           MetadataFile.OUTAGE,
@@ -49,6 +54,7 @@ public final class SlotRecovery {
   private final String slot;
   private final DiskIo io;
   private List<String> names;
+  private boolean foreign; // another client began the slot, and left our files of an earlier use
   private Evidence evidence;
   private Decision decision;
   private SlotFiles files;
@@ -63,37 +69,42 @@ public final class SlotRecovery {
   /**
    * Inspects a locked slot without changing it.
    *
+   * @param format the format that the slot gets if it holds no frame
    * @param abandoned whether the caller has stopped waiting; checked before each segment
    * @throws SfException SLOT_REFUSED, SLOT_NEWER_FORMAT
    * @throws IOException if a read fails; this does not imply damage, and retrying is safe
    */
   public static SlotRecovery inspect(
-      Path directory, String slot, DiskIo io, BooleanSupplier abandoned) throws IOException {
+      Path directory, String slot, int format, DiskIo io, BooleanSupplier abandoned)
+      throws IOException {
     SlotRecovery recovery = new SlotRecovery(directory, slot, io);
     recovery.list();
     recovery.readEvidence();
     recovery.judge(recovery.scan(abandoned));
+    recovery.chooseFiles(format);
     return recovery;
   }
 
-  /** Pass 1: lists the files. A manifest means that a newer program owns the slot. */
+  /** Pass 1: lists the files. */
   private void list() throws IOException {
     names = new ArrayList<>(io.list(directory));
     names.sort(null);
-    if (names.contains(MANIFEST)) {
-      throw newer("it has " + MANIFEST);
-    }
   }
 
   /** Pass 2: reads the watermark, the witness and other evidence. */
   private void readEvidence() throws IOException {
     OptionalLong acked =
         names.contains(AckWatermark.FILE) ? AckWatermark.read(directory, io) : OptionalLong.empty();
+    Optional<SlotManifest.Bounds> manifest =
+        names.contains(SlotManifest.FILE) ? SlotManifest.read(directory, io) : Optional.empty();
+    foreign = manifest.filter(bounds -> !bounds.ours()).isPresent();
     Optional<SlotWitness.Contents> witness =
-        names.contains(SlotWitness.FILE) ? SlotWitness.read(directory, io) : Optional.empty();
+        names.contains(SlotWitness.FILE) && !foreign
+            ? SlotWitness.read(directory, io)
+            : Optional.empty();
     boolean ours = names.contains(MetadataFile.TARGET) || names.contains(SlotWitness.FILE);
     List<String> quarantined = names.stream().filter(n -> n.endsWith(CORRUPT)).toList();
-    evidence = new Evidence(acked, witness, ours, quarantined);
+    evidence = new Evidence(acked, witness, manifest, ours, quarantined);
   }
 
   /** Pass 3: scans every segment file. */
@@ -124,12 +135,22 @@ public final class SlotRecovery {
     if (!d.drop().isEmpty()) {
       d.notes().add(d.drop().size() + " acknowledged segments are dropped");
     }
-    if (evidence.watermark().isEmpty() && names.contains(AckWatermark.FILE)) {
+    // Other clients begin with a watermark of zeros.
+    if (evidence.watermark().isEmpty() && names.contains(AckWatermark.FILE) && !foreign) {
       d.notes().add("the watermark file held no FSN and was reset");
     }
-    var watermark = new AckWatermark(directory, io, evidence.watermark().isPresent());
+  }
+
+  /** A slot keeps its format, and its symbols, while it holds frames. */
+  private void chooseFiles(int formatIfEmpty) throws IOException {
+    boolean empty = decision.keep().isEmpty();
+    SymbolFile symbols = new SymbolFile(directory, io);
+    if (!empty && names.contains(SymbolFile.FILE)) {
+      symbols.read();
+    }
+    int format = empty ? formatIfEmpty : evidence.manifest().isPresent() ? 2 : 1;
     long lastGeneration = names.stream().mapToLong(SegmentFormat::generation).max().orElse(-1);
-    files = new SlotFiles(watermark, new SlotWitness(directory, io), lastGeneration + 1);
+    files = new SlotFiles(SlotFormat.of(format, directory, io), symbols, lastGeneration + 1);
   }
 
   /** Pass 5: maps the segments to keep and links them in FSN order. */
@@ -158,9 +179,41 @@ public final class SlotRecovery {
    * @return the append offset in the last segment, or its size if it accepts no more frames
    */
   public int activate() throws IOException {
+    forgetEarlierUse();
     writeMarks();
     deleteObsolete();
+    if (files.format().number() > 1) {
+      files.symbols().prepare();
+    }
     return repairTail();
+  }
+
+  /**
+   * Deletes the files that speak of frames which are gone, before new marks could vouch for them.
+   */
+  private void forgetEarlierUse() throws IOException {
+    if (foreign) {
+      delete(List.of(MetadataFile.TARGET, SlotWitness.FILE));
+    }
+    if (decision.keep().isEmpty()) {
+      delete(decision.empty().stream().map(ScannedFile::name).toList());
+      delete(
+          List.of(
+              SymbolFile.FILE, SlotManifest.FILE, MetadataFile.TARGET, MetadataFile.LAST_ERROR));
+    }
+  }
+
+  /** Deletes those of the files that recovery has found, and forces the directory. */
+  private void delete(List<String> unwanted) throws IOException {
+    List<String> found =
+        unwanted.stream().filter(name -> Collections.binarySearch(names, name) >= 0).toList();
+    for (String name : found) {
+      io.delete(directory.resolve(name));
+    }
+    if (!found.isEmpty()) {
+      io.forceDirectory(directory);
+    }
+    names.removeAll(Set.copyOf(found));
   }
 
   /**
@@ -169,13 +222,15 @@ public final class SlotRecovery {
    * deleted.
    */
   private void writeMarks() throws IOException {
+    long activeBase = 0;
     if (decision.keep().isEmpty()) {
       marks = Marks.EMPTY;
     } else {
+      activeBase = decision.keep().get(decision.keep().size() - 1).scan().baseFsn();
       long lowest = decision.keep().get(0).scan().baseFsn();
       marks = new Marks(decision.ackedFsn(), lowest, decision.publishedFsn(), decision.forcedFsn());
     }
-    files.writeMarks(marks, true);
+    files.format().start(marks, activeBase);
   }
 
   /** The contents of the ring, given the segments from {@link #map}. */
@@ -186,24 +241,12 @@ public final class SlotRecovery {
 
   /** Pass 7: deletes the files that recovery does not keep. */
   private void deleteObsolete() throws IOException {
-    boolean empty = decision.keep().isEmpty();
-    List<String> toDelete = new ArrayList<>();
-    decision.drop().forEach(f -> toDelete.add(f.name()));
-    decision.empty().forEach(f -> toDelete.add(f.name()));
-    for (String name : names) {
-      boolean stale =
-          empty && List.of(DICTIONARY, MetadataFile.TARGET, MetadataFile.LAST_ERROR).contains(name);
-      boolean old = name.equals(MetadataFile.OUTAGE); // left by the previous owner
-      if (stale || old || MetadataFile.isTemporary(name)) {
-        toDelete.add(name);
-      }
-    }
-    for (String name : toDelete) {
-      io.delete(directory.resolve(name));
-    }
-    if (!toDelete.isEmpty()) {
-      io.forceDirectory(directory);
-    }
+    List<String> obsolete = new ArrayList<>();
+    decision.drop().forEach(f -> obsolete.add(f.name()));
+    decision.empty().forEach(f -> obsolete.add(f.name()));
+    obsolete.add(MetadataFile.OUTAGE); // left by the previous owner
+    names.stream().filter(MetadataFile::isTemporary).forEach(obsolete::add);
+    delete(obsolete);
   }
 
   /**
@@ -263,7 +306,8 @@ public final class SlotRecovery {
             .formatted(slot, directory, reason));
   }
 
-  private SfException refused(String reason, Exception cause) {
+  /** Creates the error for a damaged slot. */
+  public SfException refused(String reason, Exception cause) {
     return new SfException(
         ErrorCode.SLOT_REFUSED,
         ("slot '%s' at %s is damaged: %s. Nothing was changed. Run 'questdb-sf slots show' for"

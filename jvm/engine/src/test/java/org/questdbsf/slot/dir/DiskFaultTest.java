@@ -99,19 +99,21 @@ class DiskFaultTest {
     }
   }
 
-  @Test
-  void anyCallMayFailOnce() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void anyCallMayFailOnce(int format) throws Exception {
     int cases = 0;
     for (Script script : scripts()) {
-      cases += failEach(script, false);
+      cases += failEach(script, format, false);
     }
     assertTrue(cases > 150, "cases " + cases);
   }
 
-  @Test
-  void theDiskMayFailForEverFromAnyCallOn() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void theDiskMayFailForEverFromAnyCallOn(int format) throws Exception {
     for (Script script : scripts()) {
-      failEach(script, true);
+      failEach(script, format, true);
     }
   }
 
@@ -120,9 +122,10 @@ class DiskFaultTest {
         DiskFaultTest::fillAndRotate, DiskFaultTest::reopenAndGoOn, DiskFaultTest::drain);
   }
 
-  private static int failEach(Script script, boolean forEver) throws Exception {
+  private static int failEach(Script script, int format, boolean forEver) throws Exception {
     int calls;
     try (SlotFixture fix = SlotFixture.inMemory()) {
+      fix.format = format;
       FaultyDiskIo io = new FaultyDiskIo();
       script.run(fix, io, new Trace());
       calls = io.log().size();
@@ -131,6 +134,7 @@ class DiskFaultTest {
       try (SlotFixture fix = SlotFixture.inMemory()) {
         FaultyDiskIo io = new FaultyDiskIo();
         io.failAt(n, forEver);
+        fix.format = format;
         Trace trace = new Trace();
         try {
           script.run(fix, io, trace);
@@ -177,8 +181,9 @@ class DiskFaultTest {
     }
   }
 
-  @Test
-  void aPowerCutLosesNothingThatWasForced() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aPowerCutLosesNothingThatWasForced(int format) throws Exception {
     long seed = Seeds.SEED;
     Random random = new Random(seed);
     int opened = 0;
@@ -187,6 +192,7 @@ class DiskFaultTest {
       try (SlotFixture fix = SlotFixture.inMemory()) {
         FaultyDiskIo io = new FaultyDiskIo();
         Trace trace = new Trace();
+        fix.format = format;
         try (Slot slot = fix.open("s", io)) {
           int steps = random.nextInt(25);
           for (int i = 0; i < steps; i++) {
@@ -299,7 +305,7 @@ class DiskFaultTest {
   void theFloorOfFreeBytesIsRespected() throws Exception {
     try (SlotFixture fix = SlotFixture.inMemory()) {
       RingSettings s =
-          new RingSettings(SlotFixture.SEGMENT, Durability.MEMORY, 1000, Long.MAX_VALUE / 2);
+          new RingSettings(SlotFixture.SEGMENT, Durability.MEMORY, 1000, Long.MAX_VALUE / 2, 2);
       try (Slot slot =
           Slot.open(
               fix.sfDir,

@@ -43,7 +43,7 @@ class DurabilityTest {
     try (SlotFixture fix = SlotFixture.inMemory()) {
       for (Durability durability : Durability.values()) {
         FaultyDiskIo io = new FaultyDiskIo();
-        RingSettings settings = new RingSettings(SlotFixture.SEGMENT, durability, 3_600_000, 0);
+        RingSettings settings = new RingSettings(SlotFixture.SEGMENT, durability, 3_600_000, 0, 2);
         SegmentBudget.Share share = fix.budget.open(SlotFixture.SEGMENT);
         try (Slot slot = Slot.open(fix.sfDir, "s-" + durability, settings, share, fix.keeper, io)) {
           append(slot, 10);

@@ -25,7 +25,7 @@ class MemoryRingTest {
   }
 
   private SegmentRing ring(SegmentBudget budget) {
-    RingSettings s = new RingSettings(SEGMENT, Durability.MEMORY, 1000, 0);
+    RingSettings s = new RingSettings(SEGMENT, Durability.MEMORY, 1000, 0, 2);
     return SegmentRing.memory(s, budget.open(SEGMENT), keeper);
   }
 

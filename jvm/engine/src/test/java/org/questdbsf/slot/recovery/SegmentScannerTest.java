@@ -43,10 +43,10 @@ class SegmentScannerTest {
         HexFormat.of()
             .formatHex(SlotFiles.segment(56, 7, "hi".getBytes("UTF-8"), "QWP".getBytes("UTF-8"))));
     Scan s = scan(bytes);
-    assertEquals(new Scan(Kind.FRAMES, 56, 7, 2, 45, 0, null), s);
+    assertEquals(new Scan(Kind.FRAMES, false, 56, 7, 2, 45, 0, null), s);
     assertEquals(
         HexFormat.of().formatHex(bytes, 0, 24),
-        HexFormat.of().formatHex(SegmentFormat.header(7, 1_000_000)));
+        HexFormat.of().formatHex(SegmentFormat.header(7, 0, 1_000_000)));
   }
 
   @Test

@@ -148,13 +148,9 @@ class SlotRecoveryTest {
     SlotFiles.write(s, SegmentFormat.fileName(0), bytes);
     assertRefused(ErrorCode.SLOT_NEWER_FORMAT, "version 2");
     bytes[4] = 1;
-    bytes[5] = 1;
+    bytes[5] = 2;
     SlotFiles.write(s, SegmentFormat.fileName(0), bytes);
-    assertRefused(ErrorCode.SLOT_NEWER_FORMAT, "flags 0x01");
-    bytes[5] = 0;
-    SlotFiles.write(s, SegmentFormat.fileName(0), bytes);
-    SlotFiles.write(s, "sf-manifest.bin", new byte[8192]);
-    assertRefused(ErrorCode.SLOT_NEWER_FORMAT, "sf-manifest.bin");
+    assertRefused(ErrorCode.SLOT_NEWER_FORMAT, "flags 0x02");
   }
 
   @Test

@@ -206,7 +206,13 @@ public enum SfOption {
       "Size of a segment. Default: 4m, reduced if necessary so that two segments per lane fit in"
           + " half of sf_max_total_bytes."),
   SF_MIN_FREE_BYTES(ConnectKey.SF_MIN_FREE_BYTES, Where.STORE),
-  SF_FORMAT(ConnectKey.SF_FORMAT, oneOf("1"), "1", Where.STORE, "Format version of new slots."),
+  SF_FORMAT(
+      ConnectKey.SF_FORMAT,
+      oneOf("1", "2"),
+      "2",
+      Where.STORE,
+      "Format of new slots. 2 is that of today's QuestDB clients. 1 repeats all symbols in each"
+          + " frame; version 0.1.0 reads only that. A slot keeps its format until it is empty."),
   DRAIN_ORPHANS(
       ConnectKey.DRAIN_ORPHANS,
       oneOf("off", "own", "all"),
