@@ -17,7 +17,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
-from questdb_sf import frames, slots
+from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands, jar
 from questdb_sf._engine.jar import MIN_JAVA
 from questdb_sf._text import times
@@ -150,13 +150,13 @@ def server(addr: str) -> list[Finding]:
 def outages() -> list[Finding]:
     """Finds the processes of this user on this host whose rows wait for a server. Root sees all users'."""
     found = []
-    for directory in {Path(os.environ.get("TMPDIR") or "/tmp").resolve(), Path("/tmp").resolve()}:
+    for directory in _platform.temporary_directories():
         for path in sorted(directory.glob("questdb-sf-*.outage")):
             with suppress(OSError, KeyError, ValueError):  # it has ended, or is being written
                 status, note = path.lstat(), _side_files.properties(path)
-                os.kill(pid := int(note["pid"]), 0)  # sends nothing; raises if it is gone
+                ended = _platform.is_running(pid := int(note["pid"])) is False
                 fresh = time.time() - status.st_mtime < _NOTE_SECONDS
-                if fresh and os.getuid() in (0, status.st_uid):
+                if fresh and not ended and _platform.user() in (None, 0, status.st_uid):
                     what = f"{note['waiting']} pending, {_describe_outage(note)}"
                     found.append(Finding(ACTION, f"PID {pid}", what, _outage_advice(note)))
     return found
@@ -262,6 +262,15 @@ def _slot_findings(slot: Path, report: slots.SlotReport, pending: str) -> list[F
         return [*_missing(report), unfit]
     if report.held:
         return [_in_use(slot, report, pending)]
+    if (
+        waiting
+        and report.failed is None
+        and report.countable
+        and _side_files.holder(slot)[0] is None
+    ):
+        what = f"{pending} pending; whether a process holds the slot is unknown on this system"
+        todo = f"see whether one has it open: lsof {shlex.quote(str(slot / '.lock'))}"
+        return [*_missing(report), Finding(WARNING, name, what, todo)]
     if report.newer and (waiting or report.verdict == slots.REFUSED):
         what = f"has a newer format ({report.newer}) and cannot be sent; {pending} pending"
         todo = f"drain it with the program that wrote it; questdb-sf slots extract {slot} FILE saves its rows"
@@ -299,6 +308,9 @@ def _unfit(slot: Path, report: slots.SlotReport, pending: str) -> Finding | None
 def _in_use(slot: Path, report: slots.SlotReport, pending: str) -> Finding:
     """Describes a slot in use, including any outage that its process recorded."""
     use = f"is in use by PID {report.pid or '?'}; {pending} pending"
+    if (owner := slot / _side_files.OWNER_DIRECTORY).exists():
+        what = f"is locked by a Node.js client; {pending} pending"
+        return Finding(WARNING, report.slot, what, f"if that client has ended, remove {owner}")
     outage = _side_files.properties(slot / ".outage")
     if not outage:
         return Finding(OK, report.slot, use)

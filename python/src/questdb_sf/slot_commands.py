@@ -6,11 +6,11 @@ remove under another name. The engine drains in a separate JVM. To read a slot, 
 
 from __future__ import annotations
 
-import fcntl
 import json
 import os
 import shutil
 import struct
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -18,7 +18,7 @@ from itertools import zip_longest
 from pathlib import Path
 from typing import TextIO
 
-from questdb_sf import frames, slots
+from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands
 from questdb_sf.errors import ErrorCode, SetupError
 from questdb_sf.slots import _judge, _side_files
@@ -29,6 +29,8 @@ CONNECT_STRING_VARIABLE = commands.CONNECT_STRING_VARIABLE
 """The environment variable from which :func:`drain` takes its server."""
 FAILED = ".failed"
 _LOCK_DIR = ".slot-locks"
+_PROBE_RETRIES = 5  # the Java client probes a lock by taking it for a moment
+_PROBE_SECONDS = 0.01
 
 
 class SlotHeld(slots.SlotUnreadable):
@@ -68,8 +70,14 @@ class RepairPlan:
 @contextmanager
 def held(slot: str | os.PathLike[str]) -> Iterator[Path]:
     """Holds both locks of a slot, as a sender does. Raises :class:`SlotHeld` at once if somebody has one."""
+    if not _platform.supports_slots():
+        raise slots.SlotUnreadable(_platform.NO_SLOTS)
     directory = _directory(slot)
-    if os.geteuid() == 0 and (owner := directory.stat().st_uid) != 0:
+    if os.path.lexists(node := directory / _side_files.OWNER_DIRECTORY):
+        raise SlotHeld(
+            f"slot {directory} is held by a Node.js client; stop it, or remove {node} if it has ended"
+        )
+    if _platform.user() == 0 and (owner := directory.stat().st_uid) != 0:
         raise _side_files.NotOurs(
             f"{directory} belongs to user id {owner}, who could not open files that root writes; run this command as "
             "that user"
@@ -89,17 +97,24 @@ def _locked(file: Path, slot: Path) -> Iterator[None]:
             _side_files.check_own(path)
     descriptor = os.open(file, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
     try:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
+        for _ in range(_PROBE_RETRIES):
+            if _platform.try_lock(descriptor):
+                break
+            time.sleep(_PROBE_SECONDS)
+        else:
             _, pid = slots.lock_holder(slot)
             holder = f"process {pid}" if pid else "a running process"
-            raise SlotHeld(f"slot {slot} is held by {holder}; stop it first, or wait") from None
+            raise SlotHeld(f"slot {slot} is held by {holder}; stop it first, or wait")
         locked, named = os.fstat(descriptor), file.stat()
         if (locked.st_dev, locked.st_ino) != (named.st_dev, named.st_ino):
             raise SlotHeld(f"slot {slot} was just locked by another process")
-        pid_file.write_text(f"{os.getpid()}\n")
-        yield
+        with pid_file.open("w") as record:  # stays valid if the slot is renamed
+            print(os.getpid(), file=record, flush=True)
+            try:
+                yield
+            finally:
+                if not _platform.lists_locks():
+                    record.truncate(0)
     finally:
         os.close(descriptor)
 
@@ -324,7 +339,7 @@ def _zero(file: Path, offset: int) -> None:
         segment.seek(offset)
         segment.write(bytes(size - offset))
         segment.flush()
-        os.fsync(segment.fileno())
+        _platform.full_sync(segment.fileno())
 
 
 def _contents(found: list[slots.Frame]) -> str:
@@ -383,6 +398,6 @@ def _force(path: Path) -> None:
     """Forces a file or directory to disk."""
     descriptor = os.open(path, os.O_RDONLY)
     try:
-        os.fsync(descriptor)
+        _platform.full_sync(descriptor)
     finally:
         os.close(descriptor)

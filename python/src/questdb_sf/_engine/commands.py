@@ -155,7 +155,7 @@ def _run(
     )
 
 
-def _environment(server: str | None) -> dict[bytes, bytes]:
+def _environment(server: str | None) -> dict[Any, Any]:
     if len(server or os.environ.get(CONNECT_STRING_VARIABLE, "")) > _MAX_CONNECT_STRING:
         # The operating system may refuse such a variable before the engine can.
         raise ConfigError(
@@ -163,6 +163,8 @@ def _environment(server: str | None) -> dict[bytes, bytes]:
             f"the connect string is longer than the limit of {_MAX_CONNECT_STRING} characters",
         )
     changes = locales.variables() | ({} if server is None else {CONNECT_STRING_VARIABLE: server})
+    if not os.supports_bytes_environ:
+        return {**os.environ, **changes}
     return {**os.environb, **{name.encode(): locales.encoded(v) for name, v in changes.items()}}
 
 

@@ -10,6 +10,8 @@ from contextlib import contextmanager
 
 def variables() -> dict[str, str]:
     """The variables to set for a JVM; none if the user's locale is installed and not limited to ASCII."""
+    if not hasattr(locale, "nl_langinfo"):
+        return {}  # Windows, where variables do not set the locale
     before = locale.setlocale(locale.LC_ALL)
     try:
         locale.setlocale(locale.LC_ALL, "")
@@ -21,8 +23,10 @@ def variables() -> dict[str, str]:
     return {} if usable else {"LC_ALL": "C.UTF-8"}
 
 
-def encoded(text: str) -> bytes:
+def encoded(text: str) -> bytes | str:
     """An argument or variable in the encoding of a JVM that has :func:`variables`."""
+    if not os.supports_bytes_environ:
+        return text
     return text.encode("utf-8", "surrogateescape") if variables() else os.fsencode(text)
 
 

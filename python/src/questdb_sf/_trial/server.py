@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from questdb_sf import _platform
 from questdb_sf._engine import commands, jar
 from questdb_sf._trial import signals
 from questdb_sf.errors import ConfigError, DeliveryError, ErrorCode, SetupError
@@ -94,18 +95,14 @@ class LocalServer:
         signals.wait("the local server to start", self._is_ready)
 
     def _launch(self) -> None:
-        import fcntl
-
         (self.directory / "java-tmp").mkdir(parents=True, exist_ok=True)
         with self.log.open("ab") as log:
-            try:
-                # The JVM inherits the lock with the file, and holds it until it ends.
-                fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
+            # The JVM inherits the lock with the file, and holds it until it ends.
+            if _platform.try_lock(log) is False:
                 raise ConfigError(
                     ErrorCode.CONFIG_CONFLICT,
                     f"another server uses {self.directory}; choose another directory with --dir",
-                ) from None
+                )
             log.truncate(0)
             self._process = subprocess.Popen(
                 self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log

@@ -19,7 +19,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any, Final
 
-from questdb_sf import frames, slots
+from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import saved, times
 from questdb_sf.dead_letters import _slot, _symbols
@@ -303,7 +303,7 @@ def _replace(file: Path, content: bytes) -> None:
     with os.fdopen(descriptor, "wb") as out:
         out.write(content)
         out.flush()
-        os.fsync(out.fileno())
+        _platform.full_sync(out.fileno())
     temporary.replace(file)
 
 

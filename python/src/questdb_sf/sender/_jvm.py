@@ -94,8 +94,9 @@ class Jvm:
         self._worker = _Worker(self)
         # Registered after JPype's hook, so it runs first, while the JVM is still up.
         atexit.register(self._close_all)
-        self._mark_stopped = _stopped_marker()
-        os.register_at_fork(after_in_child=self._detach_after_fork)
+        if hasattr(os, "register_at_fork"):  # Windows has no fork
+            self._mark_stopped = _stopped_marker()
+            os.register_at_fork(after_in_child=self._detach_after_fork)
 
     def _detach_after_fork(self) -> None:
         """Keeps JPype out of the JVM in a forked child, where it would wait for threads that do not exist."""

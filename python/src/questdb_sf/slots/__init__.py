@@ -2,7 +2,7 @@
 
 For operators and tests: :func:`list_slots`, :func:`inspect`, :func:`scan`, :func:`dump`. Reads both layouts, the one
 without a manifest (1) and the one with manifest and symbol file (2). Opens files for reading only, never takes or
-tries a lock (who holds one is looked up in ``/proc/locks``), and never changes a byte. Nothing that writes
+tries a lock (who holds one is looked up), and never changes a byte. Nothing that writes
 to a slot comes in here.
 """
 
@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from questdb_sf import frames
+from questdb_sf import _platform, frames
 from questdb_sf.slots import _judge, _obstacles, _side_files
 from questdb_sf.slots._segments import (
     FRAME_HEADER_BYTES,
@@ -137,6 +137,8 @@ def list_slots(sf_dir: str | os.PathLike[str]) -> list[SlotReport]:
     :param sf_dir: the parent directory of the slots
     :raises SlotUnreadable: if ``sf_dir`` cannot be listed
     """
+    if not _platform.supports_slots():
+        raise SlotUnreadable(_platform.NO_SLOTS)
     root = Path(sf_dir)
     try:
         with os.scandir(root) as found:
@@ -349,26 +351,13 @@ def lock_holder(directory: Path) -> tuple[bool, int | None]:
 
     :param directory: the slot
     """
-    lock = directory / ".lock"
-    try:
-        stat = lock.stat()
-        table = Path("/proc/locks").read_text()
-    except OSError:
-        return False, None
-    wanted = f"{os.major(stat.st_dev):02x}:{os.minor(stat.st_dev):02x}:{stat.st_ino}"
-    for line in table.splitlines():
-        fields = line.split()
-        if "->" not in fields and fields[1] == "FLOCK" and fields[5] == wanted:
-            return True, int(fields[4]) if fields[4].isdigit() else _noted_pid(directory)
-    return False, None
-
-
-def _noted_pid(directory: Path) -> int | None:
-    noted = _side_files.read_text(directory / ".lock.pid") or ""
-    return int(noted) if noted.isdigit() else None
+    held, pid = _side_files.holder(directory)
+    return bool(held), pid
 
 
 def _names(directory: Path) -> list[str]:
+    if not _platform.supports_slots():
+        raise SlotUnreadable(_platform.NO_SLOTS)
     try:
         return sorted(path.name for path in directory.iterdir())
     except OSError as error:

@@ -12,15 +12,19 @@ from typing import Final
 
 import google_crc32c
 
+from questdb_sf import _platform
+
 MANIFEST: Final = "sf-manifest.bin"
 WATERMARK: Final = ".ack-watermark"
 WITNESS: Final = ".witness"
+OWNER_DIRECTORY: Final = ".lock.owner"
+"""The lock of the Node.js client, which flock does not see."""
 DICTIONARY: Final = ".symbol-dict"
 _RECORD_FILE_BYTES = 8192
 _WITNESS_LAYOUT = struct.Struct("<4sIqqqqq")
 _ESCAPED = re.compile(r"\\(.)")
 _ESCAPES = {"n": "\n", "r": "\r"}
-_BOOT_ID = Path("/proc/sys/kernel/random/boot_id")
+_READ = os.O_RDONLY | getattr(os, "O_NOFOLLOW", 0) | getattr(os, "O_NONBLOCK", 0)
 
 
 class NotOurs(OSError):
@@ -35,7 +39,9 @@ def check_own(path: Path) -> None:
     found = path.lstat()
     if not stat.S_ISREG(found.st_mode):
         raise NotOurs(f"{path} is not a regular file; remove it")
-    user = os.geteuid()
+    user = _platform.user()
+    if user is None:
+        return
     if found.st_uid != user and (user != 0 or found.st_uid != path.parent.lstat().st_uid):
         raise NotOurs(
             f"{path} belongs to user id {found.st_uid}, but this process runs as {user}; run as "
@@ -46,7 +52,7 @@ def check_own(path: Path) -> None:
 def read(path: Path, limit: int = -1) -> bytes:
     """The bytes of a regular file of this user, at most ``limit``; never through a link, never waiting for a FIFO."""
     check_own(path)
-    descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+    descriptor = os.open(path, _READ)
     with os.fdopen(descriptor, "rb") as file:
         return file.read(limit)
 
@@ -109,10 +115,15 @@ class Witness:
 
 def boot() -> int:
     """Which boot of the host this is, 0 if that is not known."""
-    try:
-        return int(google_crc32c.value(_BOOT_ID.read_bytes().strip()))
-    except OSError:
-        return 0
+    boot_id = _platform.boot_id()
+    return 0 if boot_id is None else int(google_crc32c.value(boot_id))
+
+
+def holder(directory: Path) -> tuple[bool | None, int | None]:
+    """Whether a process holds a slot, and its PID; None for what is not known."""
+    if os.path.lexists(directory / OWNER_DIRECTORY):
+        return True, None
+    return _platform.holder(directory / ".lock", read_text(directory / ".lock.pid"))
 
 
 def witness(directory: Path) -> Witness | None:

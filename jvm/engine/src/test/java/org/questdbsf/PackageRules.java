@@ -126,8 +126,6 @@ final class PackageRules {
         .resideInAPackage(root + ".slot..")
         .and()
         .resideOutsideOfPackage(root + ".slot.io")
-        .and()
-        .doNotHaveSimpleName("FlockOwners")
         .should()
         .dependOnClassesThat()
         .haveNameMatching(

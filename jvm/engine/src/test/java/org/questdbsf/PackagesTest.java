@@ -114,7 +114,7 @@ class PackagesTest {
   }
 
   @Test
-  @DisplayName("Only slot.io accesses a slot's files; FlockOwners reads /proc")
+  @DisplayName("Only slot.io accesses a slot's files")
   void files() {
     RULES.files();
   }

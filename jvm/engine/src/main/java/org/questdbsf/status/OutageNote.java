@@ -55,6 +55,9 @@ public final class OutageNote implements AutoCloseable {
         // Not java.io.tmpdir, which cluster managers change and the doctor cannot know.
         String directory = System.getenv().getOrDefault("TMPDIR", "");
         Path parent = Path.of(directory.isEmpty() ? "/tmp" : directory);
+        if (directory.isEmpty() && !Files.isDirectory(parent)) {
+          parent = Path.of(System.getProperty("java.io.tmpdir")); // on Windows, TMP or TEMP
+        }
         file = Files.createTempFile(parent, "questdb-sf-", ".outage");
         file.toFile().deleteOnExit();
       }

@@ -20,6 +20,7 @@ import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.slot.files.SlotManifest;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.slot.io.LockHolder;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.slf4j.Logger;
 
@@ -149,7 +150,7 @@ public final class SlotDirectory {
   private static SlotInfo read(Path sfDir, String name, DiskIo io) throws IOException {
     Path directory = sfDir.resolve(name);
     List<String> files = io.exists(directory) ? io.list(directory) : List.of();
-    FlockOwners.Holder holder = SlotLock.holder(sfDir, name, io);
+    LockHolder holder = SlotLock.holder(sfDir, name, io);
     return new SlotInfo(
         name,
         directory,
@@ -227,7 +228,7 @@ public final class SlotDirectory {
    *     SLOT_FILESYSTEM if locks and mappings are unreliable on its file system
    */
   public static void prepare(Path sfDir, DiskIo io, WarnOnce warnOnce) {
-    if (System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("windows")) {
+    if (!io.platform().supportsSlots()) {
       throw new SfException(
           ErrorCode.SLOT_FILESYSTEM,
           "sf_dir=" + sfDir + ": slots on disk are not supported on Windows; remove sf_dir");

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * @param failed whether it holds {@code .failed}: adopters leave it alone
  * @param quarantined whether its name shows that another client set it aside ({@code
  *     .unreplayable-n})
- * @param locked whether a process holds its lock, according to /proc/locks; false if unknown
+ * @param locked whether a process holds its lock; false if unknown
  * @param holderPid that process, if known
  * @param problem why the slot is unreadable, or empty. If present, only {@code name} and {@code
  *     directory} are meaningful

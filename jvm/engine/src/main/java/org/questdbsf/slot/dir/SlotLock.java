@@ -1,5 +1,7 @@
 package org.questdbsf.slot.dir;
 
+import static org.questdbsf.slot.io.LockHolder.pidFile;
+
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,10 +11,13 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.slot.io.LockHolder;
 import org.slf4j.Logger;
 
 /**
@@ -28,12 +33,21 @@ public final class SlotLock implements AutoCloseable {
   static final String SIBLINGS = ".slot-locks";
   private static final int MAX_PID_BYTES = 64;
 
+  /** The Node.js client locks a slot by creating this directory, which flock does not see. */
+  private static final String OWNER_DIRECTORY = ".lock.owner";
+
+  /** The Java client probes {@code .lock} by taking it for a moment. */
+  private static final int PROBE_RETRIES = 5;
+
+  private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private final Path outerFile;
   private final Path innerFile;
   private final DiskIo io;
   private final Deque<Path> created = new ArrayDeque<>();
   private DiskIo.Lock outer;
   private DiskIo.Lock inner;
+  private boolean clearsPid;
 
   private SlotLock(Path sfDir, String slot, DiskIo io) {
     this.outerFile = outerFile(sfDir, slot);
@@ -47,6 +61,14 @@ public final class SlotLock implements AutoCloseable {
    * @throws SfException {@link ErrorCode#SLOT_LOCKED} naming the holder
    */
   static SlotLock acquire(Path sfDir, String slot, DiskIo io) throws IOException {
+    Path owner = sfDir.resolve(slot).resolve(OWNER_DIRECTORY);
+    if (io.exists(owner)) {
+      throw new SfException(
+          ErrorCode.SLOT_LOCKED,
+          ("slot '%s': %s is the lock of a Node.js client (holder=unknown). Use another sender_id,"
+                  + " or stop that client; if it has ended, remove that directory")
+              .formatted(slot, owner));
+    }
     SlotLock lock = new SlotLock(sfDir, slot, io);
     try {
       lock.outer = lock.takeOuter(slot);
@@ -85,11 +107,16 @@ public final class SlotLock implements AutoCloseable {
     io.rewrite(pidFile(outerFile), pid);
     io.rewrite(pidFile(innerFile), pid);
     created.clear();
+    clearsPid = !io.platform().listsLocks();
   }
 
   private DiskIo.Lock take(Path file, String slot) throws IOException {
     boolean existed = io.exists(file);
     DiskIo.Lock lock = io.lock(file);
+    for (int i = 0; lock == null && file.equals(innerFile) && i < PROBE_RETRIES; i++) {
+      LockSupport.parkNanos(PROBE_NANOS);
+      lock = io.lock(file);
+    }
     if (lock != null) {
       if (!existed) {
         created.push(file);
@@ -97,7 +124,7 @@ public final class SlotLock implements AutoCloseable {
       return lock;
     }
     OptionalLong recorded = recordedPid(file, io);
-    FlockOwners.Holder holder = FlockOwners.of(file, recorded);
+    LockHolder holder = io.platform().holder(file, recorded);
     OptionalLong pid = holder.pid().isPresent() ? holder.pid() : recorded;
     String owner =
         pid.isEmpty()
@@ -113,14 +140,18 @@ public final class SlotLock implements AutoCloseable {
   }
 
   /** Returns the holder of a slot without trying its locks. */
-  static FlockOwners.Holder holder(Path sfDir, String slot, DiskIo io) throws IOException {
+  static LockHolder holder(Path sfDir, String slot, DiskIo io) throws IOException {
+    if (io.exists(sfDir.resolve(slot).resolve(OWNER_DIRECTORY))) {
+      return LockHolder.UNNAMED;
+    }
     Path inner = sfDir.resolve(slot).resolve(FILE);
-    FlockOwners.Holder holder = FlockOwners.of(inner, recordedPid(inner, io));
-    if (holder.held()) {
+    LockHolder holder = io.platform().holder(inner, recordedPid(inner, io));
+    // Other clients release the outer lock early, so its pid file proves nothing.
+    if (holder.held() || !io.platform().listsLocks()) {
       return holder;
     }
     Path outer = outerFile(sfDir, slot);
-    return FlockOwners.of(outer, recordedPid(outer, io));
+    return io.platform().holder(outer, recordedPid(outer, io));
   }
 
   private static OptionalLong recordedPid(Path lockFile, DiskIo io) throws IOException {
@@ -140,10 +171,6 @@ public final class SlotLock implements AutoCloseable {
     return sfDir.resolve(SIBLINGS).resolve(slot + FILE);
   }
 
-  private static Path pidFile(Path lockFile) {
-    return lockFile.resolveSibling(lockFile.getFileName() + ".pid");
-  }
-
   /**
    * Releases the locks, inner first. If {@link #writePid} was never called, first deletes the files
    * created for the locks. Doing so under the lock keeps other processes from locking a file that
@@ -153,6 +180,10 @@ public final class SlotLock implements AutoCloseable {
   public void close() throws IOException {
     try (DiskIo.Lock first = outer;
         DiskIo.Lock second = inner) {
+      if (clearsPid) { // or the slot would look held for as long as this process runs
+        clearsPid = false;
+        io.rewrite(pidFile(innerFile), new byte[0]);
+      }
       while (!created.isEmpty()) {
         deleteUnlessShared(created.pop());
       }

@@ -13,10 +13,20 @@ import java.util.List;
  */
 public interface DiskIo {
   /** The real disk. */
-  DiskIo PRODUCTION = new FileDiskIo();
+  DiskIo PRODUCTION = on(Platform.HOST);
 
   /** Ends the name of a file that {@link #replace} has not yet renamed. */
   String TEMPORARY_SUFFIX = ".tmp";
+
+  /** Returns the real disk, used as the given system requires. */
+  static DiskIo on(Platform platform) {
+    return new FileDiskIo(platform);
+  }
+
+  /** The operating system. */
+  default Platform platform() {
+    return Platform.HOST;
+  }
 
   /** A file open for reading. */
   interface Reader extends Closeable {

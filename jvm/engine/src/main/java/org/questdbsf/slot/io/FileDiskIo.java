@@ -12,11 +12,9 @@ import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -33,7 +31,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.zip.CRC32C;
 
 /** The real disk. Stateless; JNA is loaded by {@link #lock}, {@link #create} and {@link #fence}. */
 final class FileDiskIo implements DiskIo {
@@ -44,19 +41,25 @@ final class FileDiskIo implements DiskIo {
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(1 << 20).asReadOnlyBuffer();
   private static final int CHUNK = 1 << 16;
   private static final int LOCK_ATTEMPTS = 10;
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
   private static final int S_IFMT = 0170000;
   private static final int S_IFREG = 0100000;
-  private static final int UNKNOWN_USER = -1;
 
-  /** This process's user id; unknown without /proc. */
-  private static final int USER = user();
+  private final Platform platform;
+
+  FileDiskIo(Platform platform) {
+    this.platform = platform;
+  }
+
+  @Override
+  public Platform platform() {
+    return platform;
+  }
 
   /**
    * Opens a regular file owned by this user, without following a link. Opening a FIFO would block
    * forever, and this library never creates links or files owned by other users.
    */
-  private static FileChannel channel(Path file, OpenOption... options) throws IOException {
+  private FileChannel channel(Path file, OpenOption... options) throws IOException {
     Set<OpenOption> how = new HashSet<>(List.of(options));
     how.add(NOFOLLOW_LINKS);
     try {
@@ -75,18 +78,19 @@ final class FileDiskIo implements DiskIo {
    * @throws NoSuchFileException if it does not exist
    * @throws IOException if the check fails; the message gives the reason and the fix
    */
-  private static void checkOwned(Path file) throws IOException {
+  private void checkOwned(Path file) throws IOException {
     Map<String, Object> found = Files.readAttributes(file, "unix:mode,uid", NOFOLLOW_LINKS);
     int type = (Integer) found.get("mode") & S_IFMT;
     if (type != S_IFREG) {
       throw new IOException(file + " is " + kind(type) + ", not a regular file; remove it");
     }
     int owner = (Integer) found.get("uid");
-    if (USER != UNKNOWN_USER && owner != USER) {
+    int user = platform.user().orElse(owner);
+    if (owner != user) {
       throw new IOException(
           ("%s belongs to user id %s, but this process runs as %s; run as its owner, or chown it to"
                   + " this user")
-              .formatted(file, owner, USER));
+              .formatted(file, owner, user));
     }
   }
 
@@ -98,14 +102,6 @@ final class FileDiskIo implements DiskIo {
       case 0140000 -> "a socket";
       default -> "a device";
     };
-  }
-
-  private static int user() {
-    try {
-      return (Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-    } catch (IOException e) {
-      return UNKNOWN_USER; // macOS
-    }
   }
 
   @Override
@@ -213,20 +209,20 @@ final class FileDiskIo implements DiskIo {
   public void create(Path file, long bytes) throws IOException {
     FileChannel.open(file, Set.of(WRITE, CREATE_NEW), FILE_MODE).close();
     // Allocate all blocks up front if possible, to detect a full disk before writing.
-    LibC.fallocate(file, bytes);
+    platform.preallocate(file, bytes);
     // Write zeros too: loading pages by large writes costs a quarter as much as faulting them in.
     fillWithZeros(file, bytes);
   }
 
   @Override
   public void reserve(Path file, long bytes) throws IOException {
-    if (!LibC.fallocate(file, bytes)) {
+    if (!platform.preallocate(file, bytes)) {
       rewriteInPlace(file, bytes);
     }
   }
 
   /** Writes zeros, which makes the file system allocate blocks. */
-  private static void fillWithZeros(Path file, long bytes) throws IOException {
+  private void fillWithZeros(Path file, long bytes) throws IOException {
     try (FileChannel channel = channel(file, WRITE, CREATE)) {
       for (long at = 0; at < bytes; at += ZEROS.capacity()) {
         int count = (int) Math.min(ZEROS.capacity(), bytes - at);
@@ -238,7 +234,7 @@ final class FileDiskIo implements DiskIo {
   }
 
   /** Rewrites a file with its own contents to allocate blocks for its holes. */
-  private static void rewriteInPlace(Path file, long bytes) throws IOException {
+  private void rewriteInPlace(Path file, long bytes) throws IOException {
     try (FileChannel channel = channel(file, READ, WRITE)) {
       for (long at = 0; at < bytes; at += CHUNK) {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, bytes - at));
@@ -274,14 +270,16 @@ final class FileDiskIo implements DiskIo {
       }
       map = channel.map(FileChannel.MapMode.READ_WRITE, 0, bytes);
     }
-    return new MappedRegion(map);
+    return new MappedRegion(map, file);
   }
 
-  private static final class MappedRegion implements Region {
+  private final class MappedRegion implements Region {
+    private final Path file;
     private final MappedByteBuffer map;
     private boolean unmapped;
 
-    MappedRegion(MappedByteBuffer map) {
+    MappedRegion(MappedByteBuffer map, Path file) {
+      this.file = file;
       this.map = map;
     }
 
@@ -300,6 +298,11 @@ final class FileDiskIo implements DiskIo {
       } catch (UncheckedIOException e) {
         throw e.getCause();
       }
+      try {
+        platform.fullSync(file);
+      } catch (NoSuchFileException renamed) {
+        platform.fullSync(file.toAbsolutePath().getParent()); // the drive has one cache
+      }
     }
 
     @Override
@@ -311,37 +314,12 @@ final class FileDiskIo implements DiskIo {
     }
   }
 
-  /** The only supported way to unmap without waiting for the garbage collector. */
-  private static final class Unmapper {
-    private static final Object UNSAFE;
-    private static final Method INVOKE_CLEANER;
-
-    static {
-      try {
-        Class<?> unsafe = Class.forName("sun.misc.Unsafe");
-        var field = unsafe.getDeclaredField("theUnsafe");
-        field.setAccessible(true);
-        UNSAFE = field.get(null);
-        INVOKE_CLEANER = unsafe.getMethod("invokeCleaner", ByteBuffer.class);
-      } catch (ReflectiveOperationException e) {
-        throw new ExceptionInInitializerError(e);
-      }
-    }
-
-    static void unmap(ByteBuffer map) {
-      try {
-        INVOKE_CLEANER.invoke(UNSAFE, map);
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("cannot unmap", e);
-      }
-    }
-  }
-
   @Override
   public void force(Path file) throws IOException {
     try (FileChannel channel = channel(file, READ, WRITE)) {
       channel.force(true);
     }
+    platform.fullSync(file);
   }
 
   @Override
@@ -349,6 +327,7 @@ final class FileDiskIo implements DiskIo {
     try (FileChannel channel = FileChannel.open(directory, READ)) {
       channel.force(true);
     }
+    platform.fullSync(directory);
   }
 
   @Override
@@ -413,21 +392,7 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public long boot() {
-    return Boot.ID;
-  }
-
-  private static final class Boot {
-    static final long ID = id();
-
-    private static long id() {
-      try {
-        CRC32C crc = new CRC32C();
-        crc.update(Files.readString(BOOT_ID).strip().getBytes(StandardCharsets.US_ASCII));
-        return crc.getValue();
-      } catch (IOException e) {
-        return 0; // not Linux
-      }
-    }
+    return platform.bootId().orElse(0);
   }
 
   @Override

@@ -8,12 +8,14 @@ import java.nio.charset.Charset;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Set;
 
 /**
  * The system calls that Java does not offer. Loads JNA when first used, which is when the first
  * slot is opened. Constants are those of Linux on x86-64 and aarch64, and of macOS.
  */
 public final class LibC {
+  private static final int O_RDONLY = 0;
   private static final int O_RDWR = 2;
   private static final int O_CLOEXEC = Platform.isMac() ? 0x1000000 : 0x80000;
   private static final int LOCK_EX = 2;
@@ -24,6 +26,10 @@ public final class LibC {
   private static final int EWOULDBLOCK = Platform.isMac() ? 35 : 11;
   private static final int ENOSPC = 28;
   private static final int EDQUOT = Platform.isMac() ? 69 : 122;
+  private static final int F_FULLFSYNC = 51; // macOS only
+
+  /** EINVAL, ENOTTY and macOS's ENOTSUP: the file system lacks a command. */
+  private static final Set<Integer> UNSUPPORTED = Set.of(22, 25, 45);
 
   static {
     Native.register(LibC.class, "c");
@@ -37,7 +43,11 @@ public final class LibC {
 
   private static native int flock(int fd, int operation) throws LastErrorException;
 
+  private static native int fcntl(int fd, int command) throws LastErrorException;
+
   private static native int getpid();
+
+  static native int geteuid();
 
   /** A separate class, because macOS lacks this function and JNA registration is all or nothing. */
   private static final class Linux {
@@ -53,9 +63,13 @@ public final class LibC {
    * not inherit, or −1 if the file does not exist.
    */
   static int openExisting(Path file) throws IOException {
+    return openExisting(file, O_RDWR);
+  }
+
+  private static int openExisting(Path file, int mode) throws IOException {
     byte[] path = file.toString().getBytes(Charset.forName(System.getProperty("sun.jnu.encoding")));
     try {
-      return open(Arrays.copyOf(path, path.length + 1), O_RDWR | O_CLOEXEC);
+      return open(Arrays.copyOf(path, path.length + 1), mode | O_CLOEXEC);
     } catch (LastErrorException e) {
       if (e.getErrorCode() == ENOENT) {
         return -1;
@@ -105,15 +119,12 @@ public final class LibC {
   }
 
   /**
-   * Allocates disk blocks.
+   * Allocates disk blocks. Linux only.
    *
-   * @return false if the OS or file system cannot preallocate
+   * @return false if the file system cannot preallocate
    * @throws DiskFullException if the disk is full
    */
   static boolean fallocate(Path file, long bytes) throws IOException {
-    if (!Platform.isLinux()) {
-      return false;
-    }
     int fd = openExisting(file);
     if (fd < 0) {
       throw new NoSuchFileException(file.toString());
@@ -131,6 +142,23 @@ public final class LibC {
           "no space for " + bytes + " bytes of " + file + " (errno " + error + ")", null);
     }
     return error == 0;
+  }
+
+  /** Forces a file or directory through the drive's cache, if its file system can. macOS only. */
+  static void fullSync(Path path) throws IOException {
+    int fd = openExisting(path, O_RDONLY);
+    if (fd < 0) {
+      throw new NoSuchFileException(path.toString());
+    }
+    try {
+      fcntl(fd, F_FULLFSYNC);
+    } catch (LastErrorException e) {
+      if (!UNSUPPORTED.contains(e.getErrorCode())) {
+        throw failure("F_FULLFSYNC", path, e);
+      }
+    } finally {
+      closeDescriptor(fd, path);
+    }
   }
 
   /** The cheapest system call; see {@link DiskIo#fence}. */

@@ -12,7 +12,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
@@ -117,24 +116,32 @@ class SlotLockTest {
   }
 
   @Test
-  void holdersAreFoundByDeviceAndInodeOrByTheirRecord() {
-    String locks =
-        "1: POSIX  ADVISORY  WRITE 10 08:01:77 0 EOF\n"
-            + "2: FLOCK  ADVISORY  WRITE 11 08:01:78 0 EOF\n"
-            + "2: -> FLOCK  ADVISORY  WRITE 12 08:01:79 0 EOF\n"
-            + "3: FLOCK  ADVISORY  WRITE 13 00:2a:80 0 EOF\n"
-            + "4: FLOCK  ADVISORY  WRITE 0 08:01:81 0 EOF\n";
-    long dev = 0x801;
-    OptionalLong none = OptionalLong.empty();
-    assertFalse(FlockOwners.find(locks, dev, 77, none).held(), "fcntl locks exclude nobody");
-    assertEquals(11, FlockOwners.find(locks, dev, 78, none).pid().getAsLong());
-    assertFalse(FlockOwners.find(locks, dev, 79, none).held(), "only waits");
-    assertFalse(FlockOwners.find(locks, dev, 80, none).held(), "another device");
-    assertTrue(FlockOwners.find(locks, dev, 80, OptionalLong.of(13)).held(), "but its record fits");
-    assertEquals(
-        new FlockOwners.Holder(true, none),
-        FlockOwners.find(locks, dev, 81, none),
-        "in a container we cannot see");
+  void aProbeOfTheLockIsWaitedOut() throws Exception {
+    Path inner = Files.createDirectories(fix.slot("s")).resolve(".lock");
+    DiskIo.Lock probe = DiskIo.PRODUCTION.lock(inner);
+    DiskIo io =
+        new FaultyDiskIo() {
+          @Override
+          public Lock lock(Path file) throws IOException {
+            Lock lock = super.lock(file);
+            if (lock == null) {
+              probe.close();
+            }
+            return lock;
+          }
+        };
+    try (SlotLock lock = SlotLock.acquire(fix.sfDir, "s", io)) {
+      assertEquals(null, DiskIo.PRODUCTION.lock(inner));
+    }
+  }
+
+  @Test
+  void aSlotOfTheNodeClientIsLeftAlone() throws Exception {
+    Files.createDirectories(fix.slot("s").resolve(".lock.owner"));
+    SfException e = assertThrows(SfException.class, () -> fix.open("s", DiskIo.PRODUCTION));
+    assertEquals(ErrorCode.SLOT_LOCKED, e.code());
+    assertTrue(SlotDirectory.inspect(fix.sfDir, "s", DiskIo.PRODUCTION).locked());
+    assertEquals(List.of(".lock.owner"), DiskIo.PRODUCTION.list(fix.slot("s")));
   }
 
   /** The loser of the lock gets an error, whatever the owner writes or deletes meanwhile. */

@@ -21,6 +21,7 @@ import org.questdbsf.fixture.SlotFiles;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.slot.io.Platform;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentFormat;
@@ -109,6 +110,17 @@ class SlotWitnessTest extends WithFilledSlots {
     try (Slot again = fix.open("s", FaultyDiskIo.afterReboot())) {
       assertEquals(RecoveryReport.Verdict.CLEAN, again.report().verdict());
       assertEquals(List.of(), again.report().missing());
+    }
+  }
+
+  @Test
+  void withoutABootIdUnforcedFramesAreReportedMissing() throws Exception {
+    DiskIo io = DiskIo.on(Platform.named("Mac OS X"));
+    Path slot = make("s", FRAMES, -1);
+    damageLastFrame(slot);
+    new SlotWitness(slot, io).write(new Marks(-1, 0, FRAMES - 1, 2), true);
+    try (Slot open = fix.open("s", io)) {
+      assertEquals(8, open.report().missing().get(0).fromFsn());
     }
   }
 
