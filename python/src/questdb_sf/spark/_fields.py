@@ -151,9 +151,9 @@ class OptionFields:
 
     on_missing_table: Literal["fail", "create"] | None = None
     """What to do if the table is missing at the start or is dropped while the query runs. fail:
-    fail the query. create: create the table as configured; if rows in flight made the server
-    recreate it without keys, enable dedup_keys on it. Default: create with create_table=on,
-    otherwise fail.
+    fail the query, also if SQL cannot tell. create: create the table as configured; if rows in
+    flight made the server recreate it without keys, enable dedup_keys on it. Default: create
+    with create_table=on, otherwise fail.
     """
 
     new_columns: Literal["add", "error"] | None = None
@@ -326,6 +326,11 @@ class OptionFields:
 
     auth_timeout_ms: int | None = None
     """Timeout for the TLS handshake and WebSocket upgrade. Default: 15000."""
+
+    sql_path: str | None = None
+    """Where the server takes SQL over HTTP. off: run no SQL, and so check no table. Default:
+    /exec.
+    """
 
     ack_timeout_millis: int | None = None
     """How long to wait for an acknowledgement before reconnecting. Other traffic does not count.

@@ -18,22 +18,23 @@ final class SqlModes {
         sql("ends before it answers", peer -> {}),
         sql("500", peer -> peer.http("500 Oops", "oops")),
         sql("503", peer -> peer.http("503 Busy", "{\"error\":\"busy\"}")),
-        sql("302", peer -> peer.http("302 Found\r\nLocation: /exec", "")),
-        sql("a page", peer -> peer.http("200 OK", "<html>hello</html>")),
+        noSql("302", peer -> peer.http("302 Found\r\nLocation: /exec", "")),
+        noSql("a page", peer -> peer.http("200 OK", "<html>hello</html>")),
         sql("half a JSON", peer -> peer.http("200 OK", "{\"columns\":[{\"name\":\"id\"")),
         sql("another JSON", peer -> peer.http("200 OK", "{\"columns\":7,\"dataset\":\"x\"}")),
         sql("rows of another length", peer -> peer.http("200 OK", rows("[1],[1,2,3]"))),
-        sql("JSON of 100,000 levels", peer -> peer.http("200 OK", "[".repeat(100_000))),
+        sql(
+            "JSON of 100,000 levels",
+            peer -> peer.http("200 OK", "{\"columns\":" + "[".repeat(100_000))),
         sql("less than it announced", SqlModes::cut),
         sql("a body without an end", SqlModes::endlessBody),
         sql("headers without an end", SqlModes::endlessHeaders),
-        new Mode(
-            "SQL: 403",
-            Mode.End.TAKEN,
-            null,
-            Conversation::behave,
-            peer -> peer.http("403 Forbidden", "no")),
+        noSql("403", peer -> peer.http("403 Forbidden", "no")),
         taken("SQL: 404", Conversation::behave));
+  }
+
+  private static Mode noSql(String what, Mode.Script script) {
+    return taken("SQL: " + what, Conversation::behave).withSql(script);
   }
 
   private static Mode sql(String what, Mode.Script script) {

@@ -30,7 +30,6 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
 public final class ServerCheck {
   private static final long ATTEMPT_MILLIS = 5000;
   private static final long CLOSE_MILLIS = 100;
-  private static final List<Integer> REFUSED = List.of(401, 403);
 
   private final ConnectSettings settings;
   private final SqlOverHttp sql;
@@ -129,11 +128,10 @@ public final class ServerCheck {
       report.ok(about, String.valueOf(build.rows().get(0).get(0)));
       return true;
     } catch (SqlFailure failure) {
-      boolean refused = REFUSED.contains(failure.httpStatus());
       report.warning(
           about,
           failure.getMessage() + ". Version and tables cannot be checked",
-          refused ? "give the user access to /exec" : "");
+          failure.isNoSql() ? "give the user access to /exec, or set sql_path to where it is" : "");
       return false;
     }
   }

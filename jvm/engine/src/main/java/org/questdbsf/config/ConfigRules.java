@@ -13,6 +13,7 @@ final class ConfigRules {
   static void check(SenderConfig c) {
     authentication(c);
     clientId(c);
+    sqlPath(c);
     tls(c);
     slot(c);
     budget(c);
@@ -49,6 +50,12 @@ final class ConfigRules {
       throw invalid(
           "client_id='%s' is not a valid HTTP header value; use printable ASCII without a leading space."
               .formatted(id));
+    }
+  }
+
+  private static void sqlPath(SenderConfig c) {
+    if (!((String) c.value(ConnectKey.SQL_PATH)).matches("off|/[A-Za-z0-9._~%/-]*")) {
+      throw invalid("sql_path is not a plain URL path; use one such as /qdb/exec, or off.");
     }
   }
 

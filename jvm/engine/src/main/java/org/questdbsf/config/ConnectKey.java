@@ -55,6 +55,10 @@ public enum ConnectKey {
       none(),
       "Bearer token, up to 64 KiB. Cannot be combined with username and password."),
   CLIENT_ID(of(STRING), is("questdb-sf"), "Client name, sent in the X-QWP-Client-Id header."),
+  SQL_PATH(
+      of(STRING),
+      is("/exec"),
+      "Where the server takes SQL over HTTP. off: run no SQL, and so check no table."),
 
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), "Timeout for opening a TCP connection."),

@@ -205,7 +205,8 @@ public class SenderConfig implements Serializable {
         connectTimeoutMillis(),
         authTimeoutMillis(),
         requestDurableAck(),
-        string(ConnectKey.CLIENT_ID));
+        string(ConnectKey.CLIENT_ID),
+        string(ConnectKey.SQL_PATH));
   }
 
   // Connection

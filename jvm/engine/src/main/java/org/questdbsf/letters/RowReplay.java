@@ -96,7 +96,9 @@ final class RowReplay implements AutoCloseable {
     SfException error =
         new SfException(
             ErrorCode.TABLE_MISSING,
-            "table " + name + " cannot be looked up; give the user access to /exec");
+            "table "
+                + name
+                + " cannot be looked up; give the user access to /exec, or set sql_path");
     for (Endpoint endpoint : config.endpoints()) {
       TableCheck check = new TableCheck(sql);
       check.require(TableSpec.builder(name).build());

@@ -15,6 +15,7 @@ import java.util.Objects;
  *     SQL request; above 0
  * @param requestDurableAck ask for durable acknowledgements
  * @param clientId value of {@code X-QWP-Client-Id}: language/version
+ * @param sqlPath where the server takes SQL, or {@link #SQL_OFF}
  */
 public record ConnectSettings(
     List<Endpoint> endpoints,
@@ -24,7 +25,10 @@ public record ConnectSettings(
     int connectTimeoutMillis,
     int authTimeoutMillis,
     boolean requestDurableAck,
-    String clientId) {
+    String clientId,
+    String sqlPath) {
+  public static final String DEFAULT_SQL_PATH = "/exec";
+  public static final String SQL_OFF = "off";
 
   /**
    * Validates the settings and copies the endpoints.
@@ -46,12 +50,42 @@ public record ConnectSettings(
     }
   }
 
+  /** Settings with the default path for SQL. */
+  public ConnectSettings(
+      List<Endpoint> endpoints,
+      boolean tls,
+      TlsSettings tlsSettings,
+      Credentials credentials,
+      int connectTimeoutMillis,
+      int authTimeoutMillis,
+      boolean requestDurableAck,
+      String clientId) {
+    this(
+        endpoints,
+        tls,
+        tlsSettings,
+        credentials,
+        connectTimeoutMillis,
+        authTimeoutMillis,
+        requestDurableAck,
+        clientId,
+        DEFAULT_SQL_PATH);
+  }
+
   /** Returns a copy with timeouts capped at {@code millis}, which must be at least 1. */
   public ConnectSettings within(long millis) {
     int connect = (int) Math.min(millis, connectTimeoutMillis);
     int auth = (int) Math.min(millis, authTimeoutMillis);
     return new ConnectSettings(
-        endpoints, tls, tlsSettings, credentials, connect, auth, requestDurableAck, clientId);
+        endpoints,
+        tls,
+        tlsSettings,
+        credentials,
+        connect,
+        auth,
+        requestDurableAck,
+        clientId,
+        sqlPath);
   }
 
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */
@@ -64,7 +98,8 @@ public record ConnectSettings(
         connectTimeoutMillis,
         authTimeoutMillis,
         requestDurableAck,
-        clientId);
+        clientId,
+        sqlPath);
   }
 
   /** Omits the credentials. */

@@ -52,6 +52,7 @@ public abstract class HttpExchange<T, E extends Exception>
   private ChannelHandlerContext context;
   private ScheduledFuture<?> timer;
   private boolean secured;
+  private boolean reused;
   private HttpResponse head;
   private volatile boolean timedOut;
 
@@ -151,6 +152,7 @@ public abstract class HttpExchange<T, E extends Exception>
   public final void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
     if (ctx.channel().isActive()) { // a reused connection
+      reused = true;
       secured = settings.tls();
       start(ctx);
     }
@@ -239,9 +241,8 @@ public abstract class HttpExchange<T, E extends Exception>
       finish(false); // the status is known, only the end of the body is missing
     } else {
       String what = settings.tls() && !secured ? "no TLS handshake" : "no response";
-      result.completeExceptionally(
-          failure(
-              what + " within " + settings.authTimeoutMillis() + " ms (auth_timeout_ms)", null));
+      what += " within " + settings.authTimeoutMillis() + " ms (auth_timeout_ms)";
+      result.completeExceptionally(failure(reused ? what : ConnectionLimit.explain(what), null));
       Channels.reset(context.channel()); // an unresponsive peer may stall a graceful close
     }
   }

@@ -73,7 +73,7 @@ public final class KnownTables {
     try {
       return put(table, TableLookup.find(sql, endpoint, table).orElse(null));
     } catch (SqlFailure e) {
-      if (TableLookup.deniesSql(e)) {
+      if (e.isNoSql()) {
         return put(table, null);
       }
       LOG.debug("Cannot look up table '{}' on {}: {}", table, endpoint, e.describe());

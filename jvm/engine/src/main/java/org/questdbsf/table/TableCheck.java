@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -28,10 +29,10 @@ import org.slf4j.Logger;
  * connection or the table changes. {@link TableChangeDetector} decides when to check again, and
  * {@link DedupKeyRepair} repairs a table that the server has recreated.
  *
- * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If the server
- * denies access to SQL (401, 403, 404, 405), one warning is logged and rows are sent unchecked,
- * unless a requested guarantee depends on the check, or the rows would spoil a table that the
- * server creates. A table that SQL cannot read is an error: rows sent to it are lost.
+ * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If there is
+ * {@linkplain SqlFailure#isNoSql no SQL}, one warning is logged and rows are sent unchecked, unless
+ * a requested guarantee depends on the check, or the rows would spoil a table that the server
+ * creates. A table that SQL cannot read is an error: rows sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = ShownLog.of(TableCheck.class);
@@ -56,7 +57,7 @@ public final class TableCheck implements AdmissionCheck {
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
 
-  /** Checks through {@code /exec} on the host and port of the connection. */
+  /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
     this(sql, new SuspendedTables());
   }
@@ -265,6 +266,9 @@ public final class TableCheck implements AdmissionCheck {
     } catch (SqlFailure e) {
       // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
       LOG.debug("Cannot recheck the tables on {}: {}", endpoint, e.describe());
+      if (e.getMessage().contains(ConnectionLimit.SETTING)) {
+        warnOnce("limit " + endpoint, "Rows wait for a table lookup: {}.", e.describe());
+      }
       cost = clock.nanoTime() - began;
       result = LookupResult.UNKNOWN;
     } finally {
@@ -336,7 +340,8 @@ public final class TableCheck implements AdmissionCheck {
     if (replaced) {
       floor.forget();
     }
-    floor.update(current.ttl().value(), current.ttl().unit(), current.ttl().newestMicros());
+    TableFacts.Ttl ttl = retention(endpoint, spec, current);
+    floor.update(ttl.value(), ttl.unit(), ttl.newestMicros());
     known.put(spec.table(), current);
     TableCompatibility.verify(endpoint, spec, current);
     changes.checked(endpoint, spec.table(), current);
@@ -380,25 +385,44 @@ public final class TableCheck implements AdmissionCheck {
     }
   }
 
+  private TableFacts.Ttl retention(Endpoint endpoint, TableSpec spec, TableFacts table)
+      throws AdmissionDenied, InterruptedException {
+    try {
+      return TableLookup.retention(sql, endpoint, table, spec.ttl());
+    } catch (SqlFailure e) {
+      if (e.isPermanent()) {
+        return table.ttl();
+      }
+      throw tryAgain(endpoint, spec, e);
+    }
+  }
+
+  private static AdmissionDenied tryAgain(Endpoint endpoint, TableSpec spec, SqlFailure e) {
+    String why = e.isUnanswered() ? ConnectionLimit.explain(e.describe()) : e.describe();
+    String problem = "cannot be checked through SQL: " + why + "; will retry at the next connect";
+    return AdmissionDenied.of(false, ErrorCode.CONNECT_FAILED, endpoint, spec.table(), problem, e);
+  }
+
   private void onLookupFailure(Endpoint endpoint, TableSpec spec, SqlFailure e)
       throws AdmissionDenied {
     if (e.isStatementError()) {
+      String advice =
+          e.isInvalidMetadata() ? "Run DROP TABLE and create it again" : "See the server's log";
       String problem =
-          ("cannot be read, so rows sent to it would be lost: %s. If its metadata is invalid, run"
-                  + " DROP TABLE and create it again")
-              .formatted(e.describe());
+          "cannot be read, so rows sent to it could be lost: %s. %s"
+              .formatted(e.describe(), advice);
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
-    boolean noSql = TableLookup.deniesSql(e);
-    if (!noSql || spec.mustBeChecked()) {
-      String advice =
-          noSql
-              ? "give the user access to /exec, or remove create_table, on_missing_table=create,"
-                  + " require_dedup and update_keys, which need it"
-              : "will retry at the next connect";
-      String problem = "cannot be checked through SQL: " + e.describe() + "; " + advice;
-      ErrorCode code = noSql ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED;
-      throw AdmissionDenied.of(noSql, code, endpoint, spec.table(), problem, e);
+    if (!e.isNoSql()) {
+      throw tryAgain(endpoint, spec, e);
+    }
+    if (spec.mustBeChecked()) {
+      String problem =
+          ("cannot be checked through SQL: %s; give the user access to SQL and set sql_path (now"
+               + " %s) to its path, or remove create_table, on_missing_table, require_dedup and"
+               + " update_keys, which need it")
+              .formatted(e.describe(), sql.path());
+      throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
     known.put(spec.table(), null);
     changes.forget(endpoint, spec.table());

@@ -264,6 +264,17 @@ final class TableDdl {
     return upper;
   }
 
+  /** Reads a value of the option {@code ttl}. */
+  static TableFacts.Ttl parseTtl(String text, long newestMicros) {
+    String[] parts = ttl(text).split("(?<=[0-9]) ?(?=[A-Z])");
+    String unit =
+        PARTITIONS.stream()
+            .filter(name -> name.charAt(0) == parts[1].charAt(0))
+            .findAny()
+            .orElseThrow();
+    return new TableFacts.Ttl(Integer.parseInt(parts[0]), unit, newestMicros);
+  }
+
   private static String ttl(String ttl) {
     String upper = ttl.strip().toUpperCase(Locale.ROOT);
     if (!upper.matches(TTL)) {

@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.Names;
+import org.slf4j.Logger;
 
 /**
  * Queries one server for table metadata. The columns of {@code tables()} vary between servers, so
@@ -33,8 +36,11 @@ final class TableLookup {
   /** A table's entries in {@code table_columns()}. */
   record Columns(Map<String, String> types, Optional<String> designated, List<String> keys) {}
 
-  /** HTTP statuses that mean that this user has no SQL access. */
-  private static final List<Integer> NO_SQL = List.of(401, 403, 404, 405);
+  private static final Logger LOG = ShownLog.of(TableLookup.class);
+
+  /** The start of {@code build()} on the open-source server, which has no storage policies. */
+  private static final Pattern OPEN_SOURCE =
+      Pattern.compile("Build Information: QuestDB (?!.*(?i:enterprise))");
 
   private static final long NANOS_IN_MICRO = 1000;
   private static final String SUSPENDED = "table_suspended";
@@ -132,8 +138,26 @@ final class TableLookup {
         new TableFacts.Ttl(ttl, unit, newest));
   }
 
-  static boolean deniesSql(SqlFailure failure) {
-    return NO_SQL.contains(failure.httpStatus());
+  /**
+   * The time to live that decides a table's floor. QuestDB Enterprise turns a TTL into a storage
+   * policy, which {@code tables()} does not show; there the requested one stands in.
+   *
+   * @param requested the option {@code ttl}, or null
+   */
+  static TableFacts.Ttl retention(
+      SqlOverHttp sql, Endpoint endpoint, TableFacts table, String requested)
+      throws SqlFailure, InterruptedException {
+    if (requested == null || table.ttl().value() > 0 || table.designated().isEmpty()) {
+      return table.ttl();
+    }
+    SqlResult build = sql.query(endpoint, "SELECT build()");
+    if (build.rows().stream()
+        .anyMatch(row -> OPEN_SOURCE.matcher(String.valueOf(row.get(0))).lookingAt())) {
+      return table.ttl();
+    }
+    String designated = table.designated().get();
+    long newest = newest(sql, endpoint, table.table(), designated, table.columns().get(designated));
+    return TableDdl.parseTtl(requested, newest);
   }
 
   static String columnsQuery(String table) {
@@ -160,13 +184,15 @@ final class TableLookup {
 
   /** Older servers have {@code matView} instead of {@code table_type}, or neither. */
   private static String view(SqlResult row) {
-    if ("V".equals(valueOrNull(row, 0, "table_type"))) {
-      return "a view";
-    }
-    boolean materialized =
-        "M".equals(valueOrNull(row, 0, "table_type"))
-            || Boolean.TRUE.equals(valueOrNull(row, 0, "matView"));
-    return materialized ? "a materialized view" : null;
+    String byFlag = Boolean.TRUE.equals(valueOrNull(row, 0, "matView")) ? "M" : "T";
+    String type = valueOrNull(row, 0, "table_type") instanceof String given ? given : byFlag;
+    return switch (type) {
+      case "T" -> null;
+      case "V" -> "a view";
+      case "M" -> "a materialized view";
+      case "L" -> "a live view";
+      default -> "of the table_type " + type;
+    };
   }
 
   private static boolean suspended(SqlOverHttp sql, Endpoint endpoint, SqlResult row, String name)
@@ -187,7 +213,24 @@ final class TableLookup {
     String query =
         "SELECT cast(max(%s) AS long) newest FROM %s"
             .formatted(TableDdl.identifier(designated), TableDdl.identifier(name));
-    SqlResult max = sql.query(endpoint, query);
+    SqlResult max;
+    try {
+      max = sql.query(endpoint, query);
+    } catch (SqlFailure e) {
+      if (!e.isNoSql()) {
+        throw e;
+      }
+      if (sql.context().warnOnce().isFirst(TableLookup.class, endpoint + " " + name)) {
+        LOG.warn(
+            "Table '{}' on {} has a TTL, but this user cannot read its newest time: {}. The server"
+                + " may discard old rows unnoticed; grant SELECT on {}.",
+            name,
+            endpoint,
+            e.describe(),
+            designated);
+      }
+      return RetentionFloor.NONE;
+    }
     if (max.rows().isEmpty() || !(max.value(0, "newest") instanceof Long newest)) {
       return RetentionFloor.NONE;
     }

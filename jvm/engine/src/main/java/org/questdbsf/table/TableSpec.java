@@ -24,6 +24,8 @@ import org.questdbsf.qwp.QwpType;
  * @param updateKeys the exact keys that the table must have; empty to accept any
  * @param onMissing how to handle a missing table
  * @param rules how the values meet the columns
+ * @param mustExist whether rows may be sent only if SQL shows the table
+ * @param ttl the requested time to live, or null
  */
 public record TableSpec(
     String table,
@@ -34,7 +36,9 @@ public record TableSpec(
     boolean requireDedup,
     List<String> updateKeys,
     OnMissingTable onMissing,
-    FitRules rules) {
+    FitRules rules,
+    boolean mustExist,
+    String ttl) {
 
   /**
    * A column that the rows carry.
@@ -134,7 +138,9 @@ public record TableSpec(
         requireDedup,
         updateKeys,
         onMissing,
-        rules);
+        rules,
+        mustExist,
+        ttl);
   }
 
   /** Returns a copy with other rules. */
@@ -148,7 +154,9 @@ public record TableSpec(
         requireDedup,
         updateKeys,
         onMissing,
-        other);
+        other,
+        mustExist,
+        ttl);
   }
 
   /** Whether the rows are a plain sender's: each may have other columns, and may lack its time. */
@@ -158,7 +166,7 @@ public record TableSpec(
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */
   boolean mustBeChecked() {
-    return onMissing == OnMissingTable.CREATE || requireDedup || !updateKeys.isEmpty();
+    return mustExist || onMissing == OnMissingTable.CREATE || requireDedup || !updateKeys.isEmpty();
   }
 
   public static Builder builder(String table) {
@@ -176,6 +184,7 @@ public record TableSpec(
     String ttl;
     private List<String> dedupKeys = List.of();
     private boolean requireDedup;
+    private boolean mustExist;
     private List<String> updateKeys = List.of();
     private OnMissingTable onMissing = OnMissingTable.FAIL;
 
@@ -239,6 +248,12 @@ public record TableSpec(
       return this;
     }
 
+    /** Refuses to send rows unless SQL shows the table. */
+    public Builder mustExist(boolean on) {
+      this.mustExist = on;
+      return this;
+    }
+
     public Builder rules(FitRules rules) {
       this.rules = rules;
       return this;
@@ -257,7 +272,17 @@ public record TableSpec(
       List<String> keys = withDesignated(dedupKeys);
       String ddl = onMissing == OnMissingTable.CREATE ? TableDdl.statement(this, keys) : null;
       return new TableSpec(
-          table, columns, designatedType, ddl, keys, requireDedup, updateKeys, onMissing, rules);
+          table,
+          columns,
+          designatedType,
+          ddl,
+          keys,
+          requireDedup,
+          updateKeys,
+          onMissing,
+          rules,
+          mustExist,
+          ttl);
     }
 
     /** Adds the designated timestamp to the keys if it is missing, because QuestDB requires it. */

@@ -192,6 +192,12 @@ public record SlotTarget(
     map.put(prefix + "require_dedup", Boolean.toString(spec.requireDedup()));
     map.put(prefix + "update_keys", list(spec.updateKeys()));
     map.put(prefix + "on_missing", spec.onMissing().name());
+    if (spec.mustExist()) {
+      map.put(prefix + "must_exist", "true");
+    }
+    if (spec.ttl() != null) {
+      map.put(prefix + "ttl", spec.ttl());
+    }
     // A key of its own, because earlier releases read exactly three fields for each column.
     map.put(prefix + "origins", list(spec.columns().stream().map(c -> c.origin().name()).toList()));
     spec.rules().toMap().forEach((key, value) -> map.put(prefix + RULES + key, value));
@@ -225,7 +231,9 @@ public record SlotTarget(
         Boolean.parseBoolean(required(map, prefix + "require_dedup")),
         names(required(map, prefix + "update_keys")),
         onMissing,
-        readRules(prefix + RULES, map, plain));
+        readRules(prefix + RULES, map, plain),
+        Boolean.parseBoolean(map.get(prefix + "must_exist")),
+        map.get(prefix + "ttl"));
   }
 
   /** Slots of earlier releases record no rules. */

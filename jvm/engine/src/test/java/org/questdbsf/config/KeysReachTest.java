@@ -32,6 +32,7 @@ class KeysReachTest {
     other("password", "p", "username=me;");
     other("token", "t");
     other("client_id", "me");
+    other("sql_path", "/qdb/exec");
     for (String size : List.of("init_buf_size", "frame_bytes", "sf_min_free_bytes")) {
       other(size, "12345");
     }
@@ -98,6 +99,7 @@ class KeysReachTest {
         "tlsSettings", List.of(config.tlsVerify(), String.valueOf(config.tlsSettings().roots())));
     char[] password = config.tlsSettings().rootsPassword().get();
     seen.put("rootsPassword", password == null ? "" : new String(password));
+    seen.put("sqlPath", config.connectSettings().sqlPath());
     seen.put("connectSettings", config.connectSettings().clientId());
     for (ConnectKey key : ConnectKey.values()) {
       if (key.key().matches("on_.*_error")) {

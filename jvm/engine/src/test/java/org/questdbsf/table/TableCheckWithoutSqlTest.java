@@ -78,7 +78,7 @@ class TableCheckWithoutSqlTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {401, 403, 404, 405})
+  @ValueSource(ints = {200, 204, 302, 400, 401, 403, 404, 405, 426})
   void goesOnUncheckedUnlessSomethingWasAskedFor(int code) throws Exception {
     status = code;
     TableCheck plain = check(TableSpec.builder("t").build());
@@ -90,6 +90,7 @@ class TableCheckWithoutSqlTest {
 
     List<TableSpec> asked =
         List.of(
+            TableSpec.builder("t").mustExist(true).build(),
             TableSpec.builder("t").requireDedup(true).build(),
             TableSpec.builder("t").updateKeys(List.of("ts")).build(),
             TableSpec.builder("t")
@@ -105,7 +106,7 @@ class TableCheckWithoutSqlTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {500, 503})
+  @ValueSource(ints = {408, 429, 500, 503})
   void aServerInTroubleIsAskedAgainLater(int code) {
     status = code;
     AdmissionDenied e =
@@ -147,9 +148,10 @@ class TableCheckWithoutSqlTest {
             AdmissionDenied.class, () -> check(TableSpec.builder("t").build()).admit(endpoint));
     assertTrue(e.terminal());
     assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
-    for (String part : List.of("table 't' on " + endpoint, words, "DROP TABLE")) {
+    for (String part : List.of("table 't' on " + endpoint, words)) {
       assertTrue(e.getMessage().contains(part), e.getMessage());
     }
+    assertEquals(words.startsWith("Invalid metadata"), e.getMessage().contains("DROP TABLE"));
   }
 
   /** Where the table is not there the server would make it, with two columns of that name. */
@@ -236,7 +238,7 @@ class TableCheckWithoutSqlTest {
 
   /** As servers that have views answer: {@code table_type} is T for a table, V and M for views. */
   @ParameterizedTest
-  @CsvSource({"V,a view", "M,a materialized view"})
+  @CsvSource({"V,a view", "M,a materialized view", "L,a live view", "X,of the table_type X"})
   void viewsAreRefused(String type, String called) {
     String name = "{\"name\":\"table_name\",\"type\":\"STRING\"}";
     String kind = "{\"name\":\"table_type\",\"type\":\"CHAR\"}";

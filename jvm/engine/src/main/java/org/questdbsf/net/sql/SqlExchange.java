@@ -21,19 +21,38 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.Channels;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
+import org.questdbsf.net.sql.SqlFailure.Source;
 
 /** One request of {@link SqlOverHttp}, and the parsing of its response. */
 final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> {
   /** Ample for the expected responses: lists of tables and columns. */
   private static final int MAX_BODY_BYTES = 16 << 20;
 
-  private final String sql;
+  /** The statuses from 300 to 499 that may pass by themselves. */
+  private static final Set<Integer> PASSING = Set.of(408, 421, 425, 429);
+
+  /**
+   * A statement and the part of its result to fetch.
+   *
+   * @param limit the first and last row as {@code first,last}, from 1; null for all
+   */
+  record Request(String sql, String limit) {}
+
+  /**
+   * Rows of a result.
+   *
+   * @param total how many the whole result has
+   */
+  record Page(SqlResult result, long total) {}
+
+  private final Request request;
   private final boolean keepAlive;
 
   /**
@@ -46,10 +65,10 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
       Endpoint endpoint,
       ConnectSettings settings,
       String authorization,
-      String sql,
+      Request request,
       boolean keepAlive) {
     super(endpoint, settings, authorization, MAX_BODY_BYTES);
-    this.sql = sql;
+    this.request = request;
     this.keepAlive = keepAlive;
   }
 
@@ -58,12 +77,16 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     headers.set(HttpHeaderNames.CONNECTION, keepAlive ? "keep-alive" : "close");
     headers.set(HttpHeaderNames.ACCEPT, "application/json");
     headers.set(HttpHeaderNames.USER_AGENT, settings.clientId());
-    QueryStringEncoder uri = new QueryStringEncoder("/exec");
-    uri.addParam("query", sql);
-    FullHttpRequest request =
+    QueryStringEncoder uri = new QueryStringEncoder(settings.sqlPath());
+    uri.addParam("query", request.sql());
+    uri.addParam("count", "true"); // counts the rows that the server cuts off, too
+    if (request.limit() != null) {
+      uri.addParam("limit", request.limit());
+    }
+    FullHttpRequest get =
         new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri.toString());
-    request.headers().set(headers);
-    return ctx.writeAndFlush(request);
+    get.headers().set(headers);
+    return ctx.writeAndFlush(get);
   }
 
   @Override
@@ -101,7 +124,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
   }
 
   /** Waits for the response and parses it. */
-  SqlResult read() throws SqlFailure, InterruptedException {
+  Page read() throws SqlFailure, InterruptedException {
     Response response = await();
     if (response.status().code() != 200) {
       throw refused(response);
@@ -111,20 +134,63 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
       String problem = size >= MAX_BODY_BYTES ? "it is larger than " : "it ends after ";
       throw unreadable(problem + size + " bytes", null);
     }
+    Object json;
     try {
-      return parse(text(response.body()));
+      json = JsonReader.read(text(response.body()));
     } catch (MalformedJsonException | CharacterCodingException e) {
+      // QuestDB's answer is an object, also if it is cut short or holds a bad byte.
+      boolean object = response.body().length > 0 && response.body()[0] == '{';
+      throw object ? unreadable(Channels.describe(e), e) : foreign(response);
+    }
+    if (!(json instanceof Map<?, ?> body)) {
+      throw foreign(response);
+    }
+    if (body.containsKey("error")) { // the statement failed after the status was sent
+      throw refused(response);
+    }
+    if (!body.containsKey("columns") && !body.containsKey("dataset")) {
+      if (request.sql().startsWith("SELECT") && !body.containsKey("ddl")) {
+        throw foreign(response);
+      }
+      return new Page(new SqlResult(List.of(), List.of(), List.of()), 0); // such as {"ddl":"OK"}
+    }
+    try {
+      SqlResult result = parse(body);
+      return new Page(result, body.get("count") instanceof Long n ? n : result.rows().size());
+    } catch (MalformedJsonException e) {
       throw unreadable(Channels.describe(e), e);
     }
+  }
+
+  private SqlFailure foreign(Response response) {
+    String message =
+        "the SQL response from %s cannot be read: it is not QuestDB's (%s)"
+            .formatted(endpoint, response.body().length == 0 ? "empty" : excerpt(response));
+    return new SqlFailure(Source.NO_SQL, 200, message, null, null);
+  }
+
+  /**
+   * Classifies a refusal.
+   *
+   * @param own whether its body has the form of QuestDB's errors
+   */
+  private static Source source(Response response, boolean own) {
+    int status = response.status().code();
+    if (status == 200 || status == 400) {
+      return own ? Source.QUESTDB : response.complete() ? Source.NO_SQL : Source.TRANSPORT;
+    }
+    return status >= 500 || PASSING.contains(status) ? Source.TRANSPORT : Source.NO_SQL;
   }
 
   private SqlFailure refused(Response response) {
     String raw = null;
     int position = -1;
+    boolean own = false;
     try {
       if (JsonReader.read(text(response.body())) instanceof Map<?, ?> body) {
         position = body.get("position") instanceof Long p ? Math.toIntExact(p) : -1;
         raw = body.get("error") instanceof String error ? error : null;
+        own = raw != null && (position >= 0 || body.containsKey("query"));
       }
     } catch (MalformedJsonException | CharacterCodingException | ArithmeticException e) {
       // perhaps a proxy's page: fall back to the excerpt
@@ -141,7 +207,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
                 sanitizer.clean(response.status().toString()),
                 clean == null ? "" : ": " + clean,
                 position < 0 ? "" : " (at character " + position + ")");
-    return new SqlFailure(response.status().code(), message, raw, clean);
+    return new SqlFailure(source(response, own), response.status().code(), message, raw, clean);
   }
 
   private SqlFailure unreadable(String reason, Throwable cause) {
@@ -153,13 +219,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
   }
 
-  private static SqlResult parse(String json) throws MalformedJsonException {
-    if (!(JsonReader.read(json) instanceof Map<?, ?> body)) {
-      throw new MalformedJsonException("expected an object");
-    }
-    if (!body.containsKey("columns") && !body.containsKey("dataset")) {
-      return new SqlResult(List.of(), List.of(), List.of()); // such as {"ddl":"OK"}
-    }
+  private static SqlResult parse(Map<?, ?> body) throws MalformedJsonException {
     List<String> names = new ArrayList<>();
     List<String> types = new ArrayList<>();
     for (Object column : list(body, "columns")) {

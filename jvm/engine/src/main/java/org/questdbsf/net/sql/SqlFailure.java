@@ -1,7 +1,6 @@
 package org.questdbsf.net.sql;
 
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -12,8 +11,17 @@ public final class SqlFailure extends Exception {
   private static final long serialVersionUID = 1L;
   private static final int BAD_REQUEST = 400;
 
-  /** HTTP statuses for a forbidden request or a missing service. */
-  private static final Set<Integer> DENIED = Set.of(403, 404, 405);
+  private static final int UNAUTHORIZED = 401;
+
+  /** Who or what failed the request. */
+  enum Source {
+    /** The network, or an answer that may be different next time. */
+    TRANSPORT,
+    /** QuestDB's SQL service, in its own words. */
+    QUESTDB,
+    /** SQL is turned off or denied, or something else than QuestDB answers at its path. */
+    NO_SQL
+  }
 
   /** Optional prefixes before the reason. The number is the server's OS error code. */
   private static final Pattern PREFIX =
@@ -35,18 +43,21 @@ public final class SqlFailure extends Exception {
           "table busy",
           "timeout, query aborted");
 
+  private final Source source;
   private final int httpStatus;
   private final transient String rawMessage; // for classification only: may hold a credential
   private final String serverMessage;
 
   /** Creates a failure without an error text from the server. */
   SqlFailure(int httpStatus, String message, Throwable cause) {
-    this(httpStatus, message, null, null);
+    this(Source.TRANSPORT, httpStatus, message, null, null);
     initCause(cause);
   }
 
-  SqlFailure(int httpStatus, String message, String rawMessage, String serverMessage) {
+  SqlFailure(
+      Source source, int httpStatus, String message, String rawMessage, String serverMessage) {
     super(message);
+    this.source = source;
     this.httpStatus = httpStatus;
     this.rawMessage = rawMessage;
     this.serverMessage = serverMessage;
@@ -70,18 +81,38 @@ public final class SqlFailure extends Exception {
 
   /** Whether the server refused the statement itself. */
   public boolean isStatementError() {
-    String reason = PREFIX.matcher(rawText()).replaceFirst("");
-    return httpStatus == BAD_REQUEST && TRANSIENT.stream().noneMatch(reason::startsWith);
+    return source == Source.QUESTDB
+        && httpStatus == BAD_REQUEST
+        && TRANSIENT.stream().noneMatch(reason()::startsWith);
   }
 
-  /** Whether a retry cannot help: a statement error, a forbidden request or a missing service. */
+  /** Whether this user has no SQL here: it is off or denied, or a gateway answers in its place. */
+  public boolean isNoSql() {
+    return source == Source.NO_SQL;
+  }
+
+  /** Whether the request got no response at all. */
+  public boolean isUnanswered() {
+    return source == Source.TRANSPORT && httpStatus == 0;
+  }
+
+  /** Whether a retry cannot help. A refused credential may be replaced. */
   public boolean isPermanent() {
-    return isStatementError() || DENIED.contains(httpStatus);
+    return isStatementError() || isNoSql() && httpStatus != UNAUTHORIZED;
+  }
+
+  /** Whether QuestDB says that a table's metadata is invalid. */
+  public boolean isInvalidMetadata() {
+    return source == Source.QUESTDB && reason().startsWith("Invalid metadata");
+  }
+
+  private String reason() {
+    return PREFIX.matcher(rawText()).replaceFirst("");
   }
 
   /** Whether the error reports that the table does not exist. */
   public boolean isTableMissing() {
-    return rawText().startsWith("table does not exist");
+    return source == Source.QUESTDB && rawText().startsWith("table does not exist");
   }
 
   private String rawText() {

@@ -1,21 +1,32 @@
 package org.questdbsf.net.sql;
 
 import io.netty.channel.Channel;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlExchange.Page;
+import org.questdbsf.net.sql.SqlExchange.Request;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 
 /**
- * SQL over {@code GET /exec} on the same port as the WebSocket, with the same TLS, credentials and
- * time-outs; uses no proxy and follows no redirects. Blocking, interruptible, one connection per
- * query. Thread-safe.
+ * SQL over {@code GET /exec}, or another path, on the same port as the WebSocket, with the same
+ * TLS, credentials and time-outs; uses no proxy and follows no redirects. Blocking, interruptible,
+ * one connection per query. Thread-safe.
  */
 public final class SqlOverHttp {
+  private static final PerContext<KeptConnections> KEPT = PerContext.of(KeptConnections::new);
+
+  private interface Fetch {
+    Page page(Request request) throws SqlFailure, InterruptedException;
+  }
+
   private final ConnectSettings settings;
   private final EngineContext context;
 
@@ -50,7 +61,38 @@ public final class SqlOverHttp {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
-    return dial(endpoint, authorization(endpoint), sql, false).read();
+    KeptConnections kept = KEPT.in(context);
+    kept.makeRoom(endpoint);
+    try {
+      return whole(
+          endpoint, sql, request -> dial(endpoint, authorization(endpoint), request, false).read());
+    } finally {
+      kept.release(endpoint);
+    }
+  }
+
+  /** Fetches the rest of a result that {@code http.security.max.response.rows} has cut. */
+  private static SqlResult whole(Endpoint endpoint, String sql, Fetch fetch)
+      throws SqlFailure, InterruptedException {
+    Page first = fetch.page(new Request(sql, null));
+    List<List<Object>> rows = new ArrayList<>(first.result().rows());
+    while (rows.size() < first.total()) {
+      Page next = fetch.page(new Request(sql, (rows.size() + 1) + "," + first.total()));
+      if (next.total() != first.total()
+          || !rows.addAll(next.result().rows())
+          || rows.size() > first.total()) {
+        String message =
+            "%s cut an SQL result of %s rows (http.security.max.response.rows), and the rest did"
+                + " not match";
+        throw new SqlFailure(200, message.formatted(endpoint, first.total()), null);
+      }
+    }
+    return new SqlResult(first.result().columns(), first.result().types(), List.copyOf(rows));
+  }
+
+  /** The value of {@code sql_path}. */
+  public String path() {
+    return settings.sqlPath();
   }
 
   /** Returns a session that reuses its connection to one server. */
@@ -67,6 +109,7 @@ public final class SqlOverHttp {
   public Object connectionKey(Endpoint endpoint) throws SqlFailure {
     return Arrays.<Object>asList(
         endpoint,
+        settings.sqlPath(),
         settings.tls(),
         settings.tlsSettings().verify(),
         settings.tlsSettings().roots(),
@@ -84,10 +127,15 @@ public final class SqlOverHttp {
   }
 
   /** Begins an exchange on a fresh connection. */
-  private SqlExchange dial(Endpoint endpoint, String authorization, String sql, boolean keepAlive)
+  private SqlExchange dial(
+      Endpoint endpoint, String authorization, Request request, boolean keepAlive)
       throws SqlFailure, InterruptedException {
+    if (path().equals(ConnectSettings.SQL_OFF)) {
+      throw new SqlFailure(
+          SqlFailure.Source.NO_SQL, 0, "SQL is turned off (sql_path=off)", null, null);
+    }
     Supplier<SqlExchange> exchanges =
-        () -> new SqlExchange(endpoint, settings, authorization, sql, keepAlive);
+        () -> new SqlExchange(endpoint, settings, authorization, request, keepAlive);
     try {
       return Dialer.of(context).dial(endpoint, settings, exchanges);
     } catch (ConnectFailure e) {
@@ -118,10 +166,14 @@ public final class SqlOverHttp {
      */
     public SqlResult query(String statement, long dialedSince)
         throws SqlFailure, InterruptedException {
+      return whole(endpoint, statement, request -> page(request, dialedSince));
+    }
+
+    private Page page(Request request, long dialedSince) throws SqlFailure, InterruptedException {
       String authorization = authorization(endpoint);
-      Channel channel = idle;
+      Channel channel = idle != null && KEPT.in(context).take(idle) ? idle : null;
       idle = null;
-      SqlExchange reuse = new SqlExchange(endpoint, settings, authorization, statement, true);
+      SqlExchange reuse = new SqlExchange(endpoint, settings, authorization, request, true);
       if (channel != null && dialed - dialedSince < 0) {
         channel.close();
       } else if (channel != null && reuse.startOn(channel)) {
@@ -134,7 +186,7 @@ public final class SqlOverHttp {
         }
       }
       dialed = context.clock().nanoTime();
-      return read(dial(endpoint, authorization, statement, true));
+      return read(dial(endpoint, authorization, request, true));
     }
 
     /** When dialing began for the last query's connection, in clock nanoseconds. */
@@ -142,11 +194,12 @@ public final class SqlOverHttp {
       return dialed;
     }
 
-    private SqlResult read(SqlExchange exchange) throws SqlFailure, InterruptedException {
+    private Page read(SqlExchange exchange) throws SqlFailure, InterruptedException {
       try {
         return exchange.read();
       } finally {
         idle = exchange.channel(); // the exchange closes it if it cannot be reused
+        KEPT.in(context).keep(endpoint, idle);
       }
     }
   }

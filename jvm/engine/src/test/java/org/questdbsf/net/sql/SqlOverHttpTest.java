@@ -91,7 +91,7 @@ class SqlOverHttpTest {
     Request request = requests.take();
     String prefix = "GET /exec?query=";
     assertTrue(request.line().startsWith(prefix), request.line());
-    String encoded = request.line().substring(prefix.length(), request.line().indexOf(" HTTP/1.1"));
+    String encoded = request.line().substring(prefix.length(), request.line().indexOf("&count="));
     assertEquals(sql, URLDecoder.decode(encoded, StandardCharsets.UTF_8));
     assertEquals("Basic eA==", request.header("Authorization"));
     assertEquals("close", request.header("Connection"));

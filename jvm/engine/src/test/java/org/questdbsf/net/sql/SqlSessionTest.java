@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.fixture.RawServer;
@@ -23,10 +24,14 @@ class SqlSessionTest {
   private final AtomicInteger connections = new AtomicInteger();
 
   private static SqlOverHttp.Session session(Endpoint e, int millis) {
+    return client(e, millis).session(e);
+  }
+
+  private static SqlOverHttp client(Endpoint e, int millis) {
     ConnectSettings settings =
         new ConnectSettings(
             List.of(e), false, TlsSettings.SYSTEM, () -> "Basic eA==", 5000, millis, false, "t/1");
-    return new SqlOverHttp(settings).session(e);
+    return new SqlOverHttp(settings);
   }
 
   private static String answer(String header, int value) {
@@ -59,6 +64,25 @@ class SqlSessionTest {
         assertEquals("keep-alive", request.header("Connection"));
         assertEquals("Basic eA==", request.header("Authorization"));
       }
+    }
+  }
+
+  /** The server has room for one connection: it answers the next only when that has closed. */
+  @Test
+  void aKeptConnectionGivesWayToAStatement() throws Exception {
+    Semaphore room = new Semaphore(1);
+    Script script =
+        peer -> {
+          room.acquire();
+          peer.readRequest();
+          peer.write(answer("", connections.incrementAndGet()));
+          peer.socket.getInputStream().readAllBytes();
+          room.release();
+        };
+    try (RawServer server = new RawServer(script)) {
+      Endpoint e = server.endpoint();
+      assertEquals(1, ask(session(e, 5000)));
+      assertEquals(2L, client(e, 5000).query(e, "select 1").value(0, "x"));
     }
   }
 

@@ -13,6 +13,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.FitRules;
+import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
@@ -185,6 +186,12 @@ public final class StartCheck {
   }
 
   private void collectWarnings() {
+    long connections = TaskSlots.connections(options);
+    if (connections > ConnectionLimit.DEFAULT * 3 / 4) {
+      warnings.add(
+          "This write may open %s connections, and QuestDB accepts %s by default. Raise its %s, or write fewer partitions at once; see `questdb-sf manual deployment`."
+              .formatted(connections, ConnectionLimit.DEFAULT, ConnectionLimit.SETTING));
+    }
     if (plan.designated() == null && !options.on(SfOption.SERVER_TIMESTAMP)) {
       warnings.add(
           "timestamp is not set, so rows get the server's time and a rerun adds them again. Set"

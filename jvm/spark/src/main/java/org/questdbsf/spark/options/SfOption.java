@@ -136,9 +136,9 @@ public enum SfOption {
       oneOf("fail", "create"),
       null,
       "What to do if the table is missing at the start or is dropped while the query runs. fail:"
-          + " fail the query. create: create the table as configured; if rows in flight made the"
-          + " server recreate it without keys, enable dedup_keys on it. Default: create with"
-          + " create_table=on, otherwise fail."),
+          + " fail the query, also if SQL cannot tell. create: create the table as configured; if"
+          + " rows in flight made the server recreate it without keys, enable dedup_keys on it."
+          + " Default: create with create_table=on, otherwise fail."),
   NEW_COLUMNS(
       oneOf("add", "error"),
       "add",
@@ -273,6 +273,7 @@ public enum SfOption {
           + " connection."),
   CONNECT_TIMEOUT(ConnectKey.CONNECT_TIMEOUT),
   AUTH_TIMEOUT_MS(ConnectKey.AUTH_TIMEOUT_MS),
+  SQL_PATH(ConnectKey.SQL_PATH),
   ACK_TIMEOUT_MILLIS(ConnectKey.ACK_TIMEOUT_MILLIS),
   RECONNECT_INITIAL_BACKOFF_MILLIS(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS),
   RECONNECT_MAX_BACKOFF_MILLIS(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS),

@@ -130,11 +130,12 @@ public final class SenderSettings {
     }
     if (onMissing == OnMissingTable.CREATE) {
       spec.partitionBy(options.get(SfOption.PARTITION_BY))
-          .ttl(options.text(SfOption.TTL).orElse(null))
           .dedupKeys(options.list(SfOption.DEDUP_KEYS));
     }
     TableSpec built =
         spec.rules(rules(options))
+            .ttl(options.createsTable() ? options.text(SfOption.TTL).orElse(null) : null)
+            .mustExist(options.is(SfOption.ON_MISSING_TABLE, "fail"))
             .requireDedup(options.on(SfOption.REQUIRE_DEDUP))
             .updateKeys(options.list(SfOption.UPDATE_KEYS))
             .onMissing(onMissing)

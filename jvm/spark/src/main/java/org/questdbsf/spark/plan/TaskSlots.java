@@ -20,6 +20,27 @@ public final class TaskSlots {
     return options.number(SfOption.MAX_LANES).map(Long::intValue).orElseGet(TaskSlots::count);
   }
 
+  /** How many connections a write may open to one server, as far as the cluster's size is known. */
+  public static long connections(SfOptions options) {
+    SparkEnv env = SparkEnv.get();
+    if (env == null) {
+      return 0;
+    }
+    int running = env.blockManager().master().getMemoryStatus().size() - 1; // less the driver
+    return connections(env.conf(), running, lanes(options));
+  }
+
+  /** Each executor has its lanes and one connection for SQL; the driver has one. */
+  static long connections(SparkConf conf, int running, int lanes) {
+    String limit =
+        conf.getBoolean("spark.dynamicAllocation.enabled", false)
+            ? "spark.dynamicAllocation.maxExecutors"
+            : "spark.executor.instances";
+    boolean local = conf.get("spark.master", "").matches("local(\\[.*)?");
+    long executors = local ? 1 : Math.max(running, conf.getInt(limit, 1));
+    return executors * (lanes + 1L) + 1;
+  }
+
   private static int count() {
     int processors = Runtime.getRuntime().availableProcessors();
     if (SparkEnv.get() == null) {

@@ -1,0 +1,17 @@
+package org.questdbsf.net;
+
+/** A server at its limit of connections leaves new ones unanswered, and does not say why. */
+public final class ConnectionLimit {
+  public static final String SETTING = "http.net.connection.limit";
+  public static final int DEFAULT = 256;
+
+  private ConnectionLimit() {}
+
+  /** Adds the limit to the description of a connection that got no answer. */
+  public static String explain(String failure) {
+    return failure.contains(SETTING)
+        ? failure
+        : "%s; the server may be at its limit of connections (%s, %s by default)"
+            .formatted(failure, SETTING, DEFAULT);
+  }
+}
