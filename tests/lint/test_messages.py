@@ -27,6 +27,7 @@ OTHERS = {
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
     *("table_name", "wal_tables", "current_timestamp", "acked_fsn", "published_fsn"),
     *("base_table_name", "view_name", "view_status"),
+    *("lazy_connect", "os_roots", "pem_file", "webpki_roots", "webpki_and_os_roots"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("assert_count", "await_count", "start_server"),  # fixtures

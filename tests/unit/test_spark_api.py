@@ -160,6 +160,17 @@ def test_options_from_the_environment() -> None:
     assert caught.value.code == ErrorCode.CONFIG_UNKNOWN_KEY
 
 
+def test_the_variable_stands_for_the_address(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("QDB_CLIENT_CONF", "ws::addr=h;token=geheim;sf_dir=/x;")
+    assert SinkOptions(table="t", commit_on="store").to_options() == {
+        "table": "t",
+        "commit_on": "store",
+    }
+    with pytest.raises(ConfigError, match="commit_on"):
+        SinkOptions(table="t")
+    assert SinkOptions(addr="other", table="t").addr == ("other",)
+
+
 def test_each_field_is_documented_in_the_source() -> None:
     source = (Path(jar_path()).parents[1] / "spark/_fields.py").read_text(encoding="utf-8")
     for option in tables()["options"]:
@@ -213,7 +224,7 @@ REFUSED: dict[ErrorCode, list[dict[str, str]]] = {
         {**BASE, "token": "t" * 65_537},
         {**BASE, "ntz_zone": "Europe/Pari"},
         {**BASE, "sf_durability": "append"},
-        {**BASE, "on_schema_error": "retry"},
+        {**BASE, "on_schema_error": "skip"},
     ],
     ErrorCode.CONFIG_UNKNOWN_KEY: [
         {**BASE, "adr": "h"},
@@ -234,6 +245,9 @@ RIGHT: list[dict[str, str]] = [
     {"connect_string": "wss::addr=h;table=a;;b;commit_on=ack;"},
     {"connect_string": " ws::addr=h;\r\n table=t;\r\n commit_on=store; sf_dir=/x\r\n"},
     {"connect_string": "${env:ANYTHING}", "table": "t"},
+    {"connect_string": "ws::addr=h;sender_id=a;sf_durability=memory;", "table": "t"},
+    {"connect_string": "ws::addr=h;sf_dir=/x;request_durable_ack=on;", "table": "t"},
+    {**BASE, "on_write_error": "retriable", "ack_timeout_millis": str(2**63 - 1)},
 ]
 
 

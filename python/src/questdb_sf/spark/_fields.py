@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
+_Policy = Literal["auto", "halt", "terminal", "drop", "retry", "retriable", "retriable_other"]
+
 
 @dataclass(frozen=True, kw_only=True, repr=False)
 class OptionFields:
@@ -17,7 +19,7 @@ class OptionFields:
 
     addr: str | Sequence[str] | None = None
     """Servers as host[:port] or URLs. The default port is 9000. Required, here, in
-    connect_string, or as the options host and port.
+    connect_string, as the options host and port, or in the driver's QDB_CLIENT_CONF.
     """
 
     tls: bool | None = None
@@ -25,6 +27,11 @@ class OptionFields:
 
     tls_verify: Literal["on", "unsafe_off"] | None = None
     """Whether to verify the server's certificate and host name. Default: on."""
+
+    tls_ca: Literal["webpki_roots", "os_roots", "webpki_and_os_roots", "pem_file"] | None = None
+    """Whom to trust. webpki_roots: the JVM's roots. os_roots and webpki_and_os_roots: the
+    system's bundle (SSL_CERT_FILE, or the one in /etc), else the JVM's. pem_file: tls_roots.
+    """
 
     tls_roots: str | os.PathLike[str] | None = None
     """File of trusted certificates (PEM, PKCS12 or JKS). It must exist on the driver and on
@@ -181,6 +188,9 @@ class OptionFields:
     Must be set explicitly if sf_dir is set. Default: ack.
     """
 
+    request_durable_ack: bool | None = None
+    """If on, it means commit_on=durable. Default: off."""
+
     sf_dir: str | os.PathLike[str] | None = None
     """Directory for slots, on each executor's local disk. Required for commit_on=store. In the
     other modes it is used only to drain the slots of earlier runs.
@@ -228,10 +238,10 @@ class OptionFields:
     sf_format: Literal["1"] | None = None
     """Format version of new slots. Only with commit_on=store. Default: 1."""
 
-    drain_orphans: Literal["off", "own", "all"] | None = None
+    drain_orphans: Literal["off", "false", "own", "all", "on", "true"] | None = None
     """Which slots left by stopped processes to drain. off: none. own: those with the same
-    sender_id. all: every slot in sf_dir. Slots for other servers are skipped. Only with sf_dir.
-    Default: own.
+    sender_id. all or on: every slot in sf_dir. Slots for other servers are skipped. Only with
+    sf_dir. Default: own.
     """
 
     max_lanes: int | None = None
@@ -252,43 +262,46 @@ class OptionFields:
     Default: 1m.
     """
 
-    on_schema_error: Literal["halt", "drop"] | None = None
+    on_schema_error: _Policy | None = None
     """What to do when the server refuses a frame whose rows do not fit the table. halt: fail the
     query with the server's message. drop: write the frame to dead_letter_dir and continue.
     Default: halt.
     """
 
-    on_parse_error: Literal["halt", "drop"] | None = None
+    on_parse_error: _Policy | None = None
     """What to do when the server refuses a frame that it cannot parse. halt: fail the query with
     the server's message. drop: write the frame to dead_letter_dir and continue. Default: halt.
     """
 
-    on_security_error: Literal["halt", "drop"] | None = None
+    on_security_error: _Policy | None = None
     """What to do when the server refuses a frame because the user lacks permission. halt: fail
     the query with the server's message. drop: write the frame to dead_letter_dir and continue.
     Default: halt.
     """
 
-    on_write_error: Literal["retry", "halt", "drop"] | None = None
+    on_write_error: _Policy | None = None
     """What to do when the server refuses a frame because the write to the table failed. retry:
     resend it with backoff while it may succeed. halt: fail the query with the server's message.
     drop: write the frame to dead_letter_dir and continue. Default: retry.
     """
 
-    on_internal_error: Literal["retry", "halt", "drop"] | None = None
+    on_internal_error: _Policy | None = None
     """What to do when the server refuses a frame because of an internal error. retry: resend it
     with backoff while it may succeed. halt: fail the query with the server's message. drop:
     write the frame to dead_letter_dir and continue. Default: retry.
     """
 
-    on_unknown_error: Literal["retry", "halt", "drop"] | None = None
+    on_unknown_error: _Policy | None = None
     """What to do when the server refuses a frame with an unrecognized status. retry: resend it
     with backoff while it may succeed. halt: fail the query with the server's message. drop:
     write the frame to dead_letter_dir and continue. Default: retry.
     """
 
-    on_server_error: Literal["halt", "drop", "retry"] | None = None
-    """Policy for every category of refusal whose own option is not set."""
+    on_server_error: _Policy | None = None
+    """Policy for every category of refusal whose own option is not set, or is auto. In all of
+    them, terminal means halt, retriable means retry, and retriable_other retries on another
+    server.
+    """
 
     on_row_error: Literal["fail", "dead_letter"] | None = None
     """What to do when a row has a value that its column cannot store. fail: fail the task.
@@ -362,7 +375,9 @@ class OptionFields:
     """
 
     max_name_len: int | None = None
-    """Maximum length of table and column names in UTF-8 bytes. Default: 127."""
+    """Maximum length of table and column names in UTF-8 bytes. A value above 127 counts as 127,
+    with a warning in the log. Default: 127.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -7,7 +7,7 @@ import json
 import os
 import re
 import zoneinfo
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -32,6 +32,8 @@ _SCOPES = {
     "SF_DIR": ("sf_dir",),
     "CREATE_TABLE": ("create_table=on", "on_missing_table=create"),
 }
+_MAY_IDLE = {"sender_id", "drain_orphans", "sf_durability", "sf_sync_interval_millis"}
+_VARIABLE = "QDB_CLIENT_CONF"
 _REFERENCES = ("${env:", "${file:")
 _MAX_SECRET = 1 << 16
 _MAX_KEY = 128
@@ -54,7 +56,8 @@ class SinkOptions(OptionFields):
     :class:`~questdb_sf.errors.ConfigError` with the JVM's code; so do options that lack another or exclude each
     other. The JVM checks the rest when the query starts. Equal and hashable by value;
     ``dataclasses.replace`` makes variants. Its ``repr`` shows no secret; references such as ``${env:NAME}`` are shown,
-    and are resolved by the driver at the start, and by executors at each connect.
+    and are resolved by the driver at the start, and by executors at each connect. Without an address, the connect
+    string in ``QDB_CLIENT_CONF`` is used; set it before the Spark session starts.
     """
 
     def __new__(cls, **options: Any) -> SinkOptions:
@@ -69,7 +72,12 @@ class SinkOptions(OptionFields):
             value = getattr(self, name)
             if value is not None:
                 object.__setattr__(self, name, _typed(option, value))
-        _check_combinations(_connect_string_options(self.connect_string) | self.to_options())
+        own = self.to_options()
+        pasted = _connect_string_options(self.connect_string)
+        if "addr" not in own | pasted and (text := os.environ.get(_VARIABLE, "").strip()):
+            # The driver reads the variable itself, so that Spark never holds its secrets as options.
+            pasted = {"addr": _VARIABLE} | _connect_string_options(text) | pasted
+        _check_combinations(pasted | own, lenient=_MAY_IDLE & pasted.keys())
 
     @classmethod
     def of(cls, options: Mapping[str, Any]) -> SinkOptions:
@@ -257,11 +265,14 @@ def _connect_string_options(text: str | None) -> dict[str, str]:
     return {known[name]["key"]: value.replace(";;", ";") for name, value in pairs if name in known}
 
 
-def _check_combinations(given: dict[str, str]) -> None:
+def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None:
+    """The JVM alone judges the scope of ``lenient`` options: a pasted string may have keys without effect."""
     if given.get("connect_string", "").startswith(_REFERENCES):
         return  # only the JVM resolves the reference
     words = {name: "on" if text.lower() == "true" else text.lower() for name, text in given.items()}
     is_set = {*given, *(f"{name}={word}" for name, word in words.items())}
+    if "request_durable_ack=on" in is_set:
+        is_set.add("commit_on")
     for choices in _REQUIRED:
         if is_set.isdisjoint(choices):
             raise _missing(f"{' or '.join(choices)} must be set. {table()[choices[0]]['doc']}")
@@ -274,7 +285,7 @@ def _check_combinations(given: dict[str, str]) -> None:
     _check_zone(given.get("ntz_zone", "UTC"))
     for name in given:
         scope = _SCOPES.get(table()[name]["where"])
-        if scope and is_set.isdisjoint(scope):
+        if scope and name not in lenient and is_set.isdisjoint(scope):
             raise _conflict(f"{name} has no effect without {' or '.join(scope)}; remove it.")
 
 

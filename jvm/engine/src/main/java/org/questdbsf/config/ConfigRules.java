@@ -61,7 +61,7 @@ final class ConfigRules {
 
   private static void tls(SenderConfig c) {
     ConnectKey[] keys = {
-      ConnectKey.TLS_VERIFY, ConnectKey.TLS_ROOTS, ConnectKey.TLS_ROOTS_PASSWORD
+      ConnectKey.TLS_VERIFY, ConnectKey.TLS_CA, ConnectKey.TLS_ROOTS, ConnectKey.TLS_ROOTS_PASSWORD
     };
     for (ConnectKey key : keys) {
       if (c.isSet(key) && !c.tls()) {
@@ -70,6 +70,13 @@ final class ConfigRules {
     }
     if (c.isSet(ConnectKey.TLS_ROOTS) && !c.tlsVerify()) {
       throw conflict("tls_roots has no effect with tls_verify=unsafe_off; remove one of them.");
+    }
+    Object ca = c.value(ConnectKey.TLS_CA);
+    if (ca != null && ca.equals("pem_file") != c.isSet(ConnectKey.TLS_ROOTS)) {
+      throw conflict(
+          ca.equals("pem_file")
+              ? "tls_ca=pem_file is set without tls_roots; add the file as tls_roots."
+              : "tls_ca=" + ca + " and tls_roots both say whom to trust; keep one.");
     }
     if (c.isSet(ConnectKey.TLS_ROOTS_PASSWORD) && !c.isSet(ConnectKey.TLS_ROOTS)) {
       throw conflict("tls_roots_password is set without tls_roots; set the trust store too.");

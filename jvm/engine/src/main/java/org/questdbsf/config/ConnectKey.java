@@ -39,6 +39,11 @@ public enum ConnectKey {
       oneOf("on", "unsafe_off"),
       is("on"),
       "Whether to verify the server's certificate and host name."),
+  TLS_CA(
+      oneOf("webpki_roots", "os_roots", "webpki_and_os_roots", "pem_file"),
+      none(),
+      "Whom to trust. webpki_roots: the JVM's roots. os_roots and webpki_and_os_roots: the system's"
+          + " bundle (SSL_CERT_FILE, or the one in /etc), else the JVM's. pem_file: tls_roots."),
   TLS_ROOTS(
       of(PATH),
       none(),
@@ -62,7 +67,11 @@ public enum ConnectKey {
 
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), "Timeout for opening a TCP connection."),
-  AUTH_TIMEOUT_MS(millis(1), is("15000"), "Timeout for the TLS handshake and WebSocket upgrade."),
+  AUTH_TIMEOUT_MS(
+      millis(1),
+      is("15000"),
+      "Timeout for the TLS handshake and WebSocket upgrade.",
+      "auth_timeout"),
   ACK_TIMEOUT_MILLIS(
       millis(1),
       is("30000"),
@@ -77,7 +86,8 @@ public enum ConnectKey {
       oneOf("off", "false=off", "on", "sync=on", "true=on", "async"),
       is("off", "async"),
       "How to make the first connection. off: try each server once. on: block and retry. async:"
-          + " connect in the background."),
+          + " connect in the background. If it is not set, lazy_connect=on means async, and any"
+          + " reconnect_ key means on."),
   REQUEST_DURABLE_ACK(bool(), is("off"), "Keep frames until the server confirms they are durable."),
   DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(
       millis(Integer.MIN_VALUE),
@@ -93,7 +103,9 @@ public enum ConnectKey {
   INIT_BUF_SIZE(size(1), is("64k"), "Initial capacity of the encode buffer."),
   MAX_BUF_SIZE(size(1), is("100m"), "Maximum capacity of the encode buffer."),
   MAX_NAME_LEN(
-      ints(16, 127), is("127"), "Maximum length of table and column names in UTF-8 bytes."),
+      ints(16, Integer.MAX_VALUE),
+      is("127"),
+      "Maximum length of table and column names in UTF-8 bytes." + SafeMaximum.MAX_NAME_LEN.doc()),
   FRAME_ROWS(
       ints(1, 1_000_000),
       is("65536"),

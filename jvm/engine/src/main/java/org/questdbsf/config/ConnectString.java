@@ -27,6 +27,7 @@ public final class ConnectString {
   private static final Logger LOG = ShownLog.of(ConnectString.class);
   private static final String FORM = "use ws::addr=HOST:PORT;key=value; or wss::… for TLS";
   private static final int MAX_KEY_LENGTH = 128;
+  private static final String LAZY_CONNECT = "lazy_connect";
 
   /** Keys of other clients, accepted with a warning so that their connect strings still work. */
   static final Set<String> IGNORED =
@@ -46,14 +47,18 @@ public final class ConnectString {
           "idle_timeout_ms",
           "max_lifetime_ms",
           "housekeeper_interval_ms",
-          "lazy_connect",
           "pool_reap",
           "query_close_timeout_ms",
+          "query_timeout_ms",
           "target",
           "zone");
 
   private static final Set<String> IGNORED_PREFIXES =
       Set.of("failover", "sender_pool_", "query_pool_");
+
+  /** The values of {@link #REMOVED} keys that ask for what this client does anyway. */
+  private static final Map<String, String> ALWAYS_SO =
+      Map.of("transaction", "off", "protocol_version", "auto", "qwp_ws_progress", "background");
 
   /** Keys refused with advice, because ignoring them would change the requested behaviour. */
   static final Map<String, String> REMOVED =
@@ -69,8 +74,6 @@ public final class ConnectString {
           entry(
               "catchup_cap_gap_min_escalation_window_millis",
               "use catch_up_cap_gap_min_escalation_window_millis"),
-          entry("auth_timeout", "use auth_timeout_ms"),
-          entry("tls_ca", "use tls_roots"),
           entry("token_x", "it applies only to TCP; use token, or username and password"),
           entry("token_y", "it applies only to TCP; use token, or username and password"),
           entry("protocol_version", "remove it: the version is negotiated"),
@@ -86,6 +89,7 @@ public final class ConnectString {
   private final Map<ConnectKey, String> values = new EnumMap<>(ConnectKey.class);
   private final Map<String, String> extras = new LinkedHashMap<>();
   private final Set<String> ignored = new LinkedHashSet<>();
+  private boolean lazy;
 
   private ConnectString() {}
 
@@ -122,6 +126,9 @@ public final class ConnectString {
     }
     result.readPairs(text, scheme + 2, extraKeys);
     result.addTls(name.equals("wss"));
+    if (result.lazy) {
+      result.values.putIfAbsent(ConnectKey.INITIAL_CONNECT_RETRY, "async");
+    }
     for (String key : result.ignored) {
       LOG.warn("Connect-string key {} has no effect in this client and is ignored.", key);
     }
@@ -145,8 +152,7 @@ public final class ConnectString {
 
   /** Writes a connect string that {@link #parse} reads back to the same values. */
   static String format(Map<ConnectKey, String> values) {
-    boolean tls =
-        "on".equals(values.get(ConnectKey.TLS)) || "true".equals(values.get(ConnectKey.TLS));
+    boolean tls = values.getOrDefault(ConnectKey.TLS, "off").matches("(?i)on|true");
     StringBuilder out = new StringBuilder(tls ? "wss::" : "ws::");
     values.forEach(
         (key, value) -> {
@@ -199,6 +205,7 @@ public final class ConnectString {
   private static boolean isKnown(String key, Set<String> extraKeys) {
     return ConnectKey.named(key).isPresent()
         || extraKeys.contains(key)
+        || key.equals(LAZY_CONNECT)
         || isIgnored(key)
         || replacement(key).isPresent();
   }
@@ -281,9 +288,11 @@ public final class ConnectString {
       if (extras.putIfAbsent(name, value) != null) {
         throw setTwice(name);
       }
-    } else if (isIgnored(name)) {
+    } else if (name.equals(LAZY_CONNECT) && value.matches("(?i)on|true|off|false")) {
+      lazy = (Boolean) ValueType.bool().parse(name, value);
+    } else if (name.equals(LAZY_CONNECT) || isIgnored(name)) {
       ignored.add(name);
-    } else {
+    } else if (!value.equalsIgnoreCase(ALWAYS_SO.get(name))) {
       throw unknown(name, extraKeys);
     }
   }

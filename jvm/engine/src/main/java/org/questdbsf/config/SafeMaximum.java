@@ -11,7 +11,9 @@ public enum SafeMaximum {
   /** See {@link QwpLimits#MAX_FRAME_ROWS}. */
   FRAME_ROWS(QwpLimits.MAX_FRAME_ROWS),
   /** Leaves room below {@link QwpLimits#MAX_SYMBOLS} for the rows that are already buffered. */
-  MAX_SYMBOLS_PER_SLOT(900_000);
+  MAX_SYMBOLS_PER_SLOT(900_000),
+  /** The longest name that QWP allows. */
+  MAX_NAME_LEN(127);
 
   private static final Logger LOG = ShownLog.of(SafeMaximum.class);
 
@@ -26,14 +28,20 @@ public enum SafeMaximum {
     return " A value above " + most + " counts as " + most + ", with a warning in the log.";
   }
 
+  /** The value that counts if {@code asked} is set. */
+  public int clamp(int asked) {
+    return Math.min(most, asked);
+  }
+
   int clamp(SenderConfig config) {
-    return Math.min(most, (Integer) config.value(key()));
+    return clamp((Integer) config.value(key()));
   }
 
   private ConnectKey key() {
     return switch (this) {
       case FRAME_ROWS -> ConnectKey.FRAME_ROWS;
       case MAX_SYMBOLS_PER_SLOT -> ConnectKey.MAX_SYMBOLS_PER_SLOT;
+      case MAX_NAME_LEN -> ConnectKey.MAX_NAME_LEN;
     };
   }
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
@@ -36,6 +37,9 @@ public class SenderConfig implements Serializable {
   private static final long serialVersionUID = 1L;
   private static final long MEMORY_TOTAL_BYTES = 128L << 20;
   private static final long DISK_TOTAL_BYTES = 10L << 30;
+
+  /** As good as for ever, yet a deadline of ten times this fits a long of nanoseconds. */
+  private static final long LONGEST_MILLIS = TimeUnit.DAYS.toMillis(3650);
 
   private final ConfigPreset preset;
   private final EnumMap<ConnectKey, Setting> set = new EnumMap<>(ConnectKey.class);
@@ -169,6 +173,11 @@ public class SenderConfig implements Serializable {
     return string(ConnectKey.TLS_VERIFY).equals("on");
   }
 
+  /** Whether {@code tls_ca} asks for the roots of the operating system. */
+  public boolean trustsSystemRoots() {
+    return optional(ConnectKey.TLS_CA).filter(ca -> ca.endsWith("os_roots")).isPresent();
+  }
+
   /** The user for basic authentication; empty with a token or without authentication. */
   public Optional<String> username() {
     return optional(ConnectKey.USERNAME);
@@ -189,9 +198,11 @@ public class SenderConfig implements Serializable {
   /** How to verify the server's certificate; ignored without {@link #tls}. */
   public TlsSettings tlsSettings() {
     SecretRef password = (SecretRef) value(ConnectKey.TLS_ROOTS_PASSWORD);
+    Optional<Path> roots =
+        trustsSystemRoots() ? SystemRoots.find() : optional(ConnectKey.TLS_ROOTS).map(Path::of);
     return new TlsSettings(
         tlsVerify(),
-        optional(ConnectKey.TLS_ROOTS).map(Path::of).orElse(null),
+        roots.orElse(null),
         () -> password == null ? null : password.resolve().toCharArray());
   }
 
@@ -212,32 +223,43 @@ public class SenderConfig implements Serializable {
   // Connection
 
   public int connectTimeoutMillis() {
-    return (int) number(ConnectKey.CONNECT_TIMEOUT);
+    return (int) Math.min(Integer.MAX_VALUE, number(ConnectKey.CONNECT_TIMEOUT));
   }
 
   public int authTimeoutMillis() {
-    return (int) number(ConnectKey.AUTH_TIMEOUT_MS);
+    return (int) Math.min(Integer.MAX_VALUE, number(ConnectKey.AUTH_TIMEOUT_MS));
   }
 
   public long ackTimeoutMillis() {
-    return number(ConnectKey.ACK_TIMEOUT_MILLIS);
+    return millis(ConnectKey.ACK_TIMEOUT_MILLIS);
   }
 
   public long reconnectInitialBackoffMillis() {
-    return number(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS);
+    return capDefault(
+        ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS,
+        millis(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS),
+        reconnectMaxBackoffMillis());
   }
 
   public long reconnectMaxBackoffMillis() {
-    return number(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS);
+    long max = millis(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS);
+    return isSet(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS)
+        ? max
+        : Math.max(max, millis(ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS));
   }
 
   /** The maximum duration of one outage; 0 means no limit. */
   public long reconnectMaxDurationMillis() {
-    return number(ConnectKey.RECONNECT_MAX_DURATION_MILLIS);
+    return millis(ConnectKey.RECONNECT_MAX_DURATION_MILLIS);
   }
 
+  /** As in the other clients, any {@code reconnect_} key turns the default from off to on. */
   public InitialConnect initialConnect() {
-    return InitialConnect.valueOf(upper(ConnectKey.INITIAL_CONNECT_RETRY));
+    InitialConnect mode = InitialConnect.valueOf(upper(ConnectKey.INITIAL_CONNECT_RETRY));
+    boolean implied =
+        !isSet(ConnectKey.INITIAL_CONNECT_RETRY)
+            && set.keySet().stream().anyMatch(key -> key.key().startsWith("reconnect_"));
+    return mode == InitialConnect.OFF && implied ? InitialConnect.ON : mode;
   }
 
   public boolean requestDurableAck() {
@@ -246,7 +268,7 @@ public class SenderConfig implements Serializable {
 
   /** The PING interval while durable acks are pending; 0 or less disables it. */
   public long durableAckKeepaliveIntervalMillis() {
-    return number(ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS);
+    return millis(ConnectKey.DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS);
   }
 
   // Flushing
@@ -267,19 +289,20 @@ public class SenderConfig implements Serializable {
 
   /** The age of the oldest buffered row that triggers a flush; 0 disables it. */
   public long autoFlushIntervalMillis() {
-    return number(ConnectKey.AUTO_FLUSH_INTERVAL);
+    return millis(ConnectKey.AUTO_FLUSH_INTERVAL);
   }
 
   public long initBufSize() {
-    return number(ConnectKey.INIT_BUF_SIZE);
+    return capDefault(ConnectKey.INIT_BUF_SIZE, number(ConnectKey.INIT_BUF_SIZE), maxBufSize());
   }
 
   public long maxBufSize() {
     return number(ConnectKey.MAX_BUF_SIZE);
   }
 
+  /** {@code max_name_len}, or the most that QWP allows if that is less. */
   public int maxNameLen() {
-    return (int) number(ConnectKey.MAX_NAME_LEN);
+    return SafeMaximum.MAX_NAME_LEN.clamp(this);
   }
 
   /** {@code frame_rows}, or the most that is safe if that is less. */
@@ -298,7 +321,7 @@ public class SenderConfig implements Serializable {
 
   /** How long close() waits for acknowledgements; 0 or less means no wait. */
   public long closeFlushTimeoutMillis() {
-    return number(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS);
+    return millis(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS);
   }
 
   // Store and forward
@@ -320,9 +343,11 @@ public class SenderConfig implements Serializable {
     return number(ConnectKey.SF_MAX_SEGMENT_BYTES);
   }
 
+  /** {@code sf_max_total_bytes}. The default grows to hold two segments. */
   public long totalBytes() {
     Long total = (Long) value(ConnectKey.SF_MAX_TOTAL_BYTES);
-    return total != null ? total : isSet(ConnectKey.SF_DIR) ? DISK_TOTAL_BYTES : MEMORY_TOTAL_BYTES;
+    long byDefault = isSet(ConnectKey.SF_DIR) ? DISK_TOTAL_BYTES : MEMORY_TOTAL_BYTES;
+    return total != null ? total : Math.max(byDefault, 2 * segmentBytes());
   }
 
   public long minFreeBytes() {
@@ -344,11 +369,11 @@ public class SenderConfig implements Serializable {
   }
 
   public long syncIntervalMillis() {
-    return number(ConnectKey.SF_SYNC_INTERVAL_MILLIS);
+    return millis(ConnectKey.SF_SYNC_INTERVAL_MILLIS);
   }
 
   public long appendDeadlineMillis() {
-    return number(ConnectKey.SF_APPEND_DEADLINE_MILLIS);
+    return millis(ConnectKey.SF_APPEND_DEADLINE_MILLIS);
   }
 
   public DrainOrphans drainOrphans() {
@@ -381,11 +406,11 @@ public class SenderConfig implements Serializable {
   }
 
   public long poisonMinEscalationWindowMillis() {
-    return number(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS);
+    return millis(ConnectKey.POISON_MIN_ESCALATION_WINDOW_MILLIS);
   }
 
   public long catchUpCapGapMinEscalationWindowMillis() {
-    return number(ConnectKey.CATCH_UP_CAP_GAP_MIN_ESCALATION_WINDOW_MILLIS);
+    return millis(ConnectKey.CATCH_UP_CAP_GAP_MIN_ESCALATION_WINDOW_MILLIS);
   }
 
   Object value(ConnectKey key) {
@@ -399,6 +424,15 @@ public class SenderConfig implements Serializable {
 
   private long number(ConnectKey key) {
     return ((Number) value(key)).longValue();
+  }
+
+  private long millis(ConnectKey key) {
+    return Math.min(LONGEST_MILLIS, number(key));
+  }
+
+  /** A default yields to the maximum that another key sets; a value that was set does not. */
+  private long capDefault(ConnectKey key, long value, long max) {
+    return isSet(key) ? value : Math.min(value, max);
   }
 
   private String string(ConnectKey key) {

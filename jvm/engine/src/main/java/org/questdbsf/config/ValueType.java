@@ -62,7 +62,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   }
 
   public static ValueType millis(long min) {
-    return new ValueType(Kind.MILLIS, min, Integer.MAX_VALUE, Map.of());
+    return new ValueType(Kind.MILLIS, min, Long.MAX_VALUE, Map.of());
   }
 
   public static ValueType size(long min) {
@@ -75,7 +75,8 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   /** A number, size or duration that may also be switched off; off is zero. */
   public static ValueType orOff(Kind kind) {
-    return new ValueType(kind, 0, Integer.MAX_VALUE, Map.of());
+    return new ValueType(
+        kind, 0, kind == Kind.INT_OR_OFF ? Integer.MAX_VALUE : Long.MAX_VALUE, Map.of());
   }
 
   /** Creates an enum type. Each word is {@code canonical} or {@code alias=canonical}. */
@@ -102,7 +103,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   }
 
   /**
-   * Reads a value.
+   * Reads a value. Switches and words may be in any case.
    *
    * @param name the key, for the message
    * @throws SfException CONFIG_INVALID_VALUE: names the key, the value (never a secret) and what is
@@ -146,7 +147,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   private String range() {
     boolean low = min > Integer.MIN_VALUE;
-    boolean high = max < (kind == Kind.SIZE ? Long.MAX_VALUE : Integer.MAX_VALUE);
+    boolean high = max < (kind == Kind.INT ? Integer.MAX_VALUE : Long.MAX_VALUE);
     if (low && high) {
       return " from " + min + " to " + max;
     }
@@ -167,7 +168,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   }
 
   private static Boolean bool(String name, String text) {
-    return switch (text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
       case "on", "true" -> Boolean.TRUE;
       case "off", "false" -> Boolean.FALSE;
       default -> throw invalid(name, text, "is not valid; use on or off");
@@ -175,11 +176,11 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   }
 
   private String choice(String name, String text) {
-    String canonical = choices.get(text);
-    if (canonical == null) {
-      throw invalid(name, text, "is not valid; use " + describe());
-    }
-    return canonical;
+    return choices.keySet().stream()
+        .filter(text::equalsIgnoreCase)
+        .findAny()
+        .map(choices::get)
+        .orElseThrow(() -> invalid(name, text, "is not valid; use " + describe()));
   }
 
   private static List<String> list(String name, String text) {
@@ -200,7 +201,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
         kind == Kind.INT_OR_OFF || kind == Kind.SIZE_OR_OFF || kind == Kind.MILLIS_OR_OFF;
     long value;
     try {
-      value = mayBeOff && text.equals("off") ? 0 : reader.apply(text);
+      value = mayBeOff && text.equalsIgnoreCase("off") ? 0 : reader.apply(text);
     } catch (NumberFormatException e) {
       throw invalid(name, text, "is not valid; use " + what);
     }

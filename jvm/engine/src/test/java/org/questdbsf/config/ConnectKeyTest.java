@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -129,11 +130,12 @@ class ConnectKeyTest {
         assertEquals(true, type.parse("k", "true"));
         assertEquals(false, type.parse("k", "off"));
         assertRefused(key, "yes");
-        assertRefused(key, "ON");
+        assertEquals(true, type.parse("k", "ON"));
       }
       case ENUM -> {
         for (String word : type.accepted()) {
           assertTrue(type.accepted().contains(type.parse("k", word)), word);
+          assertEquals(type.parse("k", word), type.parse("k", word.toUpperCase(Locale.ROOT)));
         }
         assertRefused(key, "nonsense");
         assertRefused(key, type.accepted().get(0) + " ");

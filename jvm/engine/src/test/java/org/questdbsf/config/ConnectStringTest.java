@@ -114,7 +114,9 @@ class ConnectStringTest {
           ws::addr=h;catchup_cap_gap_min_escalation_window_millis=1 | catchup_cap | use catch_up_cap_gap_min
           ws::addr=h;transaction=on   | 'transaction' | does not write deferred
           ws::addr=h;protocol_version=2 | 'protocol_version' | negotiated
-          ws::addr=h;tls_ca=x         | 'tls_ca' | tls_roots
+          wss::addr=h;tls_ca=pem_file | tls_ca | tls_roots
+          wss::addr=h;tls_ca=os_roots;tls_roots=/r | tls_ca | keep one
+          ws::addr=h;tls_ca=os_roots  | tls_ca | wss
           """)
   void refuses(String text, String what, String advice) {
     SfException e = assertThrows(SfException.class, () -> SenderConfig.parse(text));

@@ -26,6 +26,7 @@ class KeysReachTest {
     other("addr", "other:1");
     other("tls", "on");
     other("tls_verify", "unsafe_off", "tls=on;");
+    other("tls_ca", "os_roots", "tls=on;");
     other("tls_roots", "/roots.pem", "tls=on;");
     other("tls_roots_password", "secret", "tls=on;tls_roots=/roots.pem;");
     other("username", "me", "password=p;");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -115,7 +116,7 @@ class SenderConfigTest {
           addr=h;sf_durability=flush                 | CONFIG_CONFLICT | sf_durability=flush | sf_dir
           addr=h;sf_dir=/d;sf_sync_interval_millis=5 | CONFIG_CONFLICT | sf_sync_interval_millis | periodic
           addr=h;drain_orphans=on                    | CONFIG_CONFLICT | drain_orphans | directory
-          addr=h;reconnect_max_backoff_millis=50     | CONFIG_CONFLICT | reconnect_max_backoff_millis=50 is below reconnect_initial_backoff_millis=100 | raise
+          addr=h;reconnect_initial_backoff_millis=100;reconnect_max_backoff_millis=50 | CONFIG_CONFLICT | reconnect_max_backoff_millis=50 is below reconnect_initial_backoff_millis=100 | raise
           addr=h;init_buf_size=2m;max_buf_size=1m    | CONFIG_CONFLICT | init_buf_size=2097152 | max_buf_size
           addr=h:1,h:1                               | CONFIG_CONFLICT | h:1 twice | once
           addr=h,H:9000                              | CONFIG_CONFLICT | H:9000 twice | once
@@ -155,6 +156,55 @@ class SenderConfigTest {
     assertEquals(ErrorCode.CONFIG_CONFLICT, e.code());
     assertTrue(e.getMessage().contains(part), e.getMessage());
     assertFalse(e.getMessage().contains(SECRET), e.getMessage());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "reconnect_max_duration_millis=4000, ON",
+    "reconnect_initial_backoff_millis=1, ON",
+    "reconnect_max_backoff_millis=500, ON",
+    "reconnect_max_duration_millis=4000;initial_connect_retry=off, OFF",
+    "reconnect_max_duration_millis=4000;lazy_connect=on, ASYNC",
+    "token=t;lazy_connect=TRUE, ASYNC",
+    "lazy_connect=on;initial_connect_retry=sync, ON",
+    "lazy_connect=off, OFF",
+    "lazy_connect=1, OFF"
+  })
+  void otherKeysImplyRetriesOfTheFirstConnect(String keys, InitialConnect mode) {
+    assertEquals(mode, SenderConfig.parse("ws::addr=h;" + keys).initialConnect());
+  }
+
+  @Test
+  void aDefaultYieldsToTheKeyThatIsSet() {
+    SenderConfig slow = SenderConfig.parse("ws::addr=h;reconnect_initial_backoff_millis=9000");
+    assertEquals(9000, slow.reconnectMaxBackoffMillis());
+    SenderConfig c =
+        SenderConfig.parse(
+            "ws::addr=h;reconnect_max_backoff_millis=50;max_buf_size=1k;sf_max_segment_bytes=1g");
+    assertEquals(50, c.reconnectInitialBackoffMillis());
+    assertEquals(1024, c.initBufSize());
+    assertEquals(2L << 30, c.totalBytes());
+  }
+
+  @Test
+  void noTimeOverflows() throws ReflectiveOperationException {
+    StringBuilder text = new StringBuilder("ws::addr=h;sf_dir=/d;sf_durability=periodic;");
+    for (ConnectKey key : ConnectKey.values()) {
+      if (key.type().kind().name().startsWith("MILLIS")) {
+        text.append(key.key()).append('=').append(Long.MAX_VALUE).append(';');
+      }
+    }
+    SenderConfig c = SenderConfig.parse(text.toString());
+    for (Method getter : SenderConfig.class.getMethods()) {
+      if (getter.getName().endsWith("Millis")) {
+        long millis = ((Number) getter.invoke(c)).longValue();
+        assertTrue(millis >= Integer.MAX_VALUE, getter.getName());
+        // The longest wait is ten times a timeout, in nanoseconds.
+        assertTrue(millis < Long.MAX_VALUE / 20_000_000, getter.getName());
+      }
+    }
+    long month = 30 * 86_400_000L;
+    assertEquals(month, c.with(ConnectKey.ACK_TIMEOUT_MILLIS, "" + month).ackTimeoutMillis());
   }
 
   @Test

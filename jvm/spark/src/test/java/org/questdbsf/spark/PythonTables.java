@@ -16,6 +16,7 @@ import org.questdbsf.spark.report.SfMetric;
 final class PythonTables {
   private static final String DIRECTORY = "python/src/questdb_sf/spark/";
   private static final int WIDTH = 100;
+  private static final ValueType POLICY = SfOption.ON_SERVER_ERROR.type();
 
   private PythonTables() {}
 
@@ -76,11 +77,14 @@ final class PythonTables {
             from dataclasses import dataclass
             from typing import Literal
 
+            _Policy = %s
+
 
             @dataclass(frozen=True, kw_only=True, repr=False)
             class OptionFields:
                 \"\"\"One field an option of the sink; ``None`` leaves it at its default.\"\"\"
-            """);
+            """
+                .formatted(type(POLICY)));
     for (SfOption option : SfOption.values()) {
       String reach =
           switch (option.where()) {
@@ -93,7 +97,8 @@ final class PythonTables {
           };
       String byDefault =
           option.defaultValue() == null ? "" : " Default: " + option.defaultValue() + ".";
-      field(source, option.key(), type(option.type()) + " | None = None");
+      String type = option.type().equals(POLICY) ? "_Policy" : type(option.type());
+      field(source, option.key(), type + " | None = None");
       doc(source, option.doc() + reach + byDefault);
     }
     source.append(

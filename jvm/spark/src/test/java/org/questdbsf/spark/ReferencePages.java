@@ -91,6 +91,7 @@ public final class ReferencePages {
         |---|---|
         | switch | `on`, `off`, `true` or `false` |
         | size | bytes, or a whole number with `k`, `m`, `g` or `t` (1024-based) |
+        | milliseconds | a whole number. More than ten years counts as ten years, and as 24 days for the two timeouts of a connect |
         | list | separated by commas, or a Python list. `column_types` and `timestamp_units` also take a dict |
         | secret | the text, `${env:NAME}` or `${file:/path}`. A reference is resolved at each connect |
 
@@ -111,6 +112,23 @@ public final class ReferencePages {
     }
     page.append(
         """
+
+        ## Strings of other clients
+
+        A `ws` or `wss` string of QuestDB's own clients works for the sink and for `Sender`. Keys for
+        queries and pools are ignored with a warning. Without an address, the sink reads the string in
+        the driver's `QDB_CLIENT_CONF`; set it before Spark starts. These keys differ:
+
+        | key | QuestDB's clients | here |
+        |---|---|---|
+        | `reconnect_max_duration_millis` | limits the first connect only | also limits each later outage, after which the sender or query fails. 0 never gives up |
+        | `on_*_error` | no effect in Java, Rust and Python | effective |
+        | `sf_dir` | a frame that does not fit halts | `Sender` moves it to `.rejected`, unless `on_schema_error=terminal`. The sink needs `commit_on` |
+        | `request_durable_ack=on` | frames stay in `sf_dir` until durable | the sink's tasks wait until then, and `sf_dir` is only drained |
+        | `sender_id` | a pool's slots are `ID-N` or `ID-ingest-N` | from a string, the sink's are `ID.spark-N` |
+        | `drain_orphans=on` | drains every slot | the sink leaves other clients' slots alone |
+        | `drain_orphans=off` | still sends its own slot | in a string it means `own`. Only the sink's option turns all draining off |
+        | `sf_max_total_bytes` | for each slot | in the sink, for each executor |
 
         ## Keys of the plain `Sender`
 
@@ -144,7 +162,7 @@ public final class ReferencePages {
     return switch (type.kind()) {
       case BOOL -> "switch";
       case INT -> "number" + range(type, Integer.MIN_VALUE, Integer.MAX_VALUE);
-      case MILLIS -> "milliseconds" + range(type, Integer.MIN_VALUE, Integer.MAX_VALUE);
+      case MILLIS -> "milliseconds" + range(type, Integer.MIN_VALUE, Long.MAX_VALUE);
       case SIZE -> "size" + range(type, 0, Long.MAX_VALUE);
       case ENUM -> "`" + String.join("`, `", type.accepted()) + "`";
       case LIST -> "list";

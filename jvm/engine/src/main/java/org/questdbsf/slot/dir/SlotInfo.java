@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /**
  * A slot directory as seen from outside, without its lock.
@@ -31,11 +32,16 @@ public record SlotInfo(
     Map<String, String> target) {
 
   /**
-   * Whether the slot belongs to a sender_id: its name is that id with an optional numeric suffix.
+   * Follows the sender_id in the names of lanes that must stay apart from the slots of other
+   * clients' pools, {@code ID-N} and {@code ID-ingest-N}. No sender_id has a dot.
+   */
+  public static final String APART = ".spark";
+
+  /**
+   * Whether the slot belongs to a sender_id: it is {@code ID}, {@code ID-N} or {@code ID.spark-N}.
    */
   public boolean isOf(String senderId) {
-    return name.equals(senderId)
-        || name.startsWith(senderId + "-") && name.substring(senderId.length()).matches("-[0-9]+");
+    return name.matches(Pattern.quote(senderId) + "((" + Pattern.quote(APART) + ")?-[0-9]+)?");
   }
 
   static SlotInfo unreadable(String name, Path directory, IOException e) {

@@ -207,9 +207,10 @@ final class LaneOpener {
   private Slot openSlot() throws InterruptedException {
     Path dir = config.sfDir().orElseThrow();
     SlotDirectory.prepare(dir, engine.disk(), engine.warnOnce());
+    String prefix = settings.options().slotPrefix(config.senderId());
     int from = 0;
     while (true) {
-      String name = SlotDirectory.firstFreeName(dir, config.senderId(), from, engine.disk());
+      String name = SlotDirectory.firstFreeName(dir, prefix, from, engine.disk());
       from = Integer.parseInt(name.substring(name.lastIndexOf('-') + 1)) + 1;
       Slot slot = tryOpen(dir, name);
       if (slot == null) {

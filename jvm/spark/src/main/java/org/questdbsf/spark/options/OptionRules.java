@@ -15,9 +15,12 @@ public final class OptionRules {
   /** Checks the rules common to streams and batch writes. */
   static void check(SfOptions options) {
     if (!options.isSet(SfOption.ADDR)) {
-      throw missing("addr is not set; set it to the server, for example addr=host:9000.");
+      throw missing(
+          "addr is not set; set it to the server, for example addr=host:9000, or put a connect"
+              + " string in QDB_CLIENT_CONF before the driver starts.");
     }
     table(options);
+    durable(options);
     slots(options);
     deadLetters(options);
     zone(options);
@@ -122,6 +125,14 @@ public final class OptionRules {
     }
     if (options.isSet(SfOption.TIMESTAMP) && options.on(SfOption.SERVER_TIMESTAMP)) {
       throw conflict("timestamp and server_timestamp=on are both set; keep one.");
+    }
+  }
+
+  private static void durable(SfOptions options) {
+    if (options.on(SfOption.REQUEST_DURABLE_ACK) && options.commitOn() != CommitOn.DURABLE) {
+      throw conflict(
+          "request_durable_ack=on means commit_on=durable, but commit_on=%s is set; keep one."
+              .formatted(options.commitOn().text()));
     }
   }
 

@@ -33,9 +33,10 @@ public enum SfOption {
   ADDR(
       ConnectKey.ADDR,
       "Servers as host[:port] or URLs. The default port is 9000. Required, here, in connect_string,"
-          + " or as the options host and port."),
+          + " as the options host and port, or in the driver's QDB_CLIENT_CONF."),
   TLS(ConnectKey.TLS),
   TLS_VERIFY(ConnectKey.TLS_VERIFY),
+  TLS_CA(ConnectKey.TLS_CA),
   TLS_ROOTS(
       ConnectKey.TLS_ROOTS,
       "File of trusted certificates (PEM, PKCS12 or JKS). It must exist on the driver and on every"
@@ -166,6 +167,7 @@ public enum SfOption {
       "When a task commits. ack: once the server has acknowledged its rows. store: once they are"
           + " synced to a slot in sf_dir. durable: once the server has confirmed that they are"
           + " durable. Must be set explicitly if sf_dir is set."),
+  REQUEST_DURABLE_ACK(ConnectKey.REQUEST_DURABLE_ACK, "If on, it means commit_on=durable."),
   SF_DIR(
       ConnectKey.SF_DIR,
       "Directory for slots, on each executor's local disk. Required for commit_on=store. In the"
@@ -215,11 +217,9 @@ public enum SfOption {
           + " frame; version 0.1.0 reads only that. A slot keeps its format until it is empty."),
   DRAIN_ORPHANS(
       ConnectKey.DRAIN_ORPHANS,
-      oneOf("off", "own", "all"),
-      "own",
       Where.SF_DIR,
       "Which slots left by stopped processes to drain. off: none. own: those with the same"
-          + " sender_id. all: every slot in sf_dir. Slots for other servers are skipped."),
+          + " sender_id. all or on: every slot in sf_dir. Slots for other servers are skipped."),
   MAX_LANES(
       ints(1, 4096),
       null,
@@ -242,9 +242,11 @@ public enum SfOption {
   ON_UNKNOWN_ERROR(ConnectKey.ON_UNKNOWN_ERROR, true, "with an unrecognized status"),
   ON_SERVER_ERROR(
       ConnectKey.ON_SERVER_ERROR,
-      oneOf("halt", "drop", "retry"),
+      ConnectKey.ON_SERVER_ERROR.type(),
       null,
-      "Policy for every category of refusal whose own option is not set."),
+      "Policy for every category of refusal whose own option is not set, or is auto. In all of"
+          + " them, terminal means halt, retriable means retry, and retriable_other retries on"
+          + " another server."),
   ON_ROW_ERROR(
       oneOf("fail", "dead_letter"),
       "fail",
@@ -317,11 +319,7 @@ public enum SfOption {
 
   /** Defines a policy for refused frames. Transient categories are retried by default. */
   SfOption(ConnectKey connectKey, boolean retried, String why) {
-    this(
-        connectKey,
-        retried ? oneOf("retry", "halt", "drop") : oneOf("halt", "drop"),
-        retried ? "retry" : "halt",
-        refused(retried, why));
+    this(connectKey, connectKey.type(), retried ? "retry" : "halt", refused(retried, why));
   }
 
   SfOption(ConnectKey connectKey) {
@@ -394,15 +392,13 @@ public enum SfOption {
     return byDefault;
   }
 
-  /** Parses a value of this option. Booleans and enum values are case-insensitive. */
+  /** Parses a value of this option. The text of an enum value is its canonical word. */
   Setting parse(String given) {
     String value =
         type.isSecret() ? given : PythonLiteral.entries(given).map(this::joined).orElse(given);
-    String text =
-        type.kind() == ValueType.Kind.BOOL
-            ? value.toLowerCase(Locale.ROOT)
-            : type.accepted().stream().filter(value::equalsIgnoreCase).findAny().orElse(value);
-    return new Setting(text, type.parse(key, text));
+    String text = type.kind() == ValueType.Kind.BOOL ? value.toLowerCase(Locale.ROOT) : value;
+    Object parsed = type.parse(key, text);
+    return new Setting(type.kind() == ValueType.Kind.ENUM ? (String) parsed : text, parsed);
   }
 
   private String joined(List<String> entries) {

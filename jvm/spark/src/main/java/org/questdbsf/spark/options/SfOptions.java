@@ -3,6 +3,7 @@ package org.questdbsf.spark.options;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -16,11 +17,13 @@ import java.util.stream.Stream;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ConnectString;
 import org.questdbsf.config.SecretRef;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Shown;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.slot.dir.SlotInfo;
 import org.slf4j.Logger;
 
 /**
@@ -50,7 +53,6 @@ public final class SfOptions implements Serializable {
   private static final Set<ConnectKey> PLAIN_SENDER_ONLY =
       Set.of(
           ConnectKey.INITIAL_CONNECT_RETRY,
-          ConnectKey.REQUEST_DURABLE_ACK,
           ConnectKey.AUTO_FLUSH,
           ConnectKey.AUTO_FLUSH_ROWS,
           ConnectKey.AUTO_FLUSH_BYTES,
@@ -61,17 +63,20 @@ public final class SfOptions implements Serializable {
   private final EnumMap<SfOption, Setting> values = new EnumMap<>(SfOption.class);
   private final EnumMap<ConnectKey, Setting> engineOnly = new EnumMap<>(ConnectKey.class);
 
+  /** The options that a connect string has set. It may have been written for another client. */
+  private final EnumSet<SfOption> pasted = EnumSet.noneOf(SfOption.class);
+
   private SfOptions() {}
 
   /**
-   * Parses and validates the options that Spark passes.
+   * Parses and validates the options that Spark passes. If they name no server, the connect string
+   * in this process's {@code QDB_CLIENT_CONF} is added to them.
    *
    * @param given options by case-insensitive name; Spark's own are ignored
    * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING
    */
   public static SfOptions of(Map<String, String> given) {
     SfOptions options = new SfOptions();
-    Map<SfOption, Setting> direct = new EnumMap<>(SfOption.class);
     Map<String, String> aside = new TreeMap<>();
     given.forEach(
         (name, value) -> {
@@ -82,18 +87,69 @@ public final class SfOptions implements Serializable {
           if (OTHER_FORMS.contains(lower)) {
             aside.put(lower, value);
           } else {
-            readOne(name, value, direct);
+            readOne(name, value, options.values);
           }
         });
-    Setting connectString = direct.remove(SfOption.CONNECT_STRING);
+    Setting connectString = options.values.remove(SfOption.CONNECT_STRING);
     if (connectString != null) {
-      options.readConnectString((SecretRef) connectString.value());
+      options.paste((SecretRef) connectString.value(), SfOption.CONNECT_STRING.key());
     }
-    direct.forEach(options::merge);
     options.readHost(aside.get("host"), aside.get("port"));
+    if (!options.isSet(SfOption.ADDR)) {
+      options.readEnvironment();
+    }
     options.readPath(aside.get("path"));
+    if (options.on(SfOption.REQUEST_DURABLE_ACK) && !options.isSet(SfOption.COMMIT_ON)) {
+      options.put(SfOption.COMMIT_ON, CommitOn.DURABLE.text());
+    }
+    options.dropIdleSlotKeys();
+    options.keepOwnSlots();
     OptionRules.check(options);
     return options;
+  }
+
+  private void readEnvironment() {
+    String name = SenderConfig.ENVIRONMENT_VARIABLE;
+    if (System.getenv().getOrDefault(name, "").isBlank()) {
+      return;
+    }
+    try {
+      paste(SecretRef.parse(SfOption.CONNECT_STRING.key(), "${env:" + name + "}"), name);
+    } catch (SfException e) {
+      throw new SfException(
+          e.code(), "addr is not set, so the sink reads " + name + ": " + e.detail(), e);
+    }
+  }
+
+  /**
+   * Removes the pasted keys for slots that this write does not fill. As options they are refused.
+   * So are those that no client takes without {@code sf_dir}.
+   */
+  private void dropIdleSlotKeys() {
+    boolean dir = isSet(SfOption.SF_DIR);
+    for (SfOption option : pasted) {
+      boolean idle =
+          switch (option) {
+            case SENDER_ID -> !dir;
+            case DRAIN_ORPHANS -> !dir && is(option, "off");
+            case SF_DURABILITY -> !commitOn().onDisk() && (dir || is(option, "memory"));
+            case SF_SYNC_INTERVAL_MILLIS -> !commitOn().onDisk() && dir;
+            default -> false;
+          };
+      if (idle) {
+        values.remove(option);
+        LOG.warn("Ignoring {} in the connect string: only commit_on=store fills slots.", option);
+      }
+    }
+  }
+
+  /** With {@code drain_orphans=off}, other clients still send what their own slots hold. */
+  private void keepOwnSlots() {
+    boolean hasSlots = commitOn().onDisk() || isSet(SfOption.SENDER_ID);
+    if (hasSlots && pasted.contains(SfOption.DRAIN_ORPHANS) && is(SfOption.DRAIN_ORPHANS, "off")) {
+      put(SfOption.DRAIN_ORPHANS, "own");
+      LOG.info("drain_orphans=off in the connect string means own: the sink's slots are sent.");
+    }
   }
 
   private void readHost(String host, String port) {
@@ -161,20 +217,23 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  private void readConnectString(SecretRef text) {
+  /** Adds the keys of a connect string; {@code source} names it in messages. */
+  private void paste(SecretRef text, String source) {
     ConnectString parsed = ConnectString.of(text.resolve(), extraKeys());
-    parsed.values().forEach(this::readKey);
-    parsed.extras().forEach((name, value) -> put(SfOption.named(name).orElseThrow(), value));
+    parsed.values().forEach((key, value) -> readKey(key, value, source));
+    parsed
+        .extras()
+        .forEach((name, value) -> merge(SfOption.named(name).orElseThrow(), value, source));
   }
 
-  private void readKey(ConnectKey key, String value) {
+  private void readKey(ConnectKey key, String value, String source) {
     Optional<SfOption> option = SfOption.named(key.key());
     if (option.isPresent()) {
-      put(option.get(), value);
+      merge(option.get(), value, source);
     } else if (PLAIN_SENDER_ONLY.contains(key)) {
-      LOG.warn("Ignoring {} in connect_string: it applies only to the plain sender.", key.key());
+      LOG.warn("Ignoring {} in {}: it applies only to the plain sender.", key.key(), source);
     } else {
-      engineOnly.put(key, key.parse(value));
+      engineOnly.putIfAbsent(key, key.parse(value));
     }
   }
 
@@ -182,14 +241,18 @@ public final class SfOptions implements Serializable {
     values.put(option, option.parse(value));
   }
 
-  private void merge(SfOption option, Setting setting) {
-    Setting previous = values.put(option, setting);
+  private void merge(SfOption option, String value, String source) {
+    Setting setting = option.parse(value);
+    Setting previous = values.putIfAbsent(option, setting);
+    if (previous == null || option == SfOption.SENDER_ID) {
+      pasted.add(option);
+    }
     if (differs(previous, setting)) {
       throw OptionRules.conflict(
           option.secret()
-              ? "option %s contradicts connect_string; keep one.".formatted(option)
-              : "option %s=%s contradicts connect_string, which has %s=%s; keep one."
-                  .formatted(option, setting, option, previous));
+              ? "option %s contradicts %s; keep one.".formatted(option, source)
+              : "option %s=%s contradicts %s, which has %s=%s; keep one."
+                  .formatted(option, previous, source, option, setting));
     }
   }
 
@@ -209,6 +272,7 @@ public final class SfOptions implements Serializable {
     SfOptions copy = new SfOptions();
     copy.values.putAll(values);
     copy.engineOnly.putAll(engineOnly);
+    copy.pasted.addAll(pasted);
     copy.put(option, value);
     return copy;
   }
@@ -258,8 +322,8 @@ public final class SfOptions implements Serializable {
 
   /** Whether rows that their table cannot take become dead letters. */
   public boolean dropsUnfitRows() {
-    SfOption policy =
-        isSet(SfOption.ON_SCHEMA_ERROR) ? SfOption.ON_SCHEMA_ERROR : SfOption.ON_SERVER_ERROR;
+    boolean own = isSet(SfOption.ON_SCHEMA_ERROR) && !is(SfOption.ON_SCHEMA_ERROR, "auto");
+    SfOption policy = own ? SfOption.ON_SCHEMA_ERROR : SfOption.ON_SERVER_ERROR;
     return is(SfOption.ON_ROW_ERROR, "dead_letter") || is(policy, "drop");
   }
 
@@ -279,6 +343,14 @@ public final class SfOptions implements Serializable {
     return text(SfOption.SENDER_ID).orElse("spark-" + queryId);
   }
 
+  /**
+   * What precedes the number in the name of a lane's slot. A pasted {@code sender_id} may also be
+   * that of another client's pool, which numbers its slots in the same way.
+   */
+  public String slotPrefix(String senderId) {
+    return pasted.contains(SfOption.SENDER_ID) ? senderId + SlotInfo.APART : senderId;
+  }
+
   /** The table, or the column that names it, for display. */
   public String target() {
     return text(SfOption.TABLE)
@@ -294,7 +366,7 @@ public final class SfOptions implements Serializable {
 
   /** All set options, secrets included. Queries with equal identities may share connections. */
   public String identity() {
-    return format(Setting::text);
+    return format(Setting::text) + slotPrefix("");
   }
 
   private String format(Function<Setting, String> text) {

@@ -16,6 +16,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
@@ -135,7 +136,8 @@ public final class FlatSchema {
   }
 
   static int maxNameBytes(SfOptions options) {
-    return options.number(SfOption.MAX_NAME_LEN).orElseThrow().intValue();
+    return SafeMaximum.MAX_NAME_LEN.clamp(
+        options.number(SfOption.MAX_NAME_LEN).orElseThrow().intValue());
   }
 
   /** The names by which options may call a column, folded. */

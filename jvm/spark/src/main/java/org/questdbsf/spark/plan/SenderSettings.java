@@ -98,7 +98,8 @@ public final class SenderSettings {
       if (set > total / 2 / lanes) {
         throw OptionRules.conflict(
             ("sf_max_segment_bytes=%s times 2 segments times %s lanes (max_lanes) is %s, above"
-                    + " sf_max_total_bytes=%s; remove the segment size or set it to at most %s.")
+                 + " sf_max_total_bytes=%s; remove the segment size, set it to at most %s, or raise"
+                 + " the total, which all lanes share.")
                 .formatted(set, lanes, 2L * lanes * set, total, total / 2 / lanes));
       }
       return set;

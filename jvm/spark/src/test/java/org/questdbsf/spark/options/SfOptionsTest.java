@@ -2,6 +2,7 @@ package org.questdbsf.spark.options;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -205,6 +206,67 @@ class SfOptionsTest {
     assertFalse(message.contains(secret) || message.contains("other"), message);
   }
 
+  private static SfOptions pasted(String keys, String... changes) {
+    Map<String, String> map = with(changes);
+    map.put("connect_string", "ws::addr=h:9000;" + keys);
+    return SfOptions.of(map);
+  }
+
+  @Test
+  void aRequestForDurableAcksIsTheMode() {
+    for (SfOptions options :
+        List.of(
+            of("request_durable_ack", "on"),
+            pasted("request_durable_ack=on;", "commit_on", "durable"),
+            pasted("request_durable_ack=off;", "commit_on", "durable"),
+            pasted("request_durable_ack=on;sf_dir=/d;sender_id=a;sf_durability=periodic;"))) {
+      assertEquals(CommitOn.DURABLE, options.commitOn());
+      assertTrue(SenderSettings.of(options, true, "s", 2).requestDurableAck());
+    }
+    assertEquals(CommitOn.ACK, pasted("request_durable_ack=off;").commitOn());
+    for (String mode : List.of("ack", "store")) {
+      Errors.of(
+          ErrorCode.CONFIG_CONFLICT,
+          () -> pasted("request_durable_ack=on;sf_dir=/d;", "commit_on", mode),
+          "commit_on=" + mode);
+    }
+  }
+
+  @Test
+  void theWordsOfOtherClientsAreTranslated() {
+    SfOptions options =
+        pasted(
+            "sf_dir=/d;drain_orphans=ON;on_write_error=terminal;on_parse_error=retriable;",
+            "commit_on",
+            "store",
+            "drain_orphans",
+            "all");
+    assertEquals("all", options.get(SfOption.DRAIN_ORPHANS));
+    assertEquals("halt", options.get(SfOption.ON_WRITE_ERROR));
+    assertEquals("retry", options.get(SfOption.ON_PARSE_ERROR));
+    String[] drop = set("on_server_error", "drop", "dead_letter_dir", "/l");
+    assertTrue(pasted("on_schema_error=auto;", drop).dropsUnfitRows());
+    assertFalse(pasted("on_schema_error=terminal;", drop).dropsUnfitRows());
+  }
+
+  @Test
+  void onlyTheOptionLeavesOwnSlotsUnsent() {
+    String keys = "sf_dir=/d;drain_orphans=off;";
+    assertEquals("own", pasted(keys, "commit_on", "store").get(SfOption.DRAIN_ORPHANS));
+    SfOptions asked = pasted(keys, "commit_on", "store", "drain_orphans", "off");
+    assertEquals("off", asked.get(SfOption.DRAIN_ORPHANS));
+    OptionRules.checkBatch(pasted(keys, "commit_on", "ack"));
+  }
+
+  @Test
+  void onlyAPastedSenderIdGetsOtherSlotNames() {
+    SfOptions own = pasted("sf_dir=/d;", "commit_on", "store", "sender_id", "app");
+    SfOptions shared = pasted("sf_dir=/d;sender_id=app;", "commit_on", "store");
+    assertEquals("app", own.slotPrefix("app"));
+    assertEquals("app.spark", shared.with(SfOption.TIMESTAMP, "ts").slotPrefix("app"));
+    assertNotEquals(own.identity(), shared.identity());
+  }
+
   @Test
   void schemesOtherThanWebSocketAreRefused() {
     for (String scheme : List.of("http", "https", "tcp", "tcps", "udp")) {
@@ -221,7 +283,7 @@ class SfOptionsTest {
     refused(ErrorCode.CONFIG_INVALID_VALUE, set("max_lanes", "0"), "max_lanes=0");
     refused(ErrorCode.CONFIG_INVALID_VALUE, set("frame_rows", "x"), "frame_rows=x");
     refused(ErrorCode.CONFIG_INVALID_VALUE, set("commit_on", "later"), "ack, store, durable");
-    refused(ErrorCode.CONFIG_INVALID_VALUE, set("on_schema_error", "retry"), "halt, drop");
+    refused(ErrorCode.CONFIG_INVALID_VALUE, set("on_schema_error", "skip"), "halt", "drop");
     refused(ErrorCode.CONFIG_INVALID_VALUE, set("table", ""), "table");
     refused(ErrorCode.CONFIG_INVALID_VALUE, set("ntz_zone", "Mars/Base"), "Mars/Base");
     refused(ErrorCode.CONFIG_INVALID_VALUE, set("partition_by", "NONE"), "partition_by");

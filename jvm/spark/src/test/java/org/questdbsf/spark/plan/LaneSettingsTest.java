@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -59,6 +60,12 @@ class LaneSettingsTest {
     assertEquals("family", adopter.senderId());
     assertEquals(SenderConfig.DrainOrphans.ALL, adopter.drainOrphans());
     assertEquals(0, adopter.reconnectMaxDurationMillis());
+  }
+
+  @Test
+  void adoptedSlotsAreKeptUntilTheyAreDurable() {
+    LaneSettings settings = onExecutor("request_durable_ack=on;sf_dir=/d;");
+    assertTrue(SenderSettings.ofAdopter(settings, 2).requestDurableAck());
   }
 
   @Test
