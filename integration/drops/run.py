@@ -5,7 +5,8 @@ Each round runs one event at a random moment, while ``ack`` and ``store`` lanes 
 acknowledge rows that it discards; ``acks_rejected`` counts the OKs that the engine rejected.
 
 Prints progress to stderr and one JSON line to stdout. Exits 0 if all rows are intact, no lane failed, and the engine
-rejected at least one OK. A run without a rejection proves nothing.
+rejected at least one OK. A run without a rejection proves nothing, except on a server like 10.1, which acknowledges no
+discarded rows.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ from integration.drops.verdict import existing, judge
 from integration.kills.run import running_server, say
 from tests.harness.database import QuestDb
 from tests.harness.server import REPOSITORY
-from tests.harness.servers import kind
+from tests.harness.servers import kind, like
 
 KEPT = REPOSITORY / "build/drops"
 MODES = ("ack", "ack", "store", "store")
@@ -63,7 +64,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         shutil.rmtree(work, ignore_errors=True)
     print(json.dumps(result))
     bad = any(result[name] for name in NONE_ALLOWED)
-    return 1 if bad or not result["acks_rejected"] else 0
+    untested = like() == "july" and not result["acks_rejected"]
+    return 1 if bad or untested else 0
 
 
 def run_all(
@@ -85,6 +87,7 @@ def run_all(
     return {
         "server": kind(),
         "version": version,
+        "like": like(),
         "seed": seed,
         **{
             name: total[name]

@@ -29,7 +29,7 @@ class Verdict:
     - ``lost``: required rows that are missing
     - ``altered``: rows with a wrong value
     - ``unexpected_duplicates``: duplicates in a table with dedup keys
-    - ``nulled``: rows published after column ``extra`` was dropped that have no value in it. The server does this to
+    - ``nulled``: rows published after column ``extra`` was dropped that have no value in it. July's server does this to
       one frame per connection, and clients cannot detect it.
     """
 

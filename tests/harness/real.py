@@ -10,7 +10,12 @@ from pathlib import Path
 
 from tests.harness.server import REPOSITORY, SMALL_FILES, NotApplicable, ServerProcess
 
-_SETTING_OF = {"--user": "QDB_HTTP_USER", "--password": "QDB_HTTP_PASSWORD"}
+_SETTING_OF = {
+    "--user": "QDB_HTTP_USER",
+    "--password": "QDB_HTTP_PASSWORD",
+    "--max-uncommitted-rows": "QDB_QWP_MAX_UNCOMMITTED_ROWS",
+    "--deny-suspended-writes": "QDB_CAIRO_WAL_APPLY_SUSPENDED_WRITE_DENIED",
+}
 """Test server options that have an equivalent QuestDB setting."""
 _IDLE_WORKERS = {
     f"QDB_{pool}_WORKER_{step}_THRESHOLD": loops

@@ -3,6 +3,9 @@
 - ``testserver`` (default): the project's test server
 - ``real``: the QuestDB in ``QUESTDB_JAR``, on the Java of ``QUESTDB_JAVA``
 - ``image``: a container of ``QUESTDB_IMAGE``; also ``real`` with that variable and no jar
+
+``QUESTDB_SF_TESTSERVER_LIKE`` (``july`` or ``10.1``) selects the QuestDB that the test server imitates. The server reads
+it itself, so it holds for JUnit too.
 """
 
 from __future__ import annotations
@@ -30,6 +33,11 @@ def kind() -> str:
     if named == "real" and not os.environ.get("QUESTDB_JAR") and os.environ.get("QUESTDB_IMAGE"):
         return "image"
     return named
+
+
+def like() -> str:
+    """Returns the QuestDB that the test server imitates, or that a real server is expected to resemble."""
+    return os.environ.get("QUESTDB_SF_TESTSERVER_LIKE") or "july"
 
 
 def scriptable() -> bool:

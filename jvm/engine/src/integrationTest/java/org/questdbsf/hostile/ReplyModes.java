@@ -69,8 +69,8 @@ final class ReplyModes {
         refused("a busy table", Mode.End.AGAIN, null, WRITE, "table busy [t]"),
         refused("not writable", Mode.End.AGAIN, null, NOT_WRITABLE, "no"),
         refused("a gap", Mode.End.TERMINAL, ErrorCode.POISON_FRAME, GAP, "no"),
-        refused("status 1", Mode.End.TERMINAL, ErrorCode.SERVER_REJECTED, 1, "?"),
-        refused("status 255", Mode.End.TERMINAL, ErrorCode.SERVER_REJECTED, 255, "?"),
+        refused("status 1", Mode.End.TERMINAL, ErrorCode.POISON_FRAME, 1, "?"),
+        refused("status 255", Mode.End.TERMINAL, ErrorCode.POISON_FRAME, 255, "?"),
         again("refuses what was never sent", peer -> refuse(peer, BEYOND)),
         again("refuses what it acknowledged", ReplyModes::refuseAcknowledged),
         taken("acknowledges what it refused", ReplyModes::acknowledgeRefused));

@@ -29,7 +29,7 @@ final class FrameCommits {
 
   /**
    * At this many rows of a table, the server commits early regardless of the frame's flags, and the
-   * OK omits the table.
+   * OK omits the table. This is the default of {@code qwp.max.uncommitted.rows}.
    */
   private static final int ROWS_COMMITTED_EARLY = 1_000_000;
 
@@ -42,6 +42,7 @@ final class FrameCommits {
   private long[] groupRows = new long[16];
   private int[] commitsOf = new int[16]; // in flight, by table number
   private boolean unreadable;
+  private boolean allSimple;
   private byte[] frame;
   private int offset;
   private int length;
@@ -56,6 +57,15 @@ final class FrameCommits {
     Arrays.fill(commitsOf, 0);
     tables = new TableNumbers();
     unreadable = false;
+    allSimple = true;
+  }
+
+  /**
+   * Whether no frame on this connection was deferred or had several tables. Otherwise an OK may
+   * name a commit of a later frame.
+   */
+  boolean areAllSimple() {
+    return allSimple;
   }
 
   /** Whether the tables of all frames sent on this connection are known. */
@@ -121,6 +131,7 @@ final class FrameCommits {
       addCommit(table, 1);
       return;
     }
+    allSimple = false;
     gather();
     if (isDeferred()) {
       commits.add(NOTHING);

@@ -2,6 +2,7 @@ package org.questdbsf.ack;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 
 /**
@@ -17,15 +18,24 @@ import org.questdbsf.net.ws.ServerReply.TableTxn;
  * must belong to the old table. A lower one is {@link Verdict#UNDECIDED} and needs a check of the
  * table's identity.
  *
+ * <p>A shortfall need not be a loss. A server also omits the commit of a frame that reaches its
+ * {@code qwp.max.uncommitted.rows}, and newer servers put the frame after a drop into the new
+ * table. If the table's identity was known before the connection first wrote to it, a lookup can
+ * tell: see {@link Verdict#DOUBTFUL} and {@link Verdict#MOVED}.
+ *
  * <p>One instance per loop; loop thread only. Allocates nothing per frame or per OK.
  */
 public final class OkAudit {
-  /** The result of auditing an OK. */
+  /** The result of auditing an OK, from the best to the worst. */
   public enum Verdict {
     /** The rows are in the tables. */
     PROVEN,
     /** The rows are in the tables, unless one was replaced and others have written to it since. */
     UNDECIDED,
+    /** Commits are missing from the OK. The rows are in the table only if it was not replaced. */
+    DOUBTFUL,
+    /** A table's only commit is named, with a lower number than before: it went to a new table. */
+    MOVED,
     /** The OK does not account for the rows of at least one frame. */
     UNPROVEN
   }
@@ -37,6 +47,14 @@ public final class OkAudit {
 
   /** A table's state on this connection. Times are milliseconds since the connection opened. */
   private static final class Table {
+    final String name;
+
+    /** What SQL called the table before the connection's first frame for it; null if unknown. */
+    final String identity;
+
+    /** Whether an OK was {@link Verdict#DOUBTFUL} for it. */
+    boolean doubted;
+
     /** The highest transaction number reported so far. */
     long transaction;
 
@@ -47,12 +65,19 @@ public final class OkAudit {
     int commits;
     int newestSent;
     long reported;
+
+    Table(String name, String identity) {
+      this.name = name;
+      this.identity = identity;
+    }
   }
 
   private final FrameCommits inFlight = new FrameCommits();
   private final FrameCommits.Visitor count = this::count;
   private final List<Table> tables = new ArrayList<>();
   private final List<Table> touched = new ArrayList<>();
+  private UnaryOperator<String> identities;
+  private boolean exact;
   private long audited;
   private long beganNanos;
   private long lastLookup;
@@ -63,8 +88,10 @@ public final class OkAudit {
    * Resets the audit for a new connection whose tables were just checked.
    *
    * @param now the clock's time in nanoseconds
+   * @param identities returns a table's identity as of the last lookup, or null
    */
-  public void begin(long now) {
+  public void begin(long now, UnaryOperator<String> identities) {
+    this.identities = identities;
     beganNanos = now;
     audited = -1;
     lastLookup = 0;
@@ -122,6 +149,10 @@ public final class OkAudit {
   /** Records that the frame passed to {@link #next} was sent. */
   public void sent(long now) {
     inFlight.sent((int) millis(now));
+    while (tables.size() < inFlight.tables().size()) {
+      String name = inFlight.tables().name(tables.size());
+      tables.add(new Table(name, identities.apply(name)));
+    }
   }
 
   /**
@@ -163,7 +194,9 @@ public final class OkAudit {
       }
     }
     Verdict worst = Verdict.PROVEN;
+    exact = inFlight.areAllSimple();
     for (Table table : touched) {
+      exact &= table.commits == 1 && table.reported > 0;
       Verdict verdict = judge(table, millis(now));
       worst = verdict.compareTo(worst) > 0 ? verdict : worst;
       table.commits = 0;
@@ -174,9 +207,6 @@ public final class OkAudit {
   }
 
   private void count(int number, int sentMillis) {
-    while (tables.size() <= number) {
-      tables.add(new Table());
-    }
     Table table = tables.get(number);
     if (table.commits++ == 0) {
       touched.add(table);
@@ -187,13 +217,13 @@ public final class OkAudit {
   private Verdict judge(Table table, long now) {
     long least = table.transaction + table.commits;
     if (table.reported < least) {
-      unprovenTable = inFlight.tables().name(tables.indexOf(table));
+      unprovenTable = table.name;
       reason =
           table.reported == 0
               ? "names no transaction of the table"
               : "names transaction %s of the table, too low for %s commits after transaction %s"
                   .formatted(table.reported, table.commits, table.transaction);
-      return Verdict.UNPROVEN;
+      return table.identity == null ? Verdict.UNPROVEN : judgeShortfall(table, least);
     }
     // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
@@ -205,6 +235,34 @@ public final class OkAudit {
     // A send time keeps only its low 32 bits, which is enough to compute the frame's age.
     table.proven = now - Integer.toUnsignedLong((int) now - table.newestSent);
     return Verdict.PROVEN;
+  }
+
+  private Verdict judgeShortfall(Table table, long least) {
+    if (table.reported == 0 || table.reported > table.transaction) {
+      table.doubted = true;
+      // If the rows are there, so are their commits. Without a baseline they cannot be counted.
+      table.transaction = table.transaction == 0 ? 0 : least;
+      return Verdict.DOUBTFUL;
+    }
+    if (table.commits == 1 && table.reported < table.transaction) {
+      table.transaction = table.reported;
+      return Verdict.MOVED;
+    }
+    return Verdict.UNPROVEN;
+  }
+
+  /**
+   * Whether the last OK names each of its commits. A server names no commit that it discards, so
+   * the rows reached some table of their name.
+   */
+  public boolean wasExact() {
+    return exact;
+  }
+
+  /** Whether the last lookup found each doubted table as it was before its first frame. */
+  public boolean areDoubtedTablesTheSame() {
+    return tables.stream()
+        .allMatch(table -> !table.doubted || table.identity.equals(identities.apply(table.name)));
   }
 
   /** A human-readable reason why the last unproven OK failed the audit. */

@@ -8,9 +8,6 @@ public enum Behavior {
   /** Frames that do not fit their table become dead letters, if a sink exists. Off: they halt. */
   DROP_BAD_ROWS,
 
-  /** A refusal with an unknown status halts. Off: it is retried. */
-  HALT_ON_UNKNOWN_STATUS,
-
   /** The first refused credential halts. Off: only three rounds of refusals by all hosts do. */
   HALT_ON_FIRST_AUTH_FAILURE,
 

@@ -8,7 +8,6 @@ public enum ConfigPreset {
   ENGINE(
       Behavior.APPEND_DEADLINE,
       Behavior.DROP_BAD_ROWS,
-      Behavior.HALT_ON_UNKNOWN_STATUS,
       Behavior.HALT_ON_FIRST_AUTH_FAILURE,
       Behavior.HALT_ON_WRONG_PORT,
       Behavior.HALT_ON_PROTOCOL_CLOSE,

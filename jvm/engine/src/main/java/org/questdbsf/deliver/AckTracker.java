@@ -24,7 +24,8 @@ import org.slf4j.Logger;
 /**
  * Advances the ring's watermark from the server's cumulative acknowledgements. The watermark covers
  * only sent frames that an OK proves ({@link OkAudit}), and never splits a deferred group. In
- * durable mode it covers only durable frames. Loop's thread only.
+ * durable mode it covers only durable frames. An OK that falls short is held, and nothing more is
+ * sent, until a lookup explains it; if none can, its frames are sent again. Loop's thread only.
  */
 final class AckTracker {
   private static final Logger LOG = ShownLog.of(AckTracker.class);
@@ -34,6 +35,9 @@ final class AckTracker {
 
   /** How long undecided OKs wait for the next table lookup while frames are in flight. */
   private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** An OK that waits for a lookup; {@code exact} as in {@link OkAudit#wasExact}. */
+  private record Held(ServerReply.Ok ok, boolean exact) {}
 
   private final SendLoopContext context;
   private final Clock clock;
@@ -46,8 +50,11 @@ final class AckTracker {
   private final DurableAckLedger durableAcks = new DurableAckLedger();
 
   /** OKs that wait for a lookup to confirm the identity of their tables. */
-  private final ArrayDeque<ServerReply.Ok> undecided = new ArrayDeque<>();
+  private final ArrayDeque<Held> undecided = new ArrayDeque<>();
 
+  private ServerReply.Ok questioned; // the newest held OK that fell short, or null
+  private boolean moved; // a held OK is of a new table
+  private boolean unexplained; // a lookup did not explain the questioned OK
   private long undecidedSince;
   private long newestUndecided;
   private long lookupAt;
@@ -83,7 +90,13 @@ final class AckTracker {
     durable = next.connection().durableAck();
     durableAcks.reset();
     undecided.clear();
-    audit.begin(clock.nanoTime());
+    questioned = null;
+    moved = false;
+    unexplained = false;
+    // SQL cannot say which transaction must become durable.
+    audit.begin(
+        clock.nanoTime(),
+        table -> durable ? null : context.admission().identity(next.endpoint(), table));
   }
 
   /** Whether durable acks are pending. */
@@ -103,21 +116,29 @@ final class AckTracker {
     }
     switch (verdict) {
       case UNPROVEN -> throw reject(ours);
+      case DOUBTFUL, MOVED -> {
+        questioned = ours;
+        moved |= verdict == OkAudit.Verdict.MOVED;
+        context.admission().unproven(admitted.endpoint(), audit.unprovenTable());
+        hold(ours, now);
+      }
       case UNDECIDED -> {
         if (context.admission().identifiesTables(admitted.endpoint())) {
           hold(ours, now);
         } else {
-          accept(ours);
+          acceptInTurn(ours, now);
         }
       }
-      case PROVEN -> {
-        if (undecided.isEmpty()) {
-          accept(ours);
-        } else if (ours.sequence() > undecided.getLast().sequence()) {
-          undecided.add(ours);
-          newestUndecided = now;
-        }
-      }
+      case PROVEN -> acceptInTurn(ours, now);
+    }
+  }
+
+  /** OKs are cumulative, so none may overtake a held one. */
+  private void acceptInTurn(ServerReply.Ok ok, long now) {
+    if (undecided.isEmpty()) {
+      accept(ok);
+    } else if (ok.sequence() > undecided.getLast().ok.sequence()) {
+      hold(ok, now);
     }
   }
 
@@ -127,7 +148,7 @@ final class AckTracker {
       lookupAt = now + LOOKUP_NANOS;
       lookupFailed = false;
     }
-    undecided.add(ok);
+    undecided.add(new Held(ok, audit.wasExact()));
     newestUndecided = now;
   }
 
@@ -142,13 +163,18 @@ final class AckTracker {
     return !undecided.isEmpty();
   }
 
+  /** Whether nothing may be sent before a lookup: the connection may be losing rows. */
+  boolean awaitsExplanation() {
+    return questioned != null;
+  }
+
   /**
    * Whether a lookup is due: the undecided OKs cover all sent frames or have waited long enough.
    */
   boolean isLookupDue(long now) {
     return !undecided.isEmpty()
         && (now - lookupAt >= 0
-            || !lookupFailed && undecided.getLast().sequence() == inFlight.lastSequence());
+            || !lookupFailed && undecided.getLast().ok.sequence() == inFlight.lastSequence());
   }
 
   /** Nanoseconds until the timer of {@link #isLookupDue} expires. */
@@ -163,8 +189,58 @@ final class AckTracker {
    */
   void tablesUnchanged(long since) {
     audit.tablesUnchanged(since);
-    while (!undecided.isEmpty() && since - newestUndecided >= 0) {
-      accept(undecided.removeFirst());
+    if (undecided.isEmpty() || since - newestUndecided < 0) {
+      return;
+    }
+    if (questioned != null) {
+      unexplained = moved || !audit.areDoubtedTablesTheSame();
+      if (unexplained) {
+        return;
+      }
+      questioned = null;
+      warnOfEarlyCommits();
+    }
+    while (!undecided.isEmpty()) {
+      accept(undecided.removeFirst().ok);
+    }
+  }
+
+  /** Disconnects if {@link #tablesUnchanged} could not vouch for an OK that fell short. */
+  void rejectIfUnexplained() throws Disconnect, TerminalFailure {
+    if (unexplained) {
+      throw reject(questioned);
+    }
+  }
+
+  /**
+   * Records that a table was replaced by one that has passed its check. If the server has moved on
+   * to the new table without a loss, the frames that it named one by one need not be sent again.
+   */
+  void tablesReplaced() throws Disconnect, TerminalFailure {
+    while (moved && !undecided.isEmpty() && undecided.getFirst().exact) {
+      accept(undecided.removeFirst().ok);
+    }
+    if (questioned != null && inFlight.fsnOf(questioned.sequence()) > inFlight.okFsn()) {
+      throw reject(questioned);
+    }
+  }
+
+  /** Records that a table failed its check, which ends the connection. */
+  void tablesDenied() {
+    if (questioned != null) {
+      context.inbox().offer(countRejection(questioned));
+    }
+  }
+
+  private void warnOfEarlyCommits() {
+    if (context.engine().warnOnce().isFirst(AckTracker.class, admitted.endpoint())) {
+      LOG.warn(
+          "Server {} left commits to table '{}' out of an acknowledgement. SQL shows that the table"
+              + " is unchanged, so the rows are not sent again. The server's"
+              + " qwp.max.uncommitted.rows may be lower than the rows of a frame; smaller frames"
+              + " (frame_rows) avoid this check.",
+          admitted.endpoint(),
+          audit.unprovenTable());
     }
   }
 
@@ -264,17 +340,28 @@ final class AckTracker {
    *     budget
    */
   private Disconnect reject(ServerReply.Ok ok) throws TerminalFailure {
+    context.admission().unproven(admitted.endpoint(), audit.unprovenTable());
+    SenderError error = countRejection(ok);
+    if (headRejections > EXPLAINED_BY_DROPS) {
+      return refusals.refused(error, Retryability.UNCLEAR);
+    }
+    context.inbox().offer(error);
+    return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
+  }
+
+  /** Counts and logs a rejected OK, and returns the error to report. */
+  private SenderError countRejection(ServerReply.Ok ok) {
     String table = audit.unprovenTable();
     long first = context.head();
     long last = inFlight.fsnOf(ok.sequence());
     headRejections = rejectionsOfHead() + 1;
     rejectedHead = first;
     context.counters().acksRejected.increment();
-    context.admission().unproven(admitted.endpoint(), table);
     String text =
         ("the acknowledgement of frames %s to %s proves nothing for table '%s': it %s. The table"
-                + " was dropped, renamed or recreated, and the server discarded rows; all"
-                + " unacknowledged frames are sent again through a new connection")
+                + " may have been dropped, renamed or recreated, and rows discarded; or a frame"
+                + " reached the server's qwp.max.uncommitted.rows. All unacknowledged frames are"
+                + " sent again through a new connection, which may duplicate rows")
             .formatted(first, last, table, audit.reason());
     Frames frames = new Frames(first, last, table, 0);
     SenderError error =
@@ -289,10 +376,6 @@ final class AckTracker {
     if (!context.inbox().logs()) {
       LOG.warn("sender '{}': {}", context.name(), error.describe());
     }
-    if (headRejections > EXPLAINED_BY_DROPS) {
-      return refusals.refused(error, Retryability.UNCLEAR);
-    }
-    context.inbox().offer(error);
-    return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
+    return error;
   }
 }

@@ -183,6 +183,7 @@ final class FrameTransmitter {
             && fsn <= ring.publishedFsn()
             && !context.plan().isRetired(fsn)
             && stopAndWait.maySend(fsn, inFlight.okFsn(), ring.ackedFsn())
+            && !acks.awaitsExplanation()
             && !waitsToBeHead(fsn)
             && !waitsForFirstOk());
   }
@@ -260,6 +261,7 @@ final class FrameTransmitter {
     runCheck(
         () -> context.admission().admitAgain(admitted.endpoint(), since),
         () -> acks.tablesUnchanged(since));
+    acks.rejectIfUnexplained();
   }
 
   private void runCheck(
@@ -269,9 +271,10 @@ final class FrameTransmitter {
     try {
       switch (stopSignal.interruptibly(check)) {
         case REPLACED -> {
+          acks.tablesReplaced();
           throw Disconnect.of(
               Disconnect.Kind.FRAME,
-              "a table was dropped, renamed or recreated; the server loses rows sent on a"
+              "a table was dropped, renamed or recreated; the server may lose rows sent on a"
                   + " connection that wrote to the old table");
         }
         case UNKNOWN -> acks.lookupInconclusive(clock.nanoTime());
@@ -282,6 +285,7 @@ final class FrameTransmitter {
         }
       }
     } catch (AdmissionDenied denied) {
+      acks.tablesDenied();
       if (denied.terminal()) {
         throw context.admissionDenied(denied, admitted.host());
       }

@@ -88,7 +88,7 @@ final class RefusalHandler {
     ReplayPlan.Unit unit = context.plan().unitOf(fsn);
     Category category = Category.ofStatus(nack.status());
     Refusal refusal = Refusal.of(category, nack.rawMessage());
-    Policy policy = context.errorPolicy().of(category, refusal.retryability());
+    Policy policy = context.errorPolicy().of(category, refusal);
     if (ofDictionary && policy == Policy.DROP) {
       // Dropping the frame would not help: the next one needs the same symbols.
       policy = Policy.RETRY;

@@ -28,6 +28,12 @@ public record ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean ha
           Category.INTERNAL_ERROR, ConnectKey.ON_INTERNAL_ERROR,
           Category.UNKNOWN, ConnectKey.ON_UNKNOWN_ERROR);
 
+  /** The policy for a server's refusal. One that every frame gets drops none by default. */
+  public Policy of(Category category, Refusal refusal) {
+    ErrorPolicy policy = refusal.ofEveryFrame() ? new ErrorPolicy(config, defaults, false) : this;
+    return policy.of(category, refusal.retryability());
+  }
+
   /** The policy for a refusal of this category. */
   public Policy of(Category category, Retryability retryability) {
     if (retryability == Retryability.NEW_CONNECTION) {
@@ -42,7 +48,6 @@ public record ErrorPolicy(SenderConfig config, ConfigPreset defaults, boolean ha
   private Policy byDefault(Category category, Retryability retryability) {
     return switch (category) {
       case NOT_WRITABLE -> Policy.RETRY_OTHER;
-      case UNKNOWN -> defaults.has(Behavior.HALT_ON_UNKNOWN_STATUS) ? Policy.HALT : Policy.RETRY;
       case SCHEMA_MISMATCH, WRITE_ERROR, LOCAL_FAILURE ->
           retryability == Retryability.PERMANENT ? forBadRows() : Policy.RETRY;
       default -> retryability == Retryability.PERMANENT ? Policy.HALT : Policy.RETRY;

@@ -8,8 +8,13 @@ import java.util.List;
  *
  * @param retryability whether sending it again can help
  * @param advice what to do, as a sentence; empty if the server's message is enough
+ * @param ofEveryFrame whether the status blames the rows, though the target takes no rows at all
  */
-public record Refusal(Retryability retryability, String advice) {
+public record Refusal(Retryability retryability, String advice, boolean ofEveryFrame) {
+  private Refusal(Retryability retryability, String advice) {
+    this(retryability, advice, false);
+  }
+
   /** Whether sending the frame again can help. */
   public enum Retryability {
     /** Specific to this connection: the next one accepts the frame, regardless of policy. */
@@ -41,6 +46,13 @@ public record Refusal(Retryability retryability, String advice) {
                       + " invalid). Create the table, or write to another one.")),
           new Known(
               Category.SCHEMA_MISMATCH,
+              "cannot modify ",
+              new Refusal(
+                  Retryability.PERMANENT,
+                  "The target is a view, which takes no rows. Write to a table.",
+                  true)),
+          new Known(
+              Category.SCHEMA_MISMATCH,
               "cannot insert into non-WAL table: ",
               permanent(
                   "QWP requires a WAL table. Run ALTER TABLE … SET TYPE WAL and restart the server,"
@@ -65,6 +77,17 @@ public record Refusal(Retryability retryability, String advice) {
               "commit error: cached query plan cannot be used because table schema has changed [",
               NEW_CONNECTION),
           new Known(Category.WRITE_ERROR, "too many distinct tables, limit: ", NEW_CONNECTION),
+          new Known(Category.WRITE_ERROR, "dropped table discarded buffered rows", NEW_CONNECTION),
+          new Known(Category.WRITE_ERROR, "renamed table discarded buffered rows", NEW_CONNECTION),
+          new Known(Category.WRITE_ERROR, "table is being renamed", NEW_CONNECTION),
+          new Known(
+              Category.WRITE_ERROR,
+              "table is suspended [",
+              new Refusal(
+                  Retryability.TRANSIENT,
+                  "The server takes no rows for a suspended table"
+                      + " (cairo.wal.apply.suspended.write.denied); they wait for ALTER TABLE …"
+                      + " RESUME WAL.")),
           new Known(Category.INTERNAL_ERROR, "No space left", TRANSIENT),
           new Known(Category.WRITE_ERROR, "No space left", TRANSIENT),
           new Known(Category.INTERNAL_ERROR, "could not ", TRANSIENT),

@@ -25,7 +25,7 @@ public interface AdmissionCheck {
     SAME,
     /**
      * At least one table was replaced since this connection first wrote to it. Further frames need
-     * a new connection: the server loses rows sent through one that wrote to the old table.
+     * a new connection: the server may lose rows sent through one that wrote to the old table.
      */
     REPLACED,
     /**
@@ -54,6 +54,11 @@ public interface AdmissionCheck {
    * the server lost the rows in another way. Loop's thread only.
    */
   default void unproven(Endpoint endpoint, String table) {}
+
+  /** What tells a table from others of its name, as of the last lookup; null if unknown. */
+  default String identity(Endpoint endpoint, String table) {
+    return null;
+  }
 
   /** Whether {@link #admitAgain} can verify the identity of all tables on this server. */
   default boolean identifiesTables(Endpoint endpoint) {

@@ -212,8 +212,9 @@ final class SharedTableLookup {
     Map<String, TableLookup.Columns> columns = Map.of();
     SqlFailure failure = null;
     try {
-      existing = Map.copyOf(TableLookup.summaries(sql, batch.names, batch.dialedSince));
-      columns = describe(existing, batch.dialedSince);
+      var listed = new HashMap<>(TableLookup.summaries(sql, batch.names, batch.dialedSince));
+      columns = describe(listed, batch.dialedSince);
+      existing = Map.copyOf(listed);
     } catch (SqlFailure e) {
       failure = e;
     }
@@ -222,6 +223,7 @@ final class SharedTableLookup {
         batch.began, sql.dialed(), nanos, Set.copyOf(batch.names), existing, columns, failure);
   }
 
+  /** Removes tables that turn out to be gone: servers list a dropped table for a moment. */
   private Map<String, TableLookup.Columns> describe(
       Map<String, TableLookup.TableSummary> existing, long dialedSince)
       throws SqlFailure, InterruptedException {
@@ -235,7 +237,9 @@ final class SharedTableLookup {
             sql.query(TableLookup.columnsQuery(existing.get(name).table()), dialedSince);
         columns.put(name, TableLookup.columns(found));
       } catch (SqlFailure e) {
-        if (!e.isStatementError() && !e.isTableMissing()) { // else it was just dropped
+        if (e.isTableMissing()) {
+          existing.remove(name);
+        } else if (!e.isStatementError()) { // else it was just dropped
           throw e;
         }
       }

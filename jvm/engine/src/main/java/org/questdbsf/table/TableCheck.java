@@ -212,6 +212,12 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
+  public String identity(Endpoint endpoint, String table) {
+    TableFacts facts = changes.snapshot(endpoint, table);
+    return facts == null ? null : facts.identity();
+  }
+
+  @Override
   public boolean identifiesTables(Endpoint endpoint) {
     return required.keySet().stream().allMatch(table -> changes.identifies(endpoint, table));
   }

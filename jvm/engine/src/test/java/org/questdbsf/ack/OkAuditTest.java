@@ -28,11 +28,12 @@ class OkAuditTest {
   private static final long MILLI = 1_000_000;
 
   private final OkAudit audit = new OkAudit();
+  private final Map<String, String> identities = new HashMap<>();
   private long now = 5_000 * MILLI;
 
   @BeforeEach
   void begin() {
-    audit.begin(now);
+    audit.begin(now, identities::get);
   }
 
   private static TableBlock block(String table, int rows) {
@@ -154,10 +155,56 @@ class OkAuditTest {
   void aMillionRowsSayNothing() {
     send(false, block("t", 999_999));
     assertEquals(Verdict.UNPROVEN, ok(0));
-    audit.begin(now);
+    audit.begin(now, identities::get);
     send(true, block("t", 999_999));
     send(false, block("t", 1));
     assertEquals(Verdict.PROVEN, ok(1));
+  }
+
+  @Test
+  void missingCommitsToAKnownTableAreDoubtful() {
+    identities.put("t", "t~1");
+    send("t");
+    assertEquals(Verdict.DOUBTFUL, ok(0));
+    send("t");
+    send("t");
+    assertEquals(Verdict.UNDECIDED, ok(2, "t", 5000), "there is no baseline yet");
+    send("t");
+    send("t");
+    assertEquals(Verdict.DOUBTFUL, ok(4, "t", 5001));
+    send("t");
+    assertEquals(Verdict.UNPROVEN, ok(5, "t", 5002), "the doubted commit has that number");
+    assertTrue(audit.areDoubtedTablesTheSame());
+    identities.put("t", "t~2");
+    assertFalse(audit.areDoubtedTablesTheSame());
+  }
+
+  /** The connection may hold the writer of an earlier table of that name. */
+  @Test
+  void aTableThatWasFirstSeenAfterAFrameIsNotKnown() {
+    send("t");
+    assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
+    identities.put("t", "t~2");
+    send("t");
+    assertEquals(Verdict.UNPROVEN, ok(1));
+  }
+
+  @Test
+  void onlyASingleCommitIsKnownToHaveMoved() {
+    identities.put("t", "t~1");
+    send("t");
+    ok(0, "t", 5000);
+    send("t");
+    assertEquals(Verdict.MOVED, ok(1, "t", 9));
+    assertTrue(audit.wasExact());
+    send("t");
+    send("t");
+    assertEquals(Verdict.UNPROVEN, ok(3, "t", 2));
+    assertFalse(audit.wasExact());
+    send("t");
+    send("t", "u");
+    ok(4, "t", 1);
+    assertFalse(audit.wasExact(), "the number may be of a later frame that failed halfway");
   }
 
   @Test
@@ -239,7 +286,7 @@ class OkAuditTest {
   void aNewConnectionKnowsNothing() {
     send("t");
     assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
-    audit.begin(now);
+    audit.begin(now, identities::get);
     send("t");
     assertEquals(Verdict.PROVEN, ok(0, "t", 4000), "another server, another number");
   }
@@ -274,7 +321,7 @@ class OkAuditTest {
     int unproven = 0;
     int open = 0;
     for (int connection = 0; connection < 300; connection++) {
-      audit.begin(now);
+      audit.begin(now, identities::get);
       Map<String, Integer> writers = new HashMap<>(); // incarnation that the connection writes to
       boolean alive = true;
       for (long sequence = -1; alive && random.nextInt(30) > 0; ) {

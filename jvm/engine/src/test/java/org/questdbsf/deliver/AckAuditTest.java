@@ -34,6 +34,12 @@ class AckAuditTest {
     final AtomicInteger asked = new AtomicInteger();
     final List<String> unproven = new CopyOnWriteArrayList<>();
     volatile LookupResult found = LookupResult.SAME;
+    volatile String identity;
+
+    @Override
+    public String identity(Endpoint endpoint, String table) {
+      return identity;
+    }
 
     @Override
     public void admit(Endpoint endpoint) {}
@@ -306,6 +312,51 @@ class AckAuditTest {
     }
   }
 
+  @Test
+  void nothingIsSentOrAcknowledgedUntilALookupExplainsAShortOk() throws Exception {
+    ScriptedLookups admission = new ScriptedLookups();
+    admission.identity = "t~1";
+    admission.found = AdmissionCheck.LookupResult.UNKNOWN;
+    Recorder script = new Recorder((session, sequence, n, message) -> session.okNaming(sequence));
+    try (ScriptServer server = new ScriptServer(script);
+        Sender sender = builder(server, "").admission(admission).build()) {
+      Senders.publish(sender, "t", 0, 1);
+      assertTrueEventually(() -> admission.asked.get() > 0, "asked");
+      Senders.publish(sender, "t", 1, 2);
+      int asked = admission.asked.get();
+      assertTrueEventually(() -> admission.asked.get() > asked, "asked again");
+      assertEquals(-1, sender.ackedFsn());
+      assertEquals(1, sender.counters().framesSent());
+      admission.found = AdmissionCheck.LookupResult.SAME;
+      sender.awaitAcked(1);
+      assertEquals(List.of(List.of(0L, 1L)), script.connections);
+    }
+  }
+
+  /** A lookup that no longer sees the table reports no change either. */
+  @Test
+  void aShortOkIsRejectedIfSqlHasLostSightOfTheTable() throws Exception {
+    ScriptedLookups admission =
+        new ScriptedLookups() {
+          @Override
+          public LookupResult admitAgain(Endpoint endpoint, long since) {
+            identity = null;
+            return LookupResult.SAME;
+          }
+        };
+    admission.identity = "t~1";
+    Recorder script = losesTheThird();
+    try (ScriptServer server = new ScriptServer(script);
+        Sender sender = builder(server, "").admission(admission).build()) {
+      server.transactions.put("t", 1L << 40);
+      for (int n = 0; n < 3; n++) {
+        sender.awaitAcked(Senders.publish(sender, "t", n, n + 1));
+      }
+      script.database.assertComplete("t", 3);
+      assertEquals(1, sender.counters().acksRejected());
+    }
+  }
+
   /** No lookup for a table that is older than any new one could be. */
   @Test
   void highTransactionNumbersNeedNoLookup() throws Exception {
@@ -373,7 +424,7 @@ class AckAuditTest {
     }
   }
 
-  /** The same where SQL knows the table: it is the one it was, so that the rows are in it. */
+  /** The same where SQL finds no change, though it cannot name the table before its first frame. */
   @Test
   void aTableThatIsTheSameOnEveryConnectionIsTrusted() throws Exception {
     ScriptedLookups admission = new ScriptedLookups();

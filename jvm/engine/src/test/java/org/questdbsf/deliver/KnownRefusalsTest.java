@@ -31,6 +31,8 @@ class KnownRefusalsTest {
   private static final String FULL = "No space left [size=131072, fd=843961074051]";
   private static final String RENAMED =
       "commit error: cached query plan cannot be used because table schema has changed [table=t]";
+  private static final String DISCARDED =
+      "dropped table discarded buffered rows, cannot acknowledge: t";
   private static final String QUICK_POISON =
       "max_frame_rejections=2;poison_min_escalation_window_millis=0;";
 
@@ -113,15 +115,44 @@ class KnownRefusalsTest {
   @EnumSource(ConfigPreset.class)
   void aStaleConnectionIsReplacedWhateverThePolicy(ConfigPreset defaults) throws Exception {
     for (String policy : List.of("halt", "drop", "retry", "auto")) {
-      Recorder script = refusing(1, 6, RENAMED);
-      try (ScriptServer server = new ScriptServer(script);
-          Sender sender = builder(server, "on_internal_error=" + policy + ";", defaults).build()) {
-        Senders.publish(sender, "t", 0, 1);
-        sender.awaitAcked(0);
-        assertEquals(List.of(0L), script.database.all("t"));
-        assertEquals(2, script.connections.size());
-        assertEquals(0, sender.counters().framesDropped());
-      }
+      assertSentAgain(6, RENAMED, "on_internal_error=" + policy + ";", defaults);
+      assertSentAgain(9, DISCARDED, "on_write_error=" + policy + ";", defaults);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(ConfigPreset.class)
+  void anUnknownStatusIsRetried(ConfigPreset defaults) throws Exception {
+    for (int status : new int[] {0x04, 0x07, 0xFF}) {
+      assertSentAgain(status, "?", "", defaults);
+    }
+  }
+
+  private void assertSentAgain(int status, String text, String keys, ConfigPreset defaults)
+      throws Exception {
+    Recorder script = refusing(1, status, text);
+    try (ScriptServer server = new ScriptServer(script);
+        Sender sender = builder(server, keys, defaults).build()) {
+      Senders.publish(sender, "t", 0, 1);
+      sender.awaitAcked(0);
+      assertEquals(List.of(0L), script.database.all("t"));
+      assertEquals(2, script.connections.size());
+      assertEquals(0, sender.counters().framesDropped());
+    }
+  }
+
+  @Test
+  void aViewHaltsThoughDeadLettersCouldBeKept() throws Exception {
+    Recorder script = refusing(Integer.MAX_VALUE, 3, "cannot modify view [view=t]");
+    try (ScriptServer server = new ScriptServer(script)) {
+      Sender sender =
+          builder(server, "", ConfigPreset.ENGINE)
+              .deadLetters((slot, fsn, frame, error) -> "there")
+              .build();
+      Senders.publish(sender, "t", 0, 3);
+      assertEquals(ErrorCode.SERVER_REJECTED, thrown(sender).code());
+      assertEquals(0, sender.counters().rowsDropped());
+      Senders.assertCloseAbandons(sender);
     }
   }
 

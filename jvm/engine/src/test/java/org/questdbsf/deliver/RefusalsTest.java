@@ -239,20 +239,6 @@ class RefusalsTest {
   }
 
   @Test
-  void anUnknownStatusHaltsThePlainSender() throws Exception {
-    for (int status : new int[] {0x04, 0x07, 0xFF}) {
-      Recorder script =
-          new Recorder((session, sequence, n, message) -> session.nack(status, sequence, "?"));
-      try (ScriptServer server = new ScriptServer(script)) {
-        Sender sender = builder(server, "").build();
-        Senders.publish(sender, "t", 0, 1);
-        assertThrows(SfException.class, () -> sender.awaitAcked(0), "status " + status);
-        Senders.assertCloseAbandons(sender);
-      }
-    }
-  }
-
-  @Test
   void afterARefusalNothingMoreIsRead() throws Exception {
     Recorder[] holder = new Recorder[1];
     Recorder script =

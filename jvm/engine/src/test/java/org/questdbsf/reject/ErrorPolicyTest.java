@@ -32,7 +32,7 @@ class ErrorPolicyTest {
     "INTERNAL_ERROR,  NEW_CONNECTION, RETRY,       RETRY,       RETRY",
     "DICTIONARY_GAP,  NEW_CONNECTION, RETRY,       RETRY,       RETRY",
     "NOT_WRITABLE,    TRANSIENT,      RETRY_OTHER, RETRY_OTHER, RETRY_OTHER",
-    "UNKNOWN,         UNCLEAR,        HALT,        HALT,        RETRY",
+    "UNKNOWN,         UNCLEAR,        RETRY,       RETRY,       RETRY",
   })
   void policiesByDefault(
       Category category,

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.reject.Refusal.Retryability;
 
-/** Uses error texts recorded from QuestDB 9.4.4-SNAPSHOT. */
+/** Uses error texts recorded from QuestDB 9.4.4-SNAPSHOT, and some from the source of 10.1. */
 class RefusalTest {
   private static Retryability classify(int status, String text) {
     return Refusal.of(Category.ofStatus(status), text).retryability();
@@ -21,6 +21,7 @@ class RefusalTest {
       textBlock =
           """
           3 | cannot insert into non-WAL table: t
+          3 | cannot modify live view [view=v]
           3 | new columns not allowed [table=a, column=w]
           3 | invalid column name [table=t, column=a.b]
           3 | cannot parse LONG from string [value=ab, column=x]
@@ -50,6 +51,7 @@ class RefusalTest {
           6 | could not open read-write [file=/db/t~1/wal1/0/x.d, errno=24]
           9 | No space left [size=4096, fd=17]
           9 | table busy [reason=unknown]
+          9 | table is suspended [dirName=t~1, tableName=t]
           9 | table is dropped [dirName=t~1, tableName=t]
           9 | metadata changed too many times during WAL append
           9 | replica access is read-only
@@ -66,6 +68,9 @@ class RefusalTest {
           """
           6 | commit error: cached query plan cannot be used because table schema has changed [table=rn]
           9 | too many distinct tables, limit: 10000
+          9 | dropped table discarded buffered rows, cannot acknowledge: t
+          9 | renamed table discarded buffered rows, cannot acknowledge: t
+          9 | table is being renamed, cannot ingest [table=t]
           13 | symbols below 7 are not known
           """)
   void aNewConnectionHelps(int status, String text) {

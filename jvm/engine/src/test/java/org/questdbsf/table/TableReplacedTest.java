@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.SenderConfig;
@@ -32,6 +33,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.testserver.CutRule;
+import org.questdbsf.testserver.Release;
 
 /** A table is dropped under a live connection. The server recreates it for the next frame. */
 class TableReplacedTest extends WithTestServer {
@@ -145,10 +147,11 @@ class TableReplacedTest extends WithTestServer {
   }
 
   /**
-   * Drops the table under two frames, of which the server loses the first and recreates the table
-   * for the second; nothing is acknowledged.
+   * Drops the table under two frames, of which July's server loses the first and recreates the
+   * table for the second; nothing is acknowledged.
    */
   private void dropUnderTwoFrames(Sender sender, int frame) throws Exception {
+    server.script().like(Release.JULY);
     drop();
     server.script().holdAcks(true);
     Senders.publish(sender, table, frame * 10L, frame * 10L + 10);
@@ -247,6 +250,7 @@ class TableReplacedTest extends WithTestServer {
   /** The frame that the server has lost is not made to bring the table back. */
   @Test
   void failEndsTheSenderWhenALostFrameGivesTheDropAway() throws Exception {
+    server.script().like(Release.JULY);
     server.sql(keyed().createDdl());
     try (Sender sender = open(spec().build(), blind(), "")) {
       publish(sender, 0, 20);
@@ -262,6 +266,7 @@ class TableReplacedTest extends WithTestServer {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void withoutAnAdmissionCheckALostFrameIsSentAgain(boolean createdAgain) throws Exception {
+    server.script().like(Release.JULY);
     server.sql(keyed().createDdl());
     SenderBuilder builder = Senders.builder("127.0.0.1:" + server.port(), "");
     try (Sender sender = builder.admission(AdmissionCheck.ADMIT_ALL).build()) {
@@ -272,6 +277,52 @@ class TableReplacedTest extends WithTestServer {
       }
       publish(sender, 20, 23);
       assertRows(200, 230);
+      assertEquals(1, sender.counters().acksRejected());
+    }
+  }
+
+  /** July's server loses the frame, and 10.1 puts it into the new table, which has no keys. */
+  @ParameterizedTest
+  @CsvSource({"JULY,1", "V10_1,0"})
+  void theFrameAfterADropArrivesOnce(Release like, int rejected) throws Exception {
+    server.script().like(like);
+    try (Sender sender = open(spec().onMissing(OnMissingTable.CREATE).build(), blind(), "")) {
+      publish(sender, 0, 5);
+      drop();
+      publish(sender, 5, 7);
+      assertRows(50, 70);
+      assertEquals(rejected, sender.counters().acksRejected());
+    }
+  }
+
+  /** The user will drop the table that the server made, so its rows must stay in the log. */
+  @Test
+  void failKeepsAFrameThatTenOnePutIntoATableOfItsOwn() throws Exception {
+    server.script().like(Release.V10_1);
+    server.sql(keyed().createDdl());
+    try (Sender sender = open(spec().build(), blind(), "")) {
+      publish(sender, 0, 5);
+      drop();
+      Senders.publish(sender, table, 50, 60);
+      assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "was dropped"));
+      assertEquals(4, sender.ackedFsn());
+      Senders.assertCloseAbandons(sender);
+    }
+  }
+
+  /** The OK of a lost frame looks like that of a frame that was committed early. */
+  @Test
+  void aDropIsNoticedAmongEarlyCommits() throws Exception {
+    server.script().like(Release.JULY).maxUncommittedRows(10);
+    String create = spec().onMissing(OnMissingTable.CREATE).build().createDdl();
+    server.sql(create);
+    try (Sender sender = open(spec().build(), blind(), "")) {
+      publish(sender, 0, 2);
+      server.script().maxUncommittedRows(11);
+      drop();
+      server.sql(create);
+      publish(sender, 2, 4);
+      assertRows(20, 40);
       assertEquals(1, sender.counters().acksRejected());
     }
   }

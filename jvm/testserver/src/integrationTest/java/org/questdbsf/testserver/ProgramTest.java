@@ -151,6 +151,8 @@ class ProgramTest {
           {"--rooot", "x"},
           {"--root", "x", "--port", "y"},
           {"--root", "x", "--user", "u"},
+          {"--root", "x", "--like", "august"},
+          {"--root", "x", "--deny-suspended-writes", "yes"},
           {"--root", "x", "--tls-cert", "c"}
         }) {
       assertEquals(2, run(wrong).waitFor(), String.join(" ", wrong));

@@ -7,15 +7,24 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests tables that change after a connection has written to them. The test server loses
- * acknowledged rows in the same cases as the real server, on which all expectations were observed.
+ * acknowledged rows in the same cases as July's real server, on which those expectations were
+ * observed. The ones for 10.1 come from its source.
  */
 @Timeout(300)
 class TableChangesTest extends WithSharedServer {
+  @BeforeEach
+  void likeJuly() {
+    server.script().like(Release.JULY);
+  }
+
   /** A connection that has written value 1 to the table, which is visible. */
   private static RawClient writerOf(String table) throws IOException {
     RawClient client = RawClient.open(server.port());
@@ -176,6 +185,51 @@ class TableChangesTest extends WithSharedServer {
       client.message(Messages.row("drop_column", 3));
       assertOk(client, 2, Map.of("drop_column", 5L));
       assertArrayEquals(new Object[] {null, null, 3L}, values("v", "drop_column", 3).toArray());
+    }
+  }
+
+  @Test
+  void tenOneReplacesAStaleWriter() throws IOException {
+    server.script().apply("{\"like\": \"10.1\"}");
+    try (RawClient client = writerOf("replaced")) {
+      server.sql("DROP TABLE replaced");
+      client.message(Messages.row("replaced", 2));
+      assertOk(client, 1, Map.of("replaced", 1L));
+      assertEquals(List.of(2L), values("v", "replaced", 1));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"dropped,true", "dropped,false", "renamed,false"})
+  void tenOneRefusesWhatItDiscards(String event, boolean atCommit) throws IOException {
+    server.script().like(Release.V10_1);
+    String table = "discards_" + event + "_" + atCommit;
+    try (RawClient client = writerOf(table)) {
+      client.message(Messages.deferred(Messages.row(table, 2)));
+      client.ping();
+      assertEquals(RawClient.PONG, client.read().opcode());
+      if (event.equals("dropped")) {
+        server.sql("DROP TABLE " + table);
+      } else {
+        server.sql("RENAME TABLE " + table + " TO " + table + "_away");
+        server.sql("CREATE TABLE " + table + " (LIKE " + table + "_away)");
+      }
+      client.message(atCommit ? Messages.commit() : Messages.row(table, 3));
+      RawClient.Frame error = client.read();
+      assertEquals(RefusedException.WRITE_ERROR, error.status());
+      assertEquals(
+          event + " table discarded buffered rows, cannot acknowledge: " + table, error.text());
+    }
+  }
+
+  @Test
+  void tenOneKeepsTheFirstValueOfADroppedColumn() throws IOException {
+    server.script().like(Release.V10_1);
+    try (RawClient client = writerOf("keep_column")) {
+      server.sql("ALTER TABLE keep_column DROP COLUMN v");
+      client.message(Messages.row("keep_column", 2));
+      assertOk(client, 1, Map.of("keep_column", 4L));
+      assertArrayEquals(new Object[] {null, 2L}, values("v", "keep_column", 2).toArray());
     }
   }
 

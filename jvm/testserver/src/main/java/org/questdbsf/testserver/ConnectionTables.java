@@ -2,6 +2,7 @@ package org.questdbsf.testserver;
 
 import io.questdb.cairo.CairoEngine;
 import io.questdb.cairo.CairoException;
+import io.questdb.cairo.TableToken;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -13,46 +14,97 @@ import org.questdbsf.qwp.decode.DecodedTable;
  * The tables that one connection has written to. Each writer stays open until the connection ends.
  * Not thread-safe.
  *
- * <p>These cached writers are why the server loses rows. After a DROP, rows still go to the old
+ * <p>These cached writers are why July's server loses rows. After a DROP, rows still go to the old
  * writer. Its next commit silently discards them, and only then is the writer evicted. A writer
  * also keeps seeing dropped or renamed columns until its next commit.
+ *
+ * <p>10.1 checks the writer before each block: it replaces one whose table is gone, and brings any
+ * other up to date. If rows are discarded all the same, it refuses the message.
  */
 final class ConnectionTables implements AutoCloseable {
   /** The default limit of tables per connection. */
   static final int MAX_TABLES = 10_000;
 
   private final CairoEngine engine;
+  private final Script script;
   private final int maxTables;
   private final Map<String, OpenTable> open = new LinkedHashMap<>();
 
-  ConnectionTables(CairoEngine engine, int maxTables) {
+  ConnectionTables(CairoEngine engine, Script script) {
     this.engine = engine;
-    this.maxTables = maxTables;
+    this.script = script;
+    this.maxTables = script.maxTables();
   }
 
-  /** Returns the block's table, creating it if needed. */
-  OpenTable of(DecodedTable block) throws RefusedException {
+  /** Appends a block to its table, creating that if needed. */
+  void write(DecodedTable block) throws RefusedException {
+    OpenTable table = of(block);
+    TableToken token = table.token();
+    if (script.suspendedWritesDenied() && engine.getTableSequencerAPI().isSuspended(token)) {
+      throw writeError(
+          "table is suspended [dirName=%s, tableName=%s]"
+              .formatted(token.getDirName(), token.getTableName()));
+    }
+    table.write(block, script.maxUncommittedRows());
+  }
+
+  private OpenTable of(DecodedTable block) throws RefusedException {
     String key = block.name().toLowerCase(Locale.ROOT);
+    Release like = script.like();
+    if (like == Release.V10_1 && open.containsKey(key)) {
+      refresh(key);
+    }
     OpenTable table = open.get(key);
     if (table == null) {
       if (open.size() >= maxTables) {
-        throw new RefusedException(
-            RefusedException.WRITE_ERROR, "too many distinct tables, limit: " + maxTables);
+        throw writeError("too many distinct tables, limit: " + maxTables);
       }
-      table = new OpenTable(engine.getWalWriter(TableMaker.tableOf(block, engine)));
+      table = new OpenTable(engine.getWalWriter(TableMaker.tableOf(block, engine, like)));
       open.put(key, table);
     }
     return table;
   }
 
   /**
+   * A writer whose table was renamed stays as it is until another table takes the name, so that its
+   * commits fail. The real server then saves its deferred rows in the renamed table; this one
+   * always refuses them, as that one does if it cannot.
+   */
+  private void refresh(String key) throws RefusedException {
+    OpenTable table = open.get(key);
+    TableToken token = table.token();
+    TableToken named = engine.getTableTokenIfExists(token.getTableName());
+    boolean dropped = engine.getTableTokenByDirName(token.getDirName()) == null;
+    if (token.equals(named)) {
+      table.catchUp();
+      if (!table.name().equals(token.getTableName())) {
+        throw writeError(
+            "table is being renamed, cannot ingest [table=" + token.getTableName() + "]");
+      }
+    } else if (dropped || named != null) {
+      if (table.hasRows()) {
+        throw discarded(dropped ? "dropped" : "renamed", table);
+      }
+      open.remove(key).close();
+    }
+  }
+
+  private static RefusedException discarded(String why, OpenTable table) {
+    return writeError(why + " table discarded buffered rows, cannot acknowledge: " + table.name());
+  }
+
+  private static RefusedException writeError(String text) {
+    return new RefusedException(RefusedException.WRITE_ERROR, text);
+  }
+
+  /**
    * Commits each table in turn. If one fails, earlier commits stand. Rows for a dropped table are
-   * silently discarded.
+   * discarded, by July's server in silence.
    *
    * @param committed receives each committed table's canonical name and sequencer transaction
    *     number
    */
-  void commit(ObjLongConsumer<String> committed) {
+  void commit(ObjLongConsumer<String> committed) throws RefusedException {
     for (Iterator<OpenTable> tables = open.values().iterator(); tables.hasNext(); ) {
       OpenTable table = tables.next();
       if (!table.hasRows()) {
@@ -64,6 +116,9 @@ final class ConnectionTables implements AutoCloseable {
       } catch (CairoException e) {
         if (!e.isTableDropped()) {
           throw e;
+        }
+        if (script.like() == Release.V10_1) {
+          throw discarded("dropped", table);
         }
         tables.remove();
         table.close();

@@ -24,6 +24,10 @@ public final class Main {
                               count up from --port, or are any free ports if that is 0
         --host H              address to listen on (default 127.0.0.1)
         --ack-delay-millis N  delay every acknowledgement by N ms (default 0)
+        --like july|10.1      the QuestDB to imitate when a table is dropped or altered
+                              (default: QUESTDB_SF_TESTSERVER_LIKE, or july)
+        --max-uncommitted-rows N                 as qwp.max.uncommitted.rows
+        --deny-suspended-writes true|false       as cairo.wal.apply.suspended.write.denied
         --user U --password P require basic authentication
         --token T             require a bearer token
         --tls-cert FILE --tls-key FILE           enable TLS: PEM certificate chain, PKCS#8 key
@@ -41,6 +45,9 @@ public final class Main {
           "--ports",
           "--host",
           "--ack-delay-millis",
+          "--like",
+          "--max-uncommitted-rows",
+          "--deny-suspended-writes",
           "--user",
           "--password",
           "--token",
@@ -52,6 +59,8 @@ public final class Main {
   private final Map<String, String> values = new LinkedHashMap<>();
   private final TestServerOptions options;
   private final int ackDelayMillis;
+  private final int maxUncommittedRows;
+  private final boolean denySuspendedWrites;
 
   /** Throws {@link IllegalArgumentException} for invalid options. */
   Main(String[] args) {
@@ -66,6 +75,8 @@ public final class Main {
     }
     options = options();
     ackDelayMillis = number("--ack-delay-millis", 0);
+    maxUncommittedRows = number("--max-uncommitted-rows", OpenTable.MAX_UNCOMMITTED_ROWS);
+    denySuspendedWrites = flag("--deny-suspended-writes");
   }
 
   /** Starts the server and waits for a signal. Exits 2 for invalid options, 1 if startup fails. */
@@ -104,7 +115,11 @@ public final class Main {
   TestServer start() {
     TestServer server = TestServer.start(options);
     for (int n = 0; n < options.ports().size(); n++) {
-      server.script(n).ackDelayMillis(ackDelayMillis);
+      server
+          .script(n)
+          .ackDelayMillis(ackDelayMillis)
+          .maxUncommittedRows(maxUncommittedRows)
+          .denySuspendedWrites(denySuspendedWrites);
     }
     return server;
   }
@@ -137,7 +152,10 @@ public final class Main {
         values.get("--user"),
         values.get("--password"),
         values.get("--token"),
-        tls());
+        tls(),
+        values.containsKey("--like")
+            ? Release.parse("--like", values.get("--like"))
+            : Release.fromEnvironment());
   }
 
   private TlsFiles tls() {
@@ -159,6 +177,14 @@ public final class Main {
       throw new IllegalArgumentException(one + " and " + other + ": give both or none");
     }
     return values.containsKey(one);
+  }
+
+  private boolean flag(String option) {
+    String value = values.getOrDefault(option, "false");
+    if (!Set.of("true", "false").contains(value)) {
+      throw new IllegalArgumentException(option + " " + value + ": neither true nor false");
+    }
+    return Boolean.parseBoolean(value);
   }
 
   private int number(String option, int otherwise) {

@@ -43,7 +43,7 @@ final class MessageApplier implements AutoCloseable {
   private void append(QwpMessage message) throws RefusedException {
     try {
       for (DecodedTable block : message.tables()) {
-        tables.of(block).write(block);
+        tables.write(block);
       }
     } catch (CairoException e) {
       throw refusal(e);

@@ -1,5 +1,6 @@
 package org.questdbsf.testserver;
 
+import io.questdb.cairo.TableToken;
 import io.questdb.cairo.wal.WalWriter;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -9,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /** One connection's cached WAL writer for a table. */
 final class OpenTable implements AutoCloseable {
-  /** Reaching this many rows forces a commit, without an ack, even for deferred messages. */
+  /** The default of {@code qwp.max.uncommitted.rows}. */
   static final int MAX_UNCOMMITTED_ROWS = 1_000_000;
 
   /** QuestDB has no public accessor for a writer's last transaction number. */
@@ -38,14 +39,23 @@ final class OpenTable implements AutoCloseable {
     return writer.getTableToken().getTableName();
   }
 
+  TableToken token() {
+    return writer.getTableToken();
+  }
+
+  /** Applies the table's changes since the last commit to the writer: columns, and a new name. */
+  void catchUp() {
+    writer.goActive();
+  }
+
   boolean hasRows() {
     return writer.getUncommittedRowCount() > 0;
   }
 
-  /** Appends the rows of a block. */
-  void write(DecodedTable block) throws RefusedException {
+  /** Appends a block. Reaching the limit forces a commit that no OK names, even if deferred. */
+  void write(DecodedTable block, int maxUncommittedRows) throws RefusedException {
     BlockWriter.write(block, writer);
-    if (writer.getUncommittedRowCount() >= MAX_UNCOMMITTED_ROWS) {
+    if (writer.getUncommittedRowCount() >= maxUncommittedRows) {
       writer.commit();
     }
   }

@@ -21,6 +21,7 @@ public final class Script {
   private static final String DEFAULT_ROLE = "STANDALONE";
 
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private final Release likeAtStart;
 
   private long ackDelayMillis;
   private int ackEvery;
@@ -41,8 +42,14 @@ public final class Script {
   private int httpStatus;
   private long idleTimeoutMillis = DEFAULT_IDLE_TIMEOUT_MILLIS;
   private int maxTables = ConnectionTables.MAX_TABLES;
+  private int maxUncommittedRows = OpenTable.MAX_UNCOMMITTED_ROWS;
+  private boolean denySuspendedWrites;
+  private Release like;
 
-  Script() {}
+  Script(Release likeAtStart) {
+    this.likeAtStart = likeAtStart;
+    this.like = likeAtStart;
+  }
 
   /** Delays every ack and error reply, preserving their order. */
   public Script ackDelayMillis(long millis) {
@@ -153,6 +160,21 @@ public final class Script {
     return change(() -> maxTables = tables);
   }
 
+  /** Imitates {@code qwp.max.uncommitted.rows}: so many rows commit without an entry in the OK. */
+  public Script maxUncommittedRows(int rows) {
+    return change(() -> maxUncommittedRows = rows);
+  }
+
+  /** Imitates {@code cairo.wal.apply.suspended.write.denied}. */
+  public Script denySuspendedWrites(boolean deny) {
+    return change(() -> denySuspendedWrites = deny);
+  }
+
+  /** Imitates this release. {@link #reset} returns to the one that the server started with. */
+  public Script like(Release release) {
+    return change(() -> like = release);
+  }
+
   /** Restores the behaviour of a healthy server. */
   public Script reset() {
     return change(this::resetAll);
@@ -171,7 +193,8 @@ public final class Script {
    *  "role": "PRIMARY", "max_batch_bytes": 131072,
    *  "durable_acks": {"grant": true, "hold": true},
    *  "silent": true, "upgrade_delay_millis": 100, "http_status": 405,
-   *  "idle_timeout_millis": 1000, "max_tables": 3}
+   *  "idle_timeout_millis": 1000, "max_tables": 3,
+   *  "max_uncommitted_rows": 50000, "deny_suspended_writes": true, "like": "10.1"}
    * }</pre>
    *
    * <p>A rule without {@code times} always applies. {@code "times": 0} removes the rule.
@@ -272,6 +295,18 @@ public final class Script {
     return maxTables;
   }
 
+  synchronized int maxUncommittedRows() {
+    return maxUncommittedRows;
+  }
+
+  synchronized boolean suspendedWritesDenied() {
+    return denySuspendedWrites;
+  }
+
+  synchronized Release like() {
+    return like;
+  }
+
   private void resetAll() {
     ackDelayMillis = 0;
     ackEvery = 0;
@@ -292,6 +327,9 @@ public final class Script {
     httpStatus = 0;
     idleTimeoutMillis = DEFAULT_IDLE_TIMEOUT_MILLIS;
     maxTables = ConnectionTables.MAX_TABLES;
+    maxUncommittedRows = OpenTable.MAX_UNCOMMITTED_ROWS;
+    denySuspendedWrites = false;
+    like = likeAtStart;
   }
 
   private Script change(Runnable assignment) {

@@ -30,6 +30,10 @@ final class ScriptJson {
     set(keys.integer("http_status"), script::httpStatus);
     set(keys.number("idle_timeout_millis"), script::idleTimeoutMillis);
     set(keys.integer("max_tables"), script::maxTables);
+    set(keys.integer("max_uncommitted_rows"), script::maxUncommittedRows);
+    set(keys.bool("deny_suspended_writes"), script::denySuspendedWrites);
+    String like = keys.text("like");
+    set(like == null ? null : Release.parse("script.like", like), script::like);
     readNack(keys.object("nack"));
     readCuts(keys.object("close"), keys.number("drop_after_messages"), keys.integer("drop_times"));
     readRefusal(

@@ -21,11 +21,12 @@ final class TableMaker {
   }
 
   /** Returns a writable WAL table, or refuses the block. */
-  static TableToken tableOf(DecodedTable block, CairoEngine engine) throws RefusedException {
-    return new TableMaker(block, engine).table();
+  static TableToken tableOf(DecodedTable block, CairoEngine engine, Release like)
+      throws RefusedException {
+    return new TableMaker(block, engine).table(like);
   }
 
-  private TableToken table() throws RefusedException {
+  private TableToken table(Release like) throws RefusedException {
     if (!TableUtils.isValidTableName(block.name(), maxNameLength())) {
       throw refused();
     }
@@ -34,7 +35,12 @@ final class TableMaker {
       token = make();
     }
     if (token.isView() || token.isMatView()) {
-      throw refused();
+      String kind = token.isView() ? "view" : "materialized view";
+      throw like == Release.JULY
+          ? refused()
+          : new RefusedException(
+              RefusedException.SCHEMA_MISMATCH,
+              "cannot modify %s [view=%s]".formatted(kind, token.getTableName()));
     }
     if (!token.isWal()) {
       throw new RefusedException(

@@ -107,7 +107,7 @@ public final class TestServer implements AutoCloseable {
   private void listen(TestServerOptions options, SslContext tls) {
     CredentialCheck credentials = new CredentialCheck(options);
     for (int number : options.ports()) {
-      Script script = new Script();
+      Script script = new Script(options.like());
       PortCounters counters = new PortCounters(counterFile);
       scripts.add(script);
       portCounters.add(counters);

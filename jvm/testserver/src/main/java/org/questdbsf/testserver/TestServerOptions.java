@@ -14,6 +14,7 @@ import java.util.Objects;
  * @param password password for basic authentication, or null
  * @param token bearer token, accepted in addition to user and password, or null
  * @param tls certificate and key, or null for plain text
+ * @param like the release that each port imitates until its script says otherwise
  */
 public record TestServerOptions(
     Path root,
@@ -22,7 +23,8 @@ public record TestServerOptions(
     String user,
     String password,
     String token,
-    TlsFiles tls) {
+    TlsFiles tls,
+    Release like) {
 
   /** Validates the ports, and that user and password are set together. */
   public TestServerOptions {
@@ -43,37 +45,38 @@ public record TestServerOptions(
 
   /** A temporary root, one free port on 127.0.0.1, no credentials, no TLS. */
   public static TestServerOptions defaults() {
-    return new TestServerOptions(null, "127.0.0.1", List.of(0), null, null, null, null);
+    return new TestServerOptions(
+        null, "127.0.0.1", List.of(0), null, null, null, null, Release.fromEnvironment());
   }
 
   /** Stores the database in this directory and keeps it after close. */
   public TestServerOptions withRoot(Path newRoot) {
-    return new TestServerOptions(newRoot, host, ports, user, password, token, tls);
+    return new TestServerOptions(newRoot, host, ports, user, password, token, tls, like);
   }
 
   /** Listens on this address. */
   public TestServerOptions withHost(String newHost) {
-    return new TestServerOptions(root, newHost, ports, user, password, token, tls);
+    return new TestServerOptions(root, newHost, ports, user, password, token, tls, like);
   }
 
   /** Listens on these ports. 0 picks a free port. */
   public TestServerOptions withPorts(Integer... newPorts) {
-    return new TestServerOptions(root, host, List.of(newPorts), user, password, token, tls);
+    return new TestServerOptions(root, host, List.of(newPorts), user, password, token, tls, like);
   }
 
   /** Requires basic authentication. */
   public TestServerOptions withUser(String newUser, String newPassword) {
-    return new TestServerOptions(root, host, ports, newUser, newPassword, token, tls);
+    return new TestServerOptions(root, host, ports, newUser, newPassword, token, tls, like);
   }
 
   /** Requires a bearer token. */
   public TestServerOptions withToken(String newToken) {
-    return new TestServerOptions(root, host, ports, user, password, newToken, tls);
+    return new TestServerOptions(root, host, ports, user, password, newToken, tls, like);
   }
 
   /** Enables TLS on every port. */
   public TestServerOptions withTls(TlsFiles newTls) {
-    return new TestServerOptions(root, host, ports, user, password, token, newTls);
+    return new TestServerOptions(root, host, ports, user, password, token, newTls, like);
   }
 
   /** Never prints the secrets. */
@@ -93,6 +96,8 @@ public record TestServerOptions(
         + (token == null ? "none" : "***")
         + ", tls="
         + (tls != null)
+        + ", like="
+        + like
         + "]";
   }
 }

@@ -155,7 +155,7 @@ final class Upgrade {
                     port.counters(),
                     port.executor(),
                     output,
-                    new ConnectionTables(port.engine(), port.script().maxTables()),
+                    new ConnectionTables(port.engine(), port.script()),
                     durable));
     long idleMillis = port.script().idleTimeoutMillis();
     pipeline.addFirst(new IdleStateHandler(idleMillis, 0, 0, TimeUnit.MILLISECONDS));

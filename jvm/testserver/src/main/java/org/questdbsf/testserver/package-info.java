@@ -16,7 +16,8 @@
  * Host} run it as a process.
  *
  * <p>It mimics QuestDB 9.4.4-SNAPSHOT, a development version of July 2026, including the cases that
- * lose acknowledged rows. docs/internals/development.md lists the cases in which it is stricter.
+ * lose acknowledged rows, or on request 10.1 ({@link org.questdbsf.testserver.Release}).
+ * docs/internals/development.md lists the cases in which it is stricter.
  *
  * <p>Must not depend on: {@code slot}, {@code net}'s connections or {@code sender}, because a
  * server that shares the client's transport code proves less. Only {@code qwp} (decoder) and {@code

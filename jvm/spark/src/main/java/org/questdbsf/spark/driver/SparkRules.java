@@ -2,6 +2,7 @@ package org.questdbsf.spark.driver;
 
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.apache.spark.SparkConf;
@@ -103,6 +104,17 @@ public final class SparkRules {
                   + " a slot could arrive after a newer one and replace it. Use commit_on=ack."));
     }
     refusals.throwIfAny("");
+  }
+
+  /** The warning for update mode beside speculation, whose losing copy of a task may send late. */
+  static Optional<String> speculationWarning(Running running, SparkConf conf) {
+    if (!running.updates() || !conf.getBoolean("spark.speculation", false)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "outputMode(\"update\") runs with spark.speculation=true: the slower copy of a task may"
+            + " send its rows after a later micro-batch, and replace newer values with older ones."
+            + " Set spark.speculation=false; see `questdb-sf manual writing`.");
   }
 
   /**

@@ -175,6 +175,9 @@ public final class StartCheck {
     SparkConf conf = SparkEnv.get() == null ? new SparkConf() : SparkEnv.get().conf();
     refusals.check(() -> SparkRules.checkDisks(options, conf));
     refusals.throwIfAny("");
+    if (streaming) {
+      SparkRules.speculationWarning(running, conf).ifPresent(warnings::add);
+    }
   }
 
   private String senderId() {
