@@ -235,8 +235,11 @@ class OptionFields:
     1g.
     """
 
-    sf_format: Literal["1"] | None = None
-    """Format version of new slots. Only with commit_on=store. Default: 1."""
+    sf_format: Literal["1", "2"] | None = None
+    """Format of new slots. 2 is that of today's QuestDB clients. 1 repeats all symbols in each
+    frame; version 0.1.0 reads only that. A slot keeps its format until it is empty. Only with
+    commit_on=store. Default: 2.
+    """
 
     drain_orphans: Literal["off", "false", "own", "all", "on", "true"] | None = None
     """Which slots left by stopped processes to drain. off: none. own: those with the same

@@ -234,6 +234,7 @@ public class SenderConfig implements Serializable {
     return millis(ConnectKey.ACK_TIMEOUT_MILLIS);
   }
 
+  /** The first delay. The default is at most the maximum delay. */
   public long reconnectInitialBackoffMillis() {
     return capDefault(
         ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS,
@@ -241,6 +242,7 @@ public class SenderConfig implements Serializable {
         reconnectMaxBackoffMillis());
   }
 
+  /** The maximum delay. The default is at least the first delay. */
   public long reconnectMaxBackoffMillis() {
     long max = millis(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS);
     return isSet(ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS)
