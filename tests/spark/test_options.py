@@ -45,3 +45,15 @@ def test_options_as_people_type_them(
         frame.write.format("questdb-sf").options(**options).mode("append").save(table)
     server.await_count(table, 3)
     assert ["k", "SYMBOL"] in server.sql(f"SELECT \"column\", type FROM table_columns('{table}')")
+
+
+def test_an_explicit_on_missing_table_needs_sql(spark: Any, server: Any, table: str) -> None:
+    frame = spark.range(1).selectExpr("timestamp_seconds(id) AS ts", "id")
+    writer = frame.write.format("questdb-sf").mode("append")
+    writer.options(addr=server.addr, table=table, timestamp="ts", sql_path="off").save()
+    server.await_count(table, 1)
+    with pytest.raises(Exception) as refused:
+        writer.option("on_missing_table", "fail").save()
+    found = failure(refused.value)
+    assert found is not None, refused.value
+    assert found.code == "TABLE_MISMATCH"

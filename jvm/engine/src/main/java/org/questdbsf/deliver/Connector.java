@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
@@ -19,12 +20,14 @@ import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostTracker;
 import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
@@ -37,6 +40,10 @@ import org.slf4j.Logger;
 final class Connector {
   private static final Logger LOG = ShownLog.of(Connector.class);
   private static final int SINK_AUTH_ROUNDS = 3;
+
+  /** The admitted connections of all loops. */
+  private static final PerContext<Set<QwpConnection>> WORKING =
+      PerContext.of(ConcurrentHashMap::newKeySet);
 
   private final SendLoopContext context;
   private final Clock clock;
@@ -227,6 +234,9 @@ final class Connector {
     batchLimits.forget(next);
     cause = failure.getMessage();
     Kind kind = failure.kind();
+    if (kind == Kind.TRANSPORT && failure.httpStatus() == 0 && worksForOthers(failure.endpoint())) {
+      cause = ConnectionLimit.explain(cause);
+    }
     round.failed(failure.endpoint(), kind, cause);
     LOG.debug("sender '{}': {}", context.name(), cause);
     if (kind == Kind.ROLE_TOPOLOGY || kind == Kind.ROLE_TRANSIENT) {
@@ -237,6 +247,10 @@ final class Connector {
     if (kind == Kind.AUTH && context.defaults().has(Behavior.HALT_ON_FIRST_AUTH_FAILURE)) {
       throw authFailed(cause, failure);
     }
+  }
+
+  private boolean worksForOthers(Endpoint endpoint) {
+    return WORKING.in(context.engine()).stream().anyMatch(open -> open.endpoint().equals(endpoint));
   }
 
   private AdmittedConnection admit(
@@ -277,6 +291,9 @@ final class Connector {
 
   private void connected(int next, AdmittedConnection admitted) {
     boolean again = context.progress().connectedOnce();
+    Set<QwpConnection> working = WORKING.in(context.engine());
+    working.add(admitted.connection());
+    admitted.connection().onClose(() -> working.remove(admitted.connection()));
     outages.over();
     host = next;
     authRounds = 0;

@@ -37,6 +37,9 @@ import org.slf4j.Logger;
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = ShownLog.of(TableCheck.class);
 
+  /** Fewer may only mean that the server has just stopped. */
+  private static final int UNANSWERED_TO_WARN = 3;
+
   private record Required(TableSpec spec, long version) {}
 
   private final SqlOverHttp sql;
@@ -56,6 +59,7 @@ public final class TableCheck implements AdmissionCheck {
   private final Map<String, Long> checkedInRun = new HashMap<>();
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
+  private int unanswered; // lookups in a row, on the current connection
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -197,6 +201,7 @@ public final class TableCheck implements AdmissionCheck {
   public void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     check(endpoint, 0);
     admitted = endpoint;
+    unanswered = 0;
     known.ask(endpoint);
     changes.recordLookup(clock.nanoTime(), 0);
   }
@@ -246,6 +251,7 @@ public final class TableCheck implements AdmissionCheck {
       began = lookup.began();
       cost = lookup.nanos();
       Map<String, TableLookup.TableSummary> current = lookup.tables();
+      unanswered = 0;
       for (Required table : List.copyOf(required.values())) {
         String name = table.spec.table();
         TableFacts before = changes.snapshot(endpoint, name);
@@ -272,8 +278,10 @@ public final class TableCheck implements AdmissionCheck {
     } catch (SqlFailure e) {
       // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
       LOG.debug("Cannot recheck the tables on {}: {}", endpoint, e.describe());
-      if (e.getMessage().contains(ConnectionLimit.SETTING)) {
-        warnOnce("limit " + endpoint, "Rows wait for a table lookup: {}.", e.describe());
+      unanswered = e.isUnanswered() ? unanswered + 1 : 0;
+      if (unanswered == UNANSWERED_TO_WARN) {
+        String why = ConnectionLimit.explain(e.describe());
+        warnOnce("limit " + endpoint, "Rows may wait, because table lookups fail: {}.", why);
       }
       cost = clock.nanoTime() - began;
       result = LookupResult.UNKNOWN;
@@ -425,8 +433,8 @@ public final class TableCheck implements AdmissionCheck {
     if (spec.mustBeChecked()) {
       String problem =
           ("cannot be checked through SQL: %s; give the user access to SQL and set sql_path (now"
-               + " %s) to its path, or remove create_table, on_missing_table, require_dedup and"
-               + " update_keys, which need it")
+                  + " %s) to its path, or remove create_table, on_missing_table, require_dedup and"
+                  + " update_keys, which need it")
               .formatted(e.describe(), sql.path());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }

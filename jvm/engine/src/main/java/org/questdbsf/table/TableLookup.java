@@ -191,7 +191,7 @@ final class TableLookup {
       case "V" -> "a view";
       case "M" -> "a materialized view";
       case "L" -> "a live view";
-      default -> "of the table_type " + type;
+      default -> "an object of type " + type;
     };
   }
 

@@ -2,6 +2,7 @@ package org.questdbsf.deliver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,12 +13,28 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
+import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.sender.Sender;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
 
 class CrowdedServerTest {
+  @Test
+  void aRefusalBesideAWorkingConnectionNamesTheLimit() throws Exception {
+    try (ScriptServer server =
+            new ScriptServer((session, sequence, message) -> session.ok(sequence));
+        Sender working = Senders.builder(server.address(), "initial_connect_retry=on;").build()) {
+      server.stopListening();
+      SfException e =
+          assertThrows(
+              SfException.class,
+              () -> Senders.builder(server.address(), "initial_connect_retry=off;").build());
+      assertNames(e.getMessage(), ConnectionLimit.SETTING);
+    }
+  }
+
   @Test
   void afterAnUnansweredCheckTheNextComesBeforeTheUpgrade() throws Exception {
     SqlFailure unanswered;

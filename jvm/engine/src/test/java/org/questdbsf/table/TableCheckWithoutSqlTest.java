@@ -238,7 +238,7 @@ class TableCheckWithoutSqlTest {
 
   /** As servers that have views answer: {@code table_type} is T for a table, V and M for views. */
   @ParameterizedTest
-  @CsvSource({"V,a view", "M,a materialized view", "L,a live view", "X,of the table_type X"})
+  @CsvSource({"V,a view", "M,a materialized view", "L,a live view", "X,an object of type X"})
   void viewsAreRefused(String type, String called) {
     String name = "{\"name\":\"table_name\",\"type\":\"STRING\"}";
     String kind = "{\"name\":\"table_type\",\"type\":\"CHAR\"}";

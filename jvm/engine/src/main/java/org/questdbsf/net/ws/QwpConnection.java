@@ -93,6 +93,11 @@ public final class QwpConnection implements AutoCloseable {
     return endpoint;
   }
 
+  /** Runs an action once the connection has ended. It must not block. */
+  public void onClose(Runnable action) {
+    channel.closeFuture().addListener(closed -> action.run());
+  }
+
   /**
    * Largest message the server accepts, in bytes ({@code X-QWP-Max-Batch-Size}); 0 if not given.
    */
