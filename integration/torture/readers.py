@@ -12,8 +12,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from integration.torture.damage import crc
+from integration.torture.damage import SYMBOLS, identity, message
 from questdb_sf import slots
+from questdb_sf.slots import _side_files, _symbols
 
 READER = "org.questdbsf.fixture.SlotReader"
 SECONDS = 30.0
@@ -69,10 +70,10 @@ class Engine:
         self._process.kill()
         self._process.wait()
 
-    def make(self, root: Path, name: str, acked: int, frames: Sequence[bytes]) -> None:
-        """Creates a slot with the engine."""
-        hexes = ",".join(frame.hex() for frame in frames)
-        self.ask([f"make {root} {name} {acked} {hexes}"])
+    def make(self, root: Path, name: str, format: int, count: int, acked: int) -> None:
+        """Creates a slot of ``count`` frames with the engine."""
+        hexes = ",".join(message(n, delta=format == 2).hex() for n in range(count))
+        self.ask([f"make {root} {name} {format} {acked} {hexes} {','.join(SYMBOLS)}"])
         answer = next(self.answers(1))
         if answer.verdict != slots.CLEAN:
             raise RuntimeError(f"the engine made no slot: {answer}")
@@ -137,12 +138,14 @@ def _python(slot: Path) -> Reading:
         return Reading(verdict, why=report.reason or report.newer or "")
     if report.verdict == slots.REFUSED:
         return Reading(report.verdict, why=report.reason or "")
-    sent = [
-        crc(frame.payload)
-        for segment in report.segments
-        for frame in slots.scan(slot / segment.file).content
-        if frame.fsn is not None and report.acked_fsn < frame.fsn <= report.published_fsn
-    ]
+    sent = []
+    if report.base_fsn is not None:
+        symbols = _symbols.Dictionary(_side_files.dictionary(slot))
+        kept = (s for s in report.segments if s.base_fsn >= report.base_fsn)
+        for frame in (frame for segment in kept for frame in segment.content):
+            symbols.read(frame)
+            if frame.fsn is not None and report.acked_fsn < frame.fsn <= report.published_fsn:
+                sent.append(identity(frame.payload, symbols.texts))
     missing = ",".join(f"{m.from_fsn}-{m.to_fsn}" for m in report.missing)
     # Recovery itself does not look for what blocks a slot.
     verdict = report.verdict

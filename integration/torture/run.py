@@ -4,7 +4,7 @@
 - `recovered`: all unacknowledged frames are present.
 - `torn`: the tail is damaged or was lost in a power cut; the earlier frames are present.
 - `lost_silently`: unacknowledged frames are missing and the loss was not reported.
-- `altered`: a frame was never written, or is out of order.
+- `altered`: a frame was never written, is out of order, or gets other symbols; or `slots dump` shows another value.
 - `hung`: no answer within 30 s.
 - `disagree`: the engine and the Python package differ.
 """
@@ -28,9 +28,11 @@ from integration.torture.damage import Fault, Whole
 from integration.torture.readers import Engine, Reading
 from questdb_sf import slots
 from questdb_sf._engine.jar import jar_path
+from questdb_sf.slots._side_files import DICTIONARY, MANIFEST
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 TESTS = REPOSITORY / "jvm/engine/build/classes/java/test"
+RECORDED = REPOSITORY / "jvm/engine/src/test/resources/slots"
 COUNTS = ("cases", "refused", "recovered", "torn", "lost_silently", "altered", "hung", "disagree")
 GRAVE = ("lost_silently", "altered", "hung", "disagree")
 BATCH = 200
@@ -41,20 +43,26 @@ Case = tuple[Whole, Fault, Path]
 
 
 def make_slots(engine: Engine, root: Path) -> list[Whole]:
-    """Creates slots with one or several segments, with and without a watermark, plus crashed and foreign variants."""
-    shapes = {"one": (3, -1), "one-acked": (3, 0), "three": (8, -1), "three-acked": (9, 4)}
-    made = []
-    for name, (count, acked) in shapes.items():
-        engine.make(root, name, acked, [damage.message(n) for n in range(count)])
-        made.append(damage.whole(root / name, acked))
-    by_name = {slot.name: slot for slot in made}
-    return [
-        *made,
-        damage.stale_witness(by_name["one-acked"]),
-        damage.after_power_cut(by_name["three-acked"]),
-        damage.begun_anew(by_name["three-acked"]),
-        damage.foreign(by_name["one-acked"]),
+    """Creates slots of both formats, with one or several segments, trimmed or not, crashed and foreign."""
+    shapes = {"one": (3, -1), "one-acked": (3, 0), "three": (8, -1), "trimmed": (9, 4)}
+    found = [
+        damage.recorded(RECORDED / "ack_watermark", acked=2),
+        damage.recorded(RECORDED / "multi_segment", acked=-1),
     ]
+    for format in (1, 2):
+        made = {}
+        for shape, (count, acked) in shapes.items():
+            name = f"format-{format}-{shape}"
+            engine.make(root, name, format, count, acked)
+            made[shape] = damage.whole(root / name, acked)
+        found += [
+            *made.values(),
+            damage.stale_witness(made["one-acked"]),
+            damage.after_power_cut(made["trimmed"]),
+            damage.begun_anew(made["trimmed"]),
+            damage.foreign(made["one-acked" if format == 1 else "trimmed"]),
+        ]
+    return found
 
 
 def place(slot: Whole, fault: Fault, directory: Path, originals: Path, copy: bool) -> None:
@@ -83,7 +91,7 @@ def judge(slot: Whole, fault: Fault, reading: Reading) -> str:
     if got[len(got) - len(waits) :] == waits:
         return "torn" if reading.verdict == slots.TORN else "recovered"
     begins = not got or start <= slot.acked
-    known = fault.segment and fault.offset >= damage.HEADER_BYTES
+    known = MANIFEST in slot.files or (fault.segment and fault.offset >= damage.HEADER_BYTES)
     if not slot.witnessed and not known and (begins or fault.file == slots.WATERMARK):
         return "recovered"  # undetectable without a witness: only the watermark marks the start
     intact = 1 if "^" in fault.what else len(waits)
@@ -92,6 +100,17 @@ def judge(slot: Whole, fault: Fault, reading: Reading) -> str:
     told = short <= reading.named
     torn = reading.verdict == slots.TORN and short <= intact
     return "torn" if begins and (cut or told or torn) else "lost_silently"
+
+
+def dumps_truly(slot: Whole, directory: Path) -> bool:
+    """Whether every value that ``slots dump`` shows was written, or is a symbol that it calls unknown."""
+    for line in slots.dump(directory, rows=True):
+        rows = [row for table in line["tables"] for row in table["data"]]
+        for got, written in zip(rows, slot.rows[line["crc32c"]], strict=True):
+            unknown = {k for k, v in got.items() if isinstance(v, dict) and v.keys() == {"id"}}
+            if any(got[key] != value for key, value in written.items() if key not in unknown):
+                return False
+    return True
 
 
 class Torture:
@@ -138,7 +157,7 @@ class Torture:
         return cases
 
     def _compare(self, cases: list[Case], answers: list[Reading], mine: list[Reading]) -> None:
-        for number, (slot, fault, _) in enumerate(cases):
+        for number, (slot, fault, path) in enumerate(cases):
             # The engine does not answer the cases after one that hung.
             answer = answers[number] if number < len(answers) else Reading(readers.HUNG)
             outcome = judge(slot, fault, answer)
@@ -146,6 +165,10 @@ class Torture:
             self.counts["cases"] += 1
             if not answer.agrees(mine[number]):
                 self._count("disagree", slot, fault, answer, mine[number])
+            if (fault.file == DICTIONARY or number % USE_EVERY == 0) and not dumps_truly(
+                slot, path
+            ):
+                self._count("altered", slot, fault, answer, mine[number])
         self._use(cases[::USE_EVERY], answers[::USE_EVERY])
         if cases:
             shutil.rmtree(cases[0][2].parent)

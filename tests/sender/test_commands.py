@@ -17,7 +17,7 @@ import pytest
 from questdb_sf import cli, dead_letters, slot_commands
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
-from tests.harness.slotfiles import damage, make_slot, message
+from tests.harness.slotfiles import damage, make_delta_slot, make_slot, message
 
 ROW = {
     "at": "2026-01-01T00:00:00Z",
@@ -323,6 +323,18 @@ def test_mistakes_are_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
         assert json.loads(capsys.readouterr().out)["error"].keys() == {"code", "message"}
     assert run("check", "h", "--schema", "x") == 2
     assert "--schema needs a table" in capsys.readouterr().err
+
+
+def test_drain_sends_the_symbols_of_trimmed_frames_once_the_manifest_is_repaired(
+    tmp_path: Path, server: ServerProcess
+) -> None:
+    slot = make_delta_slot(tmp_path, (3, 3), (6, 2), acked=3, ours=False)
+    (slot / "sf-manifest.bin").unlink()
+    connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
+    assert slot_commands.drain(slot, connect_string, any_target=True) == 1
+    slot_commands.repair(slot)
+    assert slot_commands.drain(slot, connect_string, any_target=True) == 0
+    server.assert_rows("t", "n, s", [[4, "s2"], [5, "s2"], [6, "s3"], [7, "s3"]])
 
 
 def test_drain_sends_a_repaired_slot_and_refuses_it_before(

@@ -39,7 +39,7 @@ def assert_blocked(capsys, slot, cause):
     assert cause in shown["reason"]
     assert run("slots", "list", slot.parent) == 1
     status, verified = answer(capsys, "slots", "verify", slot.parent)
-    assert (status, [*verified["blocked"], *verified["newer"]]) == (1, [slot.name])
+    assert (status, [*verified["blocked"]]) == (1, [slot.name])
     assert run("slots", "extract", slot, "-") == 0
 
 
@@ -51,7 +51,6 @@ def assert_blocked(capsys, slot, cause):
         (symbol_row(b"\x00\x01\x01a", b"\x01"), "symbol id 1"),
         (symbol_row(b"\x00\x01\x01a", b"\x80\x01"), "symbol id 128"),
         (symbol_row(b"\x00\x01\x01a", b"\x80"), "bytes needed"),
-        (symbol_row(b"\x01\x01\x01a", b"\x01"), "other frames"),
     ],
 )
 def test_a_frame_that_no_server_takes_blocks_until_it_is_acknowledged(
@@ -91,6 +90,14 @@ def test_a_side_file_blocks_only_pending_frames(tmp_path, capsys, name, text, ca
     slot = make_slot(tmp_path / "sent", (0, 3), acked=2)
     (slot / name).write_text(text)
     assert slots.inspect(slot).verdict == slots.CLEAN
+
+
+@pytest.mark.parametrize("text", ["", "connection refused", "OUTAGE_BUDGET_EXHAUSTED: 5 minutes"])
+def test_an_error_that_passes_blocks_nothing(tmp_path, text):
+    slot = make_slot(tmp_path, (0, 3))
+    (slot / ".last_error").write_text(text)
+    assert slots.inspect(slot).verdict == slots.CLEAN
+    assert text in findings(tmp_path)[0].what
 
 
 def test_a_name_that_no_sender_takes_blocks(tmp_path, capsys):

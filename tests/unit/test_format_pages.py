@@ -14,6 +14,7 @@ import pytest
 
 from questdb_sf import frames, slots
 from questdb_sf.slots import _side_files
+from tests.harness.slotfiles import witness_file
 
 REPO = Path(__file__).resolve().parents[2]
 PROTOCOL = (REPO / "docs/internals/protocol.md").read_text(encoding="utf-8")
@@ -105,7 +106,7 @@ def test_the_slot_is_torn_behind_frame_7(tmp_path: Path) -> None:
 
 def test_the_slot_is_refused_where_frame_8_was_forced(tmp_path: Path) -> None:
     slot = example_slot(tmp_path)
-    (slot / slots.WITNESS).write_bytes(_side_files.Witness(6, 7, 8, 8).encode())
+    (slot / slots.WITNESS).write_bytes(witness_file((6, 7, 8, 8)))
     report = slots.inspect(slot)
     assert report.verdict == slots.REFUSED
     assert report.reason is not None

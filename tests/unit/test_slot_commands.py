@@ -15,7 +15,7 @@ import google_crc32c
 import pytest
 
 from questdb_sf import doctor, slot_commands, slots
-from tests.harness.slotfiles import FRAME_BYTES, damage, make_slot, message
+from tests.harness.slotfiles import damage, make_slot
 from tests.unit.slot_tools import (
     answer,
     findings,
@@ -185,19 +185,14 @@ def test_slots_that_this_version_does_not_send_are_not_called_sound(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     slot = make_slot(tmp_path, (0, 3))
-    payload = bytearray(message(3))
-    payload[12] = 7  # its dictionary delta depends on other frames
     file = slot / f"sf-{0:016x}.sfa"
-    covered = struct.pack("<I", len(payload)) + payload
-    data = bytearray(file.read_bytes())
-    end = 24 + 3 * FRAME_BYTES
-    data[end : end + FRAME_BYTES] = struct.pack("<I", google_crc32c.value(covered)) + covered
-    file.write_bytes(data)
+    file.write_bytes(b"SF01\x01\x03" + file.read_bytes()[6:])
     newer = str(slots.inspect(slot).newer)
-    assert numbers(newer) == [3]
-    for command, status in (("verify", tmp_path), 1), (("repair", slot), 0):
-        assert run("slots", *command) == status
-        assert newer in capsys.readouterr().out
+    assert "0x03" in newer
+    assert run("slots", "verify", tmp_path) == 1
+    assert newer in capsys.readouterr().out
+    status, said = answer(capsys, "slots", "repair", "--yes", slot)
+    assert (status, said["error"]["code"]) == (1, "SLOT_NOT_REPAIRABLE")
     (finding,) = findings(tmp_path)
     assert finding.level == doctor.ACTION
     assert "slots drain" not in finding.todo
@@ -228,8 +223,6 @@ def test_doctor_says_when_a_directory_is_no_sf_dir(
     assert ".questdb-sf" in capsys.readouterr().err
     make_slot(tmp_path, (0, 3))
     (tmp_path / ".questdb-sf").unlink()
-    assert run("doctor", tmp_path) == 2
-    assert "app-0" in capsys.readouterr().err
-    (tmp_path / ".questdb-sf").touch()
+    assert doctor.examine(tmp_path).unacked_frames == 3, "other clients leave no marker"
     run("doctor", tmp_path)
     assert f"chmod o= {tmp_path}" in capsys.readouterr().out

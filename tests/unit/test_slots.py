@@ -1,4 +1,4 @@
-"""Slot inspection and repair without the JVM: verdicts, every kind of damage, and locks."""
+"""Slot inspection and repair: verdicts, every kind of damage, and locks."""
 
 from __future__ import annotations
 
@@ -134,14 +134,16 @@ def test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost(
             assert (verdict, readable(slot)) == (slots.TORN, [*range(8)]), position
         else:
             assert verdict == slots.REFUSED, position
-            if data[4] > 1 or data[5]:  # a newer version, or its flags
+            if data[4] > 1 or data[5] > 1:  # a newer version, or its flags
                 with pytest.raises(slot_commands.NotRepairable):
                     slot_commands.repair(slot)
                 continue
             slot_commands.repair(slot)
             assert slots.inspect(slot).verdict != slots.REFUSED, position
             kept = readable(slot)
-            if position >= 24:
+            if position == 5:  # the flag that requires a manifest
+                assert kept == [*range(9)]
+            elif position >= 24:
                 assert kept == [*range(frame)], position
             elif 8 <= position < 16:  # a changed base FSN may put the segment anywhere
                 assert kept and kept == [*range(kept[0], kept[0] + len(kept))], position
@@ -167,13 +169,14 @@ def test_a_report_reads_the_frames_of_a_segment_on_first_use(tmp_path: Path) -> 
     assert kept.content == expected
 
 
-def test_drain_without_java_raises_an_error_of_both_families(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("command", [slot_commands.drain, slot_commands.repair])
+def test_a_command_without_java_raises_an_error_of_both_families(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, command
 ) -> None:
     monkeypatch.delenv("JAVA_HOME", raising=False)
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(slots.SlotUnreadable) as caught:
-        slot_commands.drain(make_slot(tmp_path, (0, 1)))
+        command(make_slot(tmp_path, (0, 1), (2, 1)))
     assert isinstance(caught.value, SetupError)
     assert caught.value.code == ErrorCode.JAVA_MISSING
 

@@ -22,7 +22,7 @@ from questdb_sf._engine import commands, jar
 from questdb_sf._engine.jar import MIN_JAVA
 from questdb_sf._text import times
 from questdb_sf.errors import ErrorCode, SetupError
-from questdb_sf.slots import _side_files
+from questdb_sf.slots import _obstacles, _side_files
 
 OK = "ok"
 WARNING = "warning"
@@ -94,13 +94,9 @@ def examine(sf_dir: str | os.PathLike[str]) -> Diagnosis:
     """
     root = Path(sf_dir).resolve()
     reports = slots.list_slots(root)
-    if not (root / _MARKER).exists():
-        foreign = [r.slot for r in reports if r.segments]
-        hint = (
-            f"; {foreign[0]} is another program's slot; see `questdb-sf slots list`"
-            if foreign
-            else sf_dir_hint(root) or "; pass the value of the sf_dir option"
-        )
+    # Other clients leave no marker.
+    if not (root / _MARKER).exists() and not any(r.segments for r in reports):
+        hint = sf_dir_hint(root) or "; pass the value of the sf_dir option"
         raise slots.SlotUnreadable(f"{root} is not an sf_dir: it has no {_MARKER}{hint}")
     live = [r for r in reports if not _is_quarantined(r)]
     diagnosis = Diagnosis(
@@ -282,7 +278,7 @@ def _slot_findings(slot: Path, report: slots.SlotReport, pending: str) -> list[F
         what = f"failed with {pending} pending: {report.failed or '(no reason given)'}"
         todo = f"fix the cause, then questdb-sf slots clear-failed {slot}"
         return [Finding(ACTION, name, what, todo)]
-    if waiting and report.verdict == slots.BLOCKED and not (slot / ".last_error").exists():
+    if waiting and report.verdict == slots.BLOCKED and not _obstacles.halt(slot):
         what, _, todo = str(report.reason).rpartition("; ")
         return [*_missing(report), Finding(ACTION, name, f"is blocked: {what}", todo)]
     if not waiting:
@@ -342,18 +338,18 @@ def _missing(report: slots.SlotReport) -> list[Finding]:
 
 
 def _waiting(slot: Path, report: slots.SlotReport, pending: str) -> Finding:
-    target = _side_files.properties(slot / ".target")
+    target = {} if _side_files.is_foreign(slot) else _side_files.properties(slot / ".target")
     minutes = (time.time() - max(p.stat().st_mtime for p in slot.glob("*.sfa"))) / 60
     what = (
         f"{pending} pending and no process holds the slot; last written {minutes:.0f} minutes ago"
     )
     drain = f"questdb-sf slots drain {slot} with a connect string in QDB_CLIENT_CONF"
+    error = _side_files.read_text(slot / ".last_error")
+    last_error = f"; last error: {error}" if error else ""
     if not target:
-        what += "; its server is unknown (no .target)"
+        what += f"; its server is unknown (no .target for these frames){last_error}"
         return Finding(ACTION, report.slot, what, f"{drain}, and --any-target")
-    what += f"; for {target.get('hosts', '?')} (user {target.get('user', '?')})"
-    if error := _side_files.read_text(slot / ".last_error"):
-        what += f"; last error: {error}"
+    what += f"; for {target.get('hosts', '?')} (user {target.get('user', '?')}){last_error}"
     if outage := _side_files.properties(slot / ".outage"):
         what += f"; at the last record, frames were pending, {_describe_outage(outage)}"
     level = ACTION if minutes >= _MINUTES_UNADOPTED else WARNING

@@ -133,13 +133,14 @@ def decode(message: bytes, symbols: list[str] | None = None) -> Message:
     return _Decoder(message, [] if symbols is None else symbols).message()
 
 
-def validate(message: bytes) -> None:
-    """Checks that a message can be sent by itself. Much faster than :func:`decode`, as it builds no rows.
+def validate(message: bytes, symbols: list[str] | None = None) -> None:
+    """Checks that a message can be sent. Much faster than :func:`decode`, as it builds no rows.
 
     :param message: its bytes, including the header
-    :raises MalformedMessage: if the bytes are not a QWP message, or use a symbol that they do not contain
+    :param symbols: as for :func:`decode`
+    :raises MalformedMessage: if the bytes are not a QWP message, or use a symbol that is not in the dictionary
     """
-    _Validator(message, []).message()
+    _Validator(message, [] if symbols is None else symbols).message()
 
 
 def decode_dictionary(message: bytes, symbols: list[str]) -> int:
@@ -218,7 +219,7 @@ class _Decoder:
             raise _malformed(at, f"dictionary up to id {start + count}, at most {MAX_SYMBOLS}")
         known = self._symbols
         # A reader of one frame alone (a tool) may lack what came before: keep the ids, leave the texts unknown.
-        known.extend(_UNKNOWN for _ in range(start + count - len(known)))
+        known.extend([_UNKNOWN] * (start + count - len(known)))
         known[start : start + count] = delta
         return start, delta
 
@@ -473,7 +474,7 @@ class _Validator(_Decoder):
         for encoded in set(re.findall(rb"[\x80-\xff]*[\x00-\x7f]", self._data[at : self._pos])):
             symbol = sum((byte & 0x7F) << 7 * i for i, byte in enumerate(encoded[:10]))
             if symbol >= len(self._symbols) or self._symbols[symbol] is _UNKNOWN:
-                raise _malformed(at, f"symbol id {symbol} is not in the message's dictionary")
+                raise _malformed(at, f"symbol id {symbol} is not in the dictionary")
 
 
 class _Bits:

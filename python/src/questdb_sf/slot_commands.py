@@ -1,19 +1,19 @@
 """Commands for operators: extract, drain, repair, quarantine, clear-failed.
 
 Every change takes the slot's locks, so it cannot disturb a running sender. Repair and quarantine keep the data they
-remove under another name. The engine drains in a separate JVM. To read a slot, use :mod:`questdb_sf.slots`.
+remove under another name. The engine drains and repairs, in a separate JVM. To read a slot, use
+:mod:`questdb_sf.slots`.
 """
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
-import shutil
-import struct
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from pathlib import Path
 from typing import TextIO
@@ -21,14 +21,15 @@ from typing import TextIO
 from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands
 from questdb_sf.errors import ErrorCode, SetupError
-from questdb_sf.slots import _judge, _side_files
-from questdb_sf.slots._segments import in_order
-from questdb_sf.slots._side_files import Witness
+from questdb_sf.slots import _judge, _side_files, _symbols
+from questdb_sf.slots._side_files import DICTIONARY, MANIFEST, Witness
 
 CONNECT_STRING_VARIABLE = commands.CONNECT_STRING_VARIABLE
 """The environment variable from which :func:`drain` takes its server."""
 FAILED = ".failed"
 _LOCK_DIR = ".slot-locks"
+_EVIDENCE = (slots.WATERMARK, slots.WITNESS, MANIFEST, DICTIONARY)
+_MAX_FILE_BYTES = (1 << 31) - 1
 _PROBE_RETRIES = 5  # the Java client probes a lock by taking it for a moment
 _PROBE_SECONDS = 0.01
 
@@ -42,7 +43,7 @@ class NotRepairable(RuntimeError):
 
 
 class _JavaMissing(SetupError, slots.SlotUnreadable):
-    """Callers of :func:`drain` catch it as either class."""
+    """Callers of :func:`drain` and :func:`repair` catch it as either class."""
 
 
 @dataclass
@@ -50,7 +51,7 @@ class RepairPlan:
     """The changes that a repair makes.
 
     :param slot: the slot's path
-    :param aside: segments to set aside whole
+    :param aside: segments to set aside whole, and the dictionary if the frames contradict it
     :param cut: segments to cut short, with their new end offsets
     :param marks: the new watermark and witness, if any
     :param kept_frames: number of frames kept
@@ -174,54 +175,113 @@ def plan_repair(slot: str | os.PathLike[str]) -> RepairPlan:
     :raises NotRepairable: if the slot has a newer format
     :raises ~questdb_sf.slots.SlotUnreadable: if it cannot be read
     """
-    directory = _directory(slot)
+    return _planner(_directory(slot)).plan()
+
+
+def _planner(directory: Path) -> _Planner:
     report = slots.inspect(directory)
     if report.verdict == slots.UNREADABLE:
         raise slots.SlotUnreadable(f"{directory} cannot be read: {report.reason}")
-    names = sorted(path.name for path in directory.iterdir())
-    found = sorted(report.segments, key=lambda segment: segment.file)
-    if report.format != 1 or any(s.newer for s in found):
+    if report.newer:
         raise NotRepairable(
             f"slot {directory} has a newer format: drain it with the program that wrote it"
         )
-    return _Planner(directory, found, slots.clues(directory, names)).plan()
+    names = sorted(path.name for path in directory.iterdir())
+    return _Planner(directory, report, slots.clues(directory, names))
 
 
 class _Planner:
-    """Walks the segments in the order of their FSNs and keeps the first contiguous run."""
+    """Walks the segments in the order of their FSNs and keeps the first contiguous run that has its symbols."""
 
-    def __init__(self, directory: Path, found: list[slots.Segment], clues: _judge.Clues) -> None:
+    def __init__(self, directory: Path, report: slots.SlotReport, clues: _judge.Clues) -> None:
+        self.format = report.format
+        self.active = 0  # base FSN of the last segment that the plan keeps
+        self._directory = directory
+        self._clues = clues
         self._result = RepairPlan(str(directory))
-        self._faulty = [s for s in found if s.fault]
-        self._framed = in_order(s for s in found if not s.fault and (s.frames or s.torn_bytes))
-        self._refusal = _judge.judge(found, clues).refusal
-        self._head = clues.witness.head if clues.witness else None
+        self._found = sorted(report.segments, key=lambda segment: segment.file)
+        self._framed = _judge.with_frames(self._found)
+        self._judgement = _judge.judge(self._found, clues)
         # The number of frames after a hole is unknown, so trust the watermark.
         plausible = any(s.hole or s.last_fsn >= clues.acked for s in self._framed[-1:])
-        self._acked = clues.acked if plausible else -1
-        self._released = clues.released if plausible else -1
+        self._acked = max(clues.acked if plausible else -1, _judge.below_head(self._found, clues))
+        self._released = max(clues.released if plausible else -1, self._acked)
 
     def plan(self) -> RepairPlan:
-        for segment in self._faulty:
-            self._set_aside(segment, f"{segment.file} {segment.fault}")
-        kept = self._contiguous(self._live())
-        if kept and kept[-1].last_fsn <= self._acked and self._result.given_up:
+        if self._judgement.refusal:
+            kept = self._without_damage()
+            acked = self._trusted_ack(kept) if kept else -1
+        else:
+            kept, acked = self._judgement.kept, self._judgement.acked
+        kept = self._with_symbols(kept, acked)
+        if self._result.given_up and (not kept or kept[-1].last_fsn <= acked):
             # Nothing unacknowledged is left; a watermark above the last frame would be taken for a wrong one.
-            for segment in kept:
-                self._result.cut.pop(segment.file, None)
-                self._result.aside.append(segment.file)
+            self._result.cut.clear()
+            aside = self._result.aside
+            aside[:0] = [s.file for s in self._framed if s.file not in aside]
             kept = []
-        elif kept and kept[0].base_fsn > self._released + 1 and self._refusal:
+        self._result.kept_frames = sum(s.frames for s in kept)
+        if kept and self._result.given_up:
+            self.active, last = kept[-1].base_fsn, kept[-1].last_fsn
+            self._result.marks = Witness(acked, kept[0].base_fsn, last, last)
+            self._result.watermark = acked
+        return self._result
+
+    def _without_damage(self) -> list[slots.Segment]:
+        for segment in self._found:
+            if segment.fault:
+                self._set_aside(segment, f"{segment.file} {segment.fault}")
+        kept = self._contiguous(self._live())
+        if kept and kept[0].base_fsn > self._released + 1:
             self._result.given_up.append(
                 f"FSN {self._released + 1} to {kept[0].base_fsn - 1}, which are missing before {kept[0].file}"
             )
-        if self._refusal and not self._result.given_up:
-            self._result.given_up.append(self._refusal)
-        self._result.kept_frames = sum(s.frames for s in kept)
-        if kept and self._result.given_up:
-            self._result.marks = self._marks(kept)
-            self._result.watermark = self._result.marks.acked
-        return self._result
+        if not self._result.given_up:
+            self._name_refusal()
+        return kept
+
+    def _name_refusal(self) -> None:
+        """Says why a slot is refused whose frames are all kept."""
+        if fault := _judge.manifest_fault(self._found, self._clues):
+            self._result.given_up.append(
+                f"the list of segments, and any segment that is lost with it: {fault}"
+            )
+        if refusal := _judge.judge_frames(self._found, self._clues).refusal:
+            self._result.given_up.append(refusal)
+
+    def _with_symbols(self, kept: list[slots.Segment], acked: int) -> list[slots.Segment]:
+        """Ends the run before the first frame whose symbols are unknown."""
+        stored = _side_files.dictionary(self._directory) if kept else []
+        symbols = self._dictionary(kept, stored, acked)
+        if symbols.damage and symbols.redefined and stored:
+            self._result.aside.append(DICTIONARY)
+            self._result.given_up.append(f"{DICTIONARY}, which is in doubt: {symbols.damage}")
+            symbols = self._dictionary(kept, [], acked)
+        if (first := symbols.first_unsendable) is None:
+            return kept
+        at = [s.file for s in kept].index(first.segment)
+        content = self._content(kept[at])
+        count = content.index(first)
+        self._result.cut[first.segment] = first.offset
+        self._result.given_up.append(
+            f"{symbols.damage}: {_contents(content[count:])} from there on in {first.segment}"
+        )
+        for segment in kept[at + 1 :]:
+            self._result.cut.pop(segment.file, None)
+            self._set_aside(segment, f"{segment.file} comes after the frame without symbols")
+        return [*kept[:at], replace(kept[at], frames=count, content=[], behind=[])]
+
+    def _dictionary(
+        self, kept: list[slots.Segment], stored: list[str], acked: int
+    ) -> _symbols.Dictionary:
+        symbols = _symbols.Dictionary(stored, acked)
+        for segment in kept:
+            for frame in self._content(segment):
+                symbols.read(frame)
+        return symbols
+
+    def _content(self, segment: slots.Segment) -> list[slots.Frame]:
+        return slots.scan(self._directory / segment.file).content  # segment would keep the frames
 
     def _live(self) -> list[slots.Segment]:
         """The segments that hold, or may hold, what is not acknowledged."""
@@ -233,13 +293,12 @@ class _Planner:
                 live.append(segment)
         return live
 
-    def _marks(self, kept: list[slots.Segment]) -> Witness:
-        """The witness of the repaired slot. If the FSNs are unreliable, all frames are sent again."""
-        base, last = kept[0].base_fsn, kept[-1].last_fsn
-        proven = bool(self._result.aside or self._result.cut)
-        head_present = self._head is None or any(s.base_fsn == self._head for s in self._framed)
-        acked = max(self._acked, base - 1) if proven and head_present else base - 1
-        return Witness(acked, base, last, last)
+    def _trusted_ack(self, kept: list[slots.Segment]) -> int:
+        """The watermark of the repaired slot. If the FSNs are unreliable, all frames are sent again."""
+        proven = self.format == 2 or bool(self._result.aside or self._result.cut)
+        heads = {e.head for e in (self._clues.witness, self._clues.manifest) if e is not None}
+        present = heads <= {s.base_fsn for s in self._framed}
+        return max(self._acked if proven and present else -1, kept[0].base_fsn - 1)
 
     def _contiguous(self, live: list[slots.Segment]) -> list[slots.Segment]:
         kept: list[slots.Segment] = []
@@ -272,7 +331,7 @@ class _Planner:
 
     def _set_aside(self, segment: slots.Segment, why: str) -> None:
         self._result.aside.append(segment.file)
-        whole = slots.scan(Path(self._result.slot, segment.file))  # segment would keep the frames
+        whole = slots.scan(self._directory / segment.file)  # segment would keep the frames
         self._result.given_up.append(f"{why}: {_contents([*whole.content, *whole.behind])} in it")
 
 
@@ -281,31 +340,52 @@ def repair(slot: str | os.PathLike[str]) -> RepairPlan:
 
     :param slot: the slot's directory
     :raises SlotHeld: if a process holds the slot
-    :raises NotRepairable: if the slot has a newer format, or is still refused afterwards
-    :raises ~questdb_sf.slots.SlotUnreadable: if it cannot be read
+    :raises NotRepairable: if the slot has a newer format, changes meanwhile, or is still refused afterwards
+    :raises ~questdb_sf.slots.SlotUnreadable: if it cannot be read or written
+    :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
     with held(slot) as directory:
-        plan = plan_repair(directory)
+        planner = _planner(directory)
+        plan = planner.plan()
         if not plan.given_up:
             return plan
-        for name in sorted({*plan.aside, *plan.cut}):
-            _back_up(directory / name)
-        _force(directory)
-        if plan.marks is not None:
-            _write_marks(directory, plan.marks)
-        # Delete in reverse, so that an interrupted repair leaves a slot that can be repaired again.
-        for name in reversed(plan.aside):
-            (directory / name).unlink()
-        if plan.marks is None:
-            for name in (slots.WATERMARK, slots.WITNESS):
-                (directory / name).unlink(missing_ok=True)
-        _force(directory)
-        for name, end in plan.cut.items():
-            _zero(directory / name, end)
+        order = {
+            "files": _fingerprints(directory),
+            "format": planner.format,
+            "aside": plan.aside,
+            "cut": plan.cut,
+            "marks": plan.marks and {**vars(plan.marks), "active": planner.active},
+        }
+    with _needing_java():
+        answer = commands.repair(directory, order)
+    if answer["code"] is not None:
+        kinds = {ErrorCode.SLOT_LOCKED.value: SlotHeld, ErrorCode.SLOT_REFUSED.value: NotRepairable}
+        raise kinds.get(answer["code"], slots.SlotUnreadable)(answer["error"])
     report = slots.inspect(directory)
     if report.verdict == slots.REFUSED:
         raise NotRepairable(f"slot {directory} is still refused: {report.reason}")
     return plan
+
+
+def _fingerprints(directory: Path) -> dict[str, str]:
+    """Size and digest of each file that a plan depends on, as the engine's ``SlotRepair`` computes them."""
+    found = {}
+    for path in directory.iterdir():
+        if path.name in _EVIDENCE or path.name.endswith(slots.SEGMENT_SUFFIX):
+            size = path.lstat().st_size
+            content = _side_files.read(path, size if size <= _MAX_FILE_BYTES else 0)
+            found[path.name] = f"{size}:{hashlib.sha256(content).hexdigest()}"
+    return found
+
+
+@contextmanager
+def _needing_java() -> Iterator[None]:
+    try:
+        yield
+    except SetupError as error:
+        if error.code != ErrorCode.JAVA_MISSING:
+            raise
+        raise _JavaMissing(error.code, error.message) from None
 
 
 def unused_name(file: Path, suffix: str) -> Path:
@@ -316,38 +396,12 @@ def unused_name(file: Path, suffix: str) -> Path:
     return name
 
 
-def _back_up(file: Path) -> None:
-    copy = unused_name(file, slots.CORRUPT_SUFFIX)
-    shutil.copy2(file, copy)
-    _force(copy)
-
-
-def _write_marks(directory: Path, marks: Witness) -> None:
-    """Writes watermark and witness, each atomically."""
-    watermark = struct.pack("<4sIq", b"AKW1", 0, marks.acked)
-    for name, content in ((slots.WATERMARK, watermark), (slots.WITNESS, marks.encode())):
-        temporary = directory / f"{name}.tmp"
-        temporary.write_bytes(content)
-        _force(temporary)
-        temporary.replace(directory / name)
-    _force(directory)
-
-
-def _zero(file: Path, offset: int) -> None:
-    with file.open("r+b") as segment:
-        size = segment.seek(0, os.SEEK_END)
-        segment.seek(offset)
-        segment.write(bytes(size - offset))
-        segment.flush()
-        _platform.full_sync(segment.fileno())
-
-
 def _contents(found: list[slots.Frame]) -> str:
     """How many frames and rows can be read."""
     rows = 0
     for frame in found:
         try:
-            rows += sum(t.rows for t in frames.decode(frame.payload).tables)
+            rows += frames.count_rows(frame.payload)
         except frames.MalformedMessage:
             continue
     return f"{len(found)} readable frames with {rows} rows"
@@ -370,7 +424,7 @@ def drain(
     :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
     """
-    try:
+    with _needing_java():
         status, _ = commands.drain(
             Path(slot),
             connect_string,
@@ -378,10 +432,6 @@ def drain(
             dead_letters=dead_letters,
             timestamp_unit=timestamp_unit,
         )
-    except SetupError as error:
-        if error.code != ErrorCode.JAVA_MISSING:
-            raise
-        raise _JavaMissing(error.code, error.message) from None
     return status
 
 

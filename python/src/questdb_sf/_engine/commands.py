@@ -5,6 +5,7 @@ The connect string is passed in the environment, because every user of the host 
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import importlib.util
 import json
@@ -12,7 +13,7 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -64,7 +65,6 @@ def drain(
     server: str | None,
     any_target: bool,
     *,
-    silent: bool = False,
     dead_letters: bool = False,
     timestamp_unit: str | None = None,
 ) -> tuple[int, dict[str, Any]]:
@@ -73,8 +73,23 @@ def drain(
     command += ["--any-target"] if any_target else []
     command += ["--dead-letters"] if dead_letters else []
     command += ["--timestamp-unit", timestamp_unit] if timestamp_unit else []
-    result = _run(command, server, silent)
+    result = _run(command, server, silent=False)
     return result.returncode, _report(result)
+
+
+def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
+    """Applies a plan through ``org.questdbsf.orphan.RepairCommand``, which describes it. Returns the report."""
+    command = [*_main_class("org.questdbsf.orphan.RepairCommand"), str(slot)]
+    return _report(_run(command, None, lines=[json.dumps(plan)]))
+
+
+def send_frames(
+    slot: Path, server: str, messages: Sequence[bytes], tables: Collection[str], unit: str | None
+) -> dict[str, Any]:
+    """Sends frames from a new slot, in which their FSNs count from 0. Returns the report of :func:`drain`."""
+    command = [*_main_class("org.questdbsf.orphan.FramesCommand"), str(slot)]
+    lines = [json.dumps(sorted(tables)), *(base64.b64encode(m).decode() for m in messages)]
+    return _report(_run([*command, unit] if unit else command, server, lines=lines))
 
 
 def check(server: str, *tables: str) -> dict[str, Any]:
@@ -141,11 +156,12 @@ class RowReplay:
 
 
 def _run(
-    command: Sequence[str], server: str | None, silent: bool = True
+    command: Sequence[str], server: str | None, silent: bool = True, lines: Sequence[str] = ()
 ) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         [locales.encoded(word) for word in (str(java()), _QUIET, *command)],
         env=_environment(server),
+        input="\n".join(lines) if lines else None,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE if silent else None,
         text=True,

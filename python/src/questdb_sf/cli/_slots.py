@@ -67,7 +67,7 @@ def show(options: argparse.Namespace) -> int:
     say(f"verdict    {report.verdict}" + (f": {report.reason}" if report.reason else ""))
     if report.verdict == slots.UNREADABLE:
         return _status([report])
-    if report.newer and report.verdict != slots.BLOCKED:
+    if report.newer:
         say(
             f"newer      {report.newer}: this version cannot send it; drain it with the program that wrote it"
         )
@@ -98,9 +98,7 @@ def verify(options: argparse.Namespace) -> int:
         "refused": {r.slot: r.reason for r in reports if r.verdict == slots.REFUSED},
         "newer": {r.slot: r.newer for r in reports if r.newer},
         "unreadable": {r.slot: r.reason for r in reports if r.verdict == slots.UNREADABLE},
-        "blocked": {
-            r.slot: r.reason for r in reports if r.verdict == slots.BLOCKED and not r.newer
-        },
+        "blocked": {r.slot: r.reason for r in reports if r.verdict == slots.BLOCKED},
     }
     if options.json:
         print(json.dumps({"slots": len(reports), **bad}))
@@ -165,13 +163,7 @@ def repair(options: argparse.Namespace) -> int:
     if options.json:
         print(json.dumps({**asdict(plan), "done": bool(options.yes and plan.given_up)}))
     elif not plan.given_up:
-        newer = slots.inspect(options.slot).newer
-        reason = (
-            f"it has a newer format ({newer}): drain it with the program that wrote it"
-            if newer
-            else "recovery accepts it"
-        )
-        say(f"nothing to repair: {reason}")
+        say("nothing to repair: recovery accepts it")
     else:
         say(f"{'kept' if options.yes else 'would keep'}: {plan.kept_frames} frames")
         for what in plan.given_up:
@@ -179,7 +171,8 @@ def repair(options: argparse.Namespace) -> int:
     if not plan.given_up:
         return 0
     if options.yes:
-        say("the original segments are kept in the slot as .corrupt", file=sys.stderr)
+        if plan.aside or plan.cut:
+            say("the original files are kept in the slot as .corrupt", file=sys.stderr)
         if slots.inspect(options.slot).failed is not None:
             say(f"to allow sending: questdb-sf slots clear-failed {options.slot}", file=sys.stderr)
         return 0

@@ -22,7 +22,7 @@ from typing import Any, Final
 from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import saved, times
-from questdb_sf.dead_letters import _slot, _symbols
+from questdb_sf.dead_letters import _symbols
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 from questdb_sf.slot_commands import unused_name
 
@@ -315,11 +315,9 @@ def _replay_frames(
     with tempfile.TemporaryDirectory(prefix=".replay-", dir=ready[0][0].file.parent) as scratch:
         slot = Path(scratch, "replay")
         tables = {name for letter, _ in ready for name in letter.tables}
-        _slot.create(slot, [frame for _, frame in ready], tables)
         server = target.replace("::", f"::{drops}", 1)
-        _, report = commands.drain(
-            slot, server, any_target=True, silent=True, timestamp_unit=timestamp_unit
-        )
+        messages = [frame for _, frame in ready]
+        report = commands.send_frames(slot, server, messages, tables, timestamp_unit)
         outcomes = []
         for fsn, (letter, _) in enumerate(ready):
             if fsn > report["acked_fsn"]:

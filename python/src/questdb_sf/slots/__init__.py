@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from questdb_sf import _platform, frames
-from questdb_sf.slots import _judge, _obstacles, _side_files
+from questdb_sf.slots import _judge, _obstacles, _side_files, _symbols
 from questdb_sf.slots._segments import (
     FRAME_HEADER_BYTES,
     HEADER_BYTES,
@@ -26,7 +26,7 @@ from questdb_sf.slots._segments import (
     in_order,
     scan,
 )
-from questdb_sf.slots._side_files import DICTIONARY, MANIFEST, WATERMARK, WITNESS, watermark
+from questdb_sf.slots._side_files import MANIFEST, WATERMARK, WITNESS, watermark
 
 __all__ = [
     "BLOCKED",
@@ -204,43 +204,40 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
         if lock in names:
             _side_files.check_own(directory / lock)
     held, pid = lock_holder(directory)
-    symbols = _side_files.dictionary(directory / DICTIONARY)
+    evidence = clues(directory, names)
     segments = []
     for name in names:
         if name.endswith(SEGMENT_SUFFIX):
             segment = scan(directory / name)
             if segment.unreadable:
                 raise SlotUnreadable(f"{directory / name} {segment.fault}")
-            _collect_symbols(segment, symbols)
+            segment.leaning = _last_delta(segment)
             # Otherwise the frames of all segments would be in memory.
             last = segment.content[-1].crc32c if segment.content else None
             file = (directory / name).absolute()
             segment._defer_frames(partial(_rescan, file, segment.base_fsn, segment.frames, last))
             segments.append(segment)
-    newer_layout = MANIFEST in names or any(s.flagged for s in segments)
-    if newer_layout:
-        manifest = _side_files.latest_record(directory / MANIFEST, b"SFM1")
-        found = _judge.judge_manifest(segments, manifest, watermark(directory))
-    else:
-        found = _judge.judge(segments, clues(directory, names))
-    torn = sum(s.torn_bytes for s in (segments if newer_layout else found.kept))
-    newer = _newer(names, segments, found.acked)
-    reason = found.refusal
+    found = _judge.judge(segments, evidence)
+    symbols, bad_frame = _read_kept(directory, found, validate=not held and not found.refusal)
+    torn = sum(s.torn_bytes for s in found.kept)
+    newer = next((f"{s.file} {s.fault}" for s in segments if s.newer), None)
+    reason = found.refusal or symbols.damage
+    pending = found.published > found.acked
     verdict = REFUSED if reason else TORN if torn else CLEAN
     if held:
         verdict, reason = LIVE, "held by a running process: its last frame may be half written"
-    elif reason is None and (reason := _obstacle(directory, names, found, newer)):
+    elif reason is None and pending and (reason := _obstacles.find(directory, names, bad_frame)):
         verdict = BLOCKED
     return SlotReport(
         slot=directory.name,
-        format=2 if newer_layout else 1,
+        format=2 if evidence.manifest or any(s.flagged for s in segments) else 1,
         verdict=verdict,
         reason=reason,
         base_fsn=found.kept[0].base_fsn if any(s.frames for s in found.kept) else None,
         published_fsn=found.published,
         acked_fsn=found.acked,
         torn_bytes=torn,
-        symbols=len(symbols),
+        symbols=len(symbols.texts),
         segments=in_order(segments),
         held=held,
         pid=pid,
@@ -250,17 +247,26 @@ def _inspect(directory: Path, names: list[str]) -> SlotReport:
     )
 
 
-def _obstacle(
-    directory: Path, names: list[str], found: _judge.Judgement, newer: str | None
-) -> str | None:
-    """Why a slot without damage is not sent, or None."""
-    if newer:
-        return f"this version cannot send it, as {newer}; drain it with the program that wrote it"
-    if found.published == found.acked:
-        return None
-    held = (frame for segment in found.kept for frame in scan(directory / segment.file).content)
-    pending = (frame for frame in held if frame.fsn is not None and frame.fsn > found.acked)
-    return _obstacles.find(directory, names, pending)
+def _last_delta(segment: Segment) -> int:
+    """FSN of the last frame that needs symbols from other frames, or -1."""
+    deltas = (n for n, frame in enumerate(segment.content) if _symbols.delta(frame.payload)[0])
+    return max((segment.base_fsn + n for n in deltas), default=-1)
+
+
+def _read_kept(
+    directory: Path, found: _judge.Judgement, validate: bool
+) -> tuple[_symbols.Dictionary, str | None]:
+    """The dictionary that recovery rebuilds, and what is wrong with the first pending frame that no server takes."""
+    stored = _side_files.dictionary(directory) if found.kept else []
+    symbols = _symbols.Dictionary(stored, found.acked)
+    bad_frame = None
+    for segment in found.kept:
+        content = scan(directory / segment.file).content[: segment.frames]
+        for fsn, frame in enumerate(content, segment.base_fsn):
+            symbols.read(frame)
+            if validate and fsn > found.acked and not (bad_frame or symbols.damage):
+                bad_frame = _obstacles.in_frame(frame, symbols.texts)
+    return symbols, bad_frame
 
 
 def _rescan(file: Path, base_fsn: int, count: int, last_crc: int | None) -> Segment:
@@ -282,42 +288,21 @@ def clues(directory: Path, names: list[str]) -> _judge.Clues:
     :param names: the names of its files
     :raises OSError: if a side file cannot be read
     """
+    manifest = _side_files.manifest(directory)
     return _judge.Clues(
-        _side_files.plain_watermark(directory),
-        _side_files.witness(directory),
+        watermark(directory),
+        _side_files.witness(directory) if manifest is None or manifest.ours else None,
         ".target" in names or WITNESS in names,
         [n for n in names if n.endswith(SEGMENT_SUFFIX + CORRUPT_SUFFIX)],
+        manifest,
     )
-
-
-def _newer(names: list[str], segments: list[Segment], acked: int) -> str | None:
-    """Why the engine answers SLOT_NEWER_FORMAT, or None."""
-    if MANIFEST in names:
-        return f"it has {MANIFEST}"
-    for segment in segments:
-        if segment.flagged:
-            return f"{segment.file} has flags 0x01"
-        if segment.newer:
-            return f"{segment.file} {segment.fault}"
-        if segment.leaning > acked:
-            return f"frame {segment.leaning} needs symbols from other frames"
-    return None
-
-
-def _collect_symbols(segment: Segment, symbols: list[str]) -> None:
-    for frame in segment.content:
-        try:
-            if frames.decode_dictionary(frame.payload, symbols) > 0:
-                segment.leaning = frame.fsn if frame.fsn is not None else segment.leaning
-        except frames.MalformedMessage:
-            continue  # not a QWP message: dump() shows it as malformed
 
 
 def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str, Any]]:
     """Yields one dict per readable frame, in FSN order, even for a refused slot.
 
-    Frames that follow damage appear with their segment and have an ``fsn`` of None. One segment at a time is in
-    memory.
+    Frames that follow damage appear with their segment and have an ``fsn`` of None. A symbol whose text is lost
+    appears as ``{"id": n}``. One segment at a time is in memory.
 
     :param slot: the slot's directory
     :param rows: whether to include the values
@@ -325,11 +310,14 @@ def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str,
     """
     directory = Path(slot)
     files = [directory / name for name in _names(directory) if name.endswith(SEGMENT_SUFFIX)]
-    files.sort(key=lambda file: scan(file).base_fsn)
-    shared = _side_files.dictionary(directory / DICTIONARY)
-    for file in files:
-        _collect_symbols(scan(file), shared)
+    # The order of creation is that of the FSNs, and also holds for a segment whose header is damaged.
+    files.sort(key=lambda file: (_judge.generation(found := scan(file)), found.base_fsn))
+    try:
+        symbols = _symbols.Dictionary(_side_files.dictionary(directory))
+    except OSError:  # inspect() reports it; the frames can still be saved
+        symbols = _symbols.Dictionary([])
     for frame in (f for segment in map(scan, files) for f in (*segment.content, *segment.behind)):
+        symbols.read(frame)
         line: dict[str, Any] = {
             "fsn": frame.fsn,
             "segment": frame.segment,
@@ -338,8 +326,7 @@ def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str,
             "crc32c": f"{frame.crc32c:08x}",
         }
         try:
-            # A self-sufficient frame is read with its own dictionary: ids may mean something else in the next one.
-            message = frames.decode(frame.payload, list(shared))
+            message = frames.decode(frame.payload, symbols.texts)
             line.update(message.to_json(rows=rows))
         except frames.MalformedMessage as error:
             line["malformed"] = str(error)

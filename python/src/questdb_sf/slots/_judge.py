@@ -11,32 +11,42 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from questdb_sf.slots._segments import Segment, in_order
-from questdb_sf.slots._side_files import MANIFEST, WITNESS, Witness
+from questdb_sf.slots._side_files import MANIFEST, WITNESS, Manifest, Witness
 
 _GENERATION = re.compile(r"sf-([0-9a-f]{16})\.sfa")
 
 
 @dataclass(frozen=True)
 class Clues:
-    """Evidence from side files. ``ours``: this engine created the slot. ``set_aside``: damaged segments."""
+    """Evidence from side files. ``ours``: this engine created the slot. ``set_aside``: damaged segments.
+
+    There is no ``manifest`` in format 1, and no ``witness`` if the manifest shows that it is a leftover.
+    """
 
     watermark: int | None
     witness: Witness | None
     ours: bool
     set_aside: Sequence[str]
+    manifest: Manifest | None = None
 
     @property
     def released(self) -> int:
-        """Highest FSN that may be missing at the end, because the watermark or the witness has it as acknowledged."""
-        return max(self._by_watermark, -1 if self.witness is None else self.witness.acked)
+        """Highest FSN that may be missing at the end, because a side file has it as acknowledged."""
+        return max(self.released_at_front, -1 if self.witness is None else self.witness.acked)
+
+    @property
+    def released_at_front(self) -> int:
+        """Highest FSN whose segment may have been deleted. Watermark and manifest are forced before that."""
+        return max(self._by_watermark, -1 if self.manifest is None else self.manifest.head - 1)
 
     @property
     def acked(self) -> int:
         """Up to here frames need not be sent: the lower of the two, as sending again is safe.
 
-        A witness without a watermark may speak of frames that had these FSNs before.
+        A witness without a watermark may speak of frames that had these FSNs before. In format 2 the watermark has
+        a checksum, and stands alone.
         """
-        if self.witness is None:
+        if self.witness is None or self.manifest is not None:
             return self._by_watermark
         return min(self._by_watermark, self.witness.acked)
 
@@ -52,6 +62,8 @@ class Clues:
         emptied is not refused by that: it has no watermark, which no power cut removes. One that it restarted is,
         until it is emptied, repaired, or holds as many frames as were forced.
         """
+        if self.manifest is not None:
+            return False  # it has vouched for the witness
         if self.witness is None or self.watermark is None:
             return self.witness is not None
         return self.witness.same_boot and self.watermark < self.witness.acked
@@ -94,29 +106,91 @@ class Judgement:
 
 
 def judge(segments: Sequence[Segment], clues: Clues) -> Judgement:
-    """Judges a slot without a manifest."""
+    """Judges a slot of either format. Whether its frames have their symbols is left to ``_symbols``."""
     for segment in segments:
         if segment.fault or segment.hole:
             return Judgement(refusal=f"{segment.file} {segment.fault or segment.hole}")
-    framed = in_order(s for s in segments if s.frames or s.torn_bytes)
-    result = Judgement()
-    if not framed:
-        result.refusal = _end(-1, clues, result.missing)
-        return result
-    published = framed[-1].last_fsn
-    acked = clues.acked
-    if acked > published or _head_displaced(framed, clues):
-        acked = -1
-    kept = [left for left, right in pairwise(framed) if _last_held(left, right) > acked]
-    result.kept = kept + framed[-1:]
-    result.acked = max(acked, result.kept[0].base_fsn - 1)
-    result.refusal = (
-        _order(framed)
-        or _front(framed, result.kept[0], clues, result.missing)
-        or contiguity(result.kept)
-        or _end(published, clues, result.missing)
-    )
+    result = judge_frames(segments, clues)
+    result.refusal = manifest_fault(segments, clues) or result.refusal
     return result
+
+
+def judge_frames(segments: Sequence[Segment], clues: Clues) -> Judgement:
+    """Judges undamaged segments, whether or not they are those that a manifest names."""
+    framed = with_frames(segments)
+    result = Judgement()
+    if framed:
+        acked = clues.acked
+        if acked > framed[-1].last_fsn or _head_displaced(framed, clues):
+            acked = -1
+        acked = max(acked, below_head(segments, clues))
+        kept = [left for left, right in pairwise(framed) if _last_held(left, right) > acked]
+        result.kept = kept + framed[-1:]
+        result.acked = max(acked, result.kept[0].base_fsn - 1)
+        result.refusal = (
+            _order(framed)
+            or _front(framed, result.kept[0], clues, result.missing)
+            or contiguity(result.kept)
+        )
+    result.refusal = result.refusal or _end(result.published, clues, result.missing)
+    if not result.refusal and not result.missing:
+        result.missing = _lost_active(segments, result.published, clues)
+    return result
+
+
+def with_frames(segments: Sequence[Segment]) -> list[Segment]:
+    """The segments that have a header and are no spares, by FSN."""
+    return in_order(s for s in segments if not s.fault and (s.frames or s.torn_bytes))
+
+
+def manifest_fault(segments: Sequence[Segment], clues: Clues) -> str | None:
+    """The segments that the manifest names must exist, and none may hold later frames.
+
+    The manifest and a new segment reach the disk in any order, so after a power cut the witness decides instead.
+    """
+    manifest = clues.manifest
+    if manifest is None:
+        flagged = next((s.file for s in segments if s.flagged), None)
+        return flagged and f"{flagged} requires {MANIFEST}, which is missing or damaged"
+    if _is_drained(segments, manifest) or (clues.witness and not clues.witness.same_boot):
+        return None
+    for base in (manifest.head, manifest.active):
+        if not _begins(segments, base):
+            return f"the segment with base FSN {base}, named by {MANIFEST}, is missing"
+    newest = with_frames(segments)[-1]
+    if newest.base_fsn > manifest.active:
+        return f"{newest.file} holds frames beyond the active segment of {MANIFEST}"
+    return None
+
+
+def _is_drained(segments: Sequence[Segment], manifest: Manifest) -> bool:
+    """Whether the slot is as a new one, or as the deletion of a drained one leaves it."""
+    return manifest.head == manifest.active and not with_frames(segments)
+
+
+def _begins(segments: Sequence[Segment], base: int) -> bool:
+    """Whether a segment begins with an FSN. An empty one counts only where the frames end."""
+    framed = with_frames(segments)
+    at_end = bool(framed) and base == framed[-1].last_fsn + 1
+    return any(s.base_fsn == base and s.valid_end for s in (segments if at_end else framed))
+
+
+def below_head(segments: Sequence[Segment], clues: Clues) -> int:
+    """Highest FSN of the segments that an interrupted trim has left, or -1."""
+    manifest = clues.manifest
+    return manifest.head - 1 if manifest and _begins(segments, manifest.head) else -1
+
+
+def _lost_active(segments: Sequence[Segment], published: int, clues: Clues) -> list[Missing]:
+    """A newest segment that a power cut has taken before the witness knew of its frames."""
+    manifest = clues.manifest
+    first = max(published, clues.released) + 1
+    if manifest is None or manifest.active < first:
+        return []
+    if _is_drained(segments, manifest) or _begins(segments, manifest.active):
+        return []
+    why = "and any later ones were not forced to disk, and are lost"
+    return [Missing(first, manifest.active, why)]
 
 
 def _head_displaced(framed: Sequence[Segment], clues: Clues) -> bool:
@@ -162,13 +236,13 @@ def _front(
     Nothing may be missing there but what the watermark releases: that is forced before a segment goes, so that a crash
     leaves none too low. A witness above it may speak of other frames that had these FSNs before.
     """
-    released = -1 if clues.watermark is None else clues.watermark
+    released = clues.released_at_front
     if first.base_fsn <= released + 1:
         return None
     gap = f"frames {released + 1} to {first.base_fsn - 1} are missing before {first.file}"
     if _matches_witness(framed, first, clues):
         why = f"are assumed acknowledged, based on {WITNESS}; the watermark is {clues.watermark_fault}"
-    elif clues.watermark is not None:
+    elif clues.watermark is not None or clues.manifest is not None:
         return f"{gap}: they are above the watermark"
     elif clues.ours:
         return f"{gap}, and no watermark shows that they were acknowledged"
@@ -232,34 +306,3 @@ def _end(published: int, clues: Clues, missing: list[Missing]) -> str | None:
         why = "were written but not forced to disk, and are lost"
     missing.append(Missing(first, witness.all_written, why))
     return None
-
-
-def judge_manifest(
-    segments: Sequence[Segment], manifest: tuple[int, int] | None, watermark: int | None
-) -> Judgement:
-    """Judges a slot of the layout with a manifest, which other clients write and the engine leaves alone."""
-    for segment in segments:
-        if segment.fault:
-            return Judgement(refusal=f"{segment.file} {segment.fault}")
-    held = in_order(s for s in segments if s.frames)
-    refusal = None
-    if manifest is not None:
-        head, active = manifest
-        bases = {s.base_fsn for s in segments if s.valid_end}
-        residue = head == active and active not in bases and not held
-        if not residue and (head not in bases or active not in bases):
-            lost = head if head not in bases else active
-            refusal = f"the segment with base FSN {lost}, named by {MANIFEST}, is missing"
-        held = [s for s in held if s.base_fsn >= head] if refusal is None else held
-        beyond = [s for s in held if s.base_fsn > active]
-        if refusal is None and beyond:
-            refusal = f"{beyond[0].file} holds frames beyond the active segment of {MANIFEST}"
-    elif any(s.flagged for s in segments):
-        refusal = f"a segment requires {MANIFEST}, which is missing or damaged"
-    acked = -1
-    if watermark is not None and held and watermark <= held[-1].last_fsn:
-        acked = watermark
-    held = [s for s in held if s.last_fsn > acked] or held[-1:]
-    holes = [f"{s.file} {s.hole}" for s in held if s.hole]
-    refusal = refusal or (holes[0] if holes else contiguity(held))
-    return Judgement(held, max(acked, held[0].base_fsn - 1) if held else -1, refusal)

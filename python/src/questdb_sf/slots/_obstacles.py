@@ -5,23 +5,35 @@ from __future__ import annotations
 import os
 import re
 import stat
-from collections.abc import Iterable
 from pathlib import Path
 from typing import Final
 
 from questdb_sf import frames
+from questdb_sf.errors import ErrorCode
 from questdb_sf.slots import _side_files
 from questdb_sf.slots._segments import SEGMENT_SUFFIX, Frame
 
 NAME: Final = re.compile(r"[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}")
-_WRITTEN = (".lock", ".lock.pid", _side_files.WATERMARK, _side_files.WITNESS)
+_WRITTEN = (
+    *(".lock", ".lock.pid", _side_files.WATERMARK, _side_files.WITNESS),
+    *(_side_files.MANIFEST, _side_files.DICTIONARY),
+)
+_LASTING = (
+    ErrorCode.TABLE_MISMATCH,
+    ErrorCode.TABLE_MISSING,
+    ErrorCode.SERVER_REJECTED,
+    ErrorCode.POISON_FRAME,
+    ErrorCode.FRAME_TOO_LARGE,
+    ErrorCode.AUTH_FAILED,
+    ErrorCode.DURABLE_ACK_UNAVAILABLE,
+)
 _TABLE_KEYS = ("name", "columns", "dedup_keys", "require_dedup", "update_keys", "on_missing")
 
 
-def find(directory: Path, names: list[str], pending: Iterable[Frame]) -> str | None:
-    """The first obstacle of a slot that has pending frames, or None."""
+def find(directory: Path, names: list[str], bad_frame: str | None) -> str | None:
+    """The first obstacle of a slot that has pending frames, or None. ``bad_frame`` comes from :func:`in_frame`."""
     slot = directory.resolve()
-    return _access(slot, names) or _frames(pending) or _target(slot, names) or _marks(slot, names)
+    return _access(slot, names) or bad_frame or _target(slot, names) or _marks(slot, names)
 
 
 def _access(slot: Path, names: list[str]) -> str | None:
@@ -44,21 +56,21 @@ def _access(slot: Path, names: list[str]) -> str | None:
     return None
 
 
-def _frames(pending: Iterable[Frame]) -> str | None:
-    for frame in pending:
-        try:
-            frames.validate(frame.payload)
-        except frames.MalformedMessage as error:
-            return (
-                f"no server can take frame {frame.fsn} ({error}); save the rows with questdb-sf slots extract, then "
-                "drain with on_parse_error=drop, or quarantine the slot"
-            )
+def in_frame(frame: Frame, symbols: list[str]) -> str | None:
+    """The obstacle that a pending frame is, or None."""
+    try:
+        frames.validate(frame.payload, symbols)
+    except frames.MalformedMessage as error:
+        return (
+            f"no server can take frame {frame.fsn} ({error}); save the rows with questdb-sf slots extract, then "
+            "drain with on_parse_error=drop, or quarantine the slot"
+        )
     return None
 
 
 def _target(slot: Path, names: list[str]) -> str | None:
     """Without the file, a plain sender adopts the slot. With one that it cannot use, nobody does."""
-    if ".target" not in names:
+    if ".target" not in names or _side_files.is_foreign(slot):
         return None
     try:
         text = _side_files.read(slot / ".target", 1 << 20).decode("utf-8", "replace")
@@ -83,11 +95,15 @@ def _target(slot: Path, names: list[str]) -> str | None:
 def _marks(slot: Path, names: list[str]) -> str | None:
     if ".unreplayable-" in slot.name:
         return "it is quarantined; only questdb-sf slots drain sends it"
-    for mark, state, command in (
-        (".failed", "is marked as failed", "clear-failed"),
-        (".last_error", "is halted", "drain"),
-    ):
-        if mark in names:
-            cause = _side_files.read_text(slot / mark) or "no reason given"
-            return f"it {state} ({cause}); fix the cause, then run questdb-sf slots {command}"
+    if ".failed" in names:
+        cause = _side_files.read_text(slot / ".failed") or "no reason given"
+        return f"it is marked as failed ({cause}); fix the cause, then run questdb-sf slots clear-failed"
+    if halted := halt(slot):
+        return f"it is halted ({halted}); fix the cause, then run questdb-sf slots drain"
     return None
+
+
+def halt(slot: Path) -> str | None:
+    """The text of ``.last_error`` if its cause does not pass by itself, as an outage does."""
+    text = _side_files.read_text(slot / ".last_error") or ""
+    return text if any(code.value in text for code in _LASTING) else None

@@ -6,6 +6,7 @@ import os
 import re
 import stat
 import struct
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -21,6 +22,10 @@ OWNER_DIRECTORY: Final = ".lock.owner"
 """The lock of the Node.js client, which flock does not see."""
 DICTIONARY: Final = ".symbol-dict"
 _RECORD_FILE_BYTES = 8192
+_FIRST_OWN_GENERATION = 1 << 40  # other clients begin a new slot at 1
+_DICTIONARY_MAGIC = b"SYD1\x01"
+_DICTIONARY_HEADER_BYTES = 8
+_MAX_DICTIONARY_BYTES = 320 << 20
 _WITNESS_LAYOUT = struct.Struct("<4sIqqqqq")
 _ESCAPED = re.compile(r"\\(.)")
 _ESCAPES = {"n": "\n", "r": "\r"}
@@ -106,12 +111,6 @@ class Witness:
         """All frames up to here must be in the segments, or acknowledged."""
         return self.all_written if self.same_boot else self.forced
 
-    def encode(self) -> bytes:
-        """Returns the file's content, stamped with the current boot."""
-        marks = (self.acked, self.head, self.written, self.forced)
-        body = _WITNESS_LAYOUT.pack(b"SQW1", 0, *marks, boot())
-        return body + struct.pack("<I", google_crc32c.value(body))
-
 
 def boot() -> int:
     """Which boot of the host this is, 0 if that is not known."""
@@ -137,18 +136,40 @@ def witness(directory: Path) -> Witness | None:
     return Witness(acked, head, written, forced, booted != 0 and booted == boot())
 
 
-def latest_record(path: Path, magic: bytes) -> tuple[int, int] | None:
-    """The valid record of a two-record side file with the greater generation, without its generation."""
+@dataclass(frozen=True)
+class Manifest:
+    """The base FSNs of the oldest needed and the newest segment.
+
+    Unless it is ``ours``, another client began the slot, and ``.witness`` and ``.target`` speak of earlier frames.
+    """
+
+    head: int
+    active: int
+    ours: bool
+
+
+def manifest(directory: Path) -> Manifest | None:
+    """What the slot's manifest says, or None if it says nothing. Raises ``OSError`` if it cannot be read."""
+    for generation, head, active in _records(directory / MANIFEST, b"SFM1"):
+        if 0 <= head <= active:
+            return Manifest(head, active, generation >= _FIRST_OWN_GENERATION)
+    return None
+
+
+def is_foreign(directory: Path) -> bool:
+    """Whether the manifest shows that another client began the slot."""
+    found = manifest(directory)
+    return found is not None and not found.ours
+
+
+def _records(path: Path, magic: bytes) -> Iterator[tuple[int, int, int]]:
+    """Generation and values of the whole records in a file of two, the newer first."""
     data = _read_exactly(path, _RECORD_FILE_BYTES)
-    if data is None:
-        return None
-    latest, values = 0, None
-    for offset in (0, 4096):
-        record = data[offset : offset + 64]
-        found, version, generation, first, second = struct.unpack_from("<4sIqqq", record)
-        if found == magic and version == 1 and generation > latest and _crc_matches(record):
-            latest, values = generation, (first, second)
-    return values
+    records = [data[at : at + 64] for at in (4096, 0)] if data else []
+    fields = [struct.unpack_from("<4sIqqq", record) for record in records if _crc_matches(record)]
+    for found, version, generation, first, second in sorted(fields, key=lambda f: -f[2]):
+        if found == magic and version == 1 and generation > 0:
+            yield generation, first, second
 
 
 def watermark(directory: Path) -> int | None:
@@ -157,30 +178,25 @@ def watermark(directory: Path) -> int | None:
     :param directory: the slot
     :raises OSError: if the file exists and cannot be read
     """
-    plain = plain_watermark(directory)
-    record = latest_record(directory / WATERMARK, b"AKW1") if plain is None else None
-    return plain if record is None else record[0]
-
-
-def plain_watermark(directory: Path) -> int | None:
-    """The same for the layout without a manifest alone."""
     data = _read_exactly(directory / WATERMARK, 16)
     if data is None:
-        return None
+        records = _records(directory / WATERMARK, b"AKW1")
+        return next((fsn for _, fsn, _ in records if fsn >= -1), None)
     magic, reserved, fsn = struct.unpack("<4sIq", data)
     return int(fsn) if magic == b"AKW1" and not reserved and fsn >= -1 else None
 
 
-def dictionary(path: Path) -> list[str]:
-    """The entries of a file of symbols, up to the first chunk that is not whole."""
+def dictionary(directory: Path) -> list[str]:
+    """The entries of ``.symbol-dict``, up to the first chunk that is not whole."""
+    path = directory / DICTIONARY
     try:
-        data = read(path)
+        if read(path, len(_DICTIONARY_MAGIC)) != _DICTIONARY_MAGIC:
+            return []
+        data = read(path, min(path.stat().st_size, _MAX_DICTIONARY_BYTES))
     except FileNotFoundError:
         return []
     symbols: list[str] = []
-    if data[:5] != b"SYD1\x01":
-        return symbols
-    offset = 8
+    offset = _DICTIONARY_HEADER_BYTES
     while (chunk := _dictionary_chunk(data, offset)) is not None:
         entries, offset = chunk
         symbols.extend(entries)
@@ -190,28 +206,37 @@ def dictionary(path: Path) -> list[str]:
 def _dictionary_chunk(data: bytes, offset: int) -> tuple[list[str], int] | None:
     """The entries of the chunk at ``offset`` and where it ends, or None if no valid chunk begins."""
     try:
-        count, at = _varint(data, offset)
-        size, at = _varint(data, at)
+        count, at = varint(data, offset)
+        size, at = varint(data, at)
         end = at + size
-        (crc,) = struct.unpack_from("<I", data, end)
-        if count == 0 or google_crc32c.value(data[offset:end]) != crc:
+        if count == 0 or end + 4 > len(data) or not _crc_matches(data[offset : end + 4]):
             return None
         entries = []
         while at < end:
-            length, at = _varint(data, at)
-            entries.append(data[at : at + length].decode("utf-8"))
-            at += length
-        return (entries, end + 4) if len(entries) == count else None
-    except (IndexError, struct.error, UnicodeDecodeError):
+            text, at = symbol_text(data, at)
+            entries.append(text)
+    except IndexError:
         return None
+    return (entries, end + 4) if (len(entries), at) == (count, end) else None
 
 
-def _varint(data: bytes, offset: int) -> tuple[int, int]:
+def symbol_text(data: bytes, offset: int) -> tuple[str, int]:
+    """A dictionary entry and where it ends. Different bytes give different texts. Raises ``IndexError``."""
+    length, at = varint(data, offset)
+    if at + length > len(data):
+        raise IndexError("the symbol is cut off")
+    return data[at : at + length].decode("utf-8", "surrogateescape"), at + length
+
+
+def varint(data: bytes, offset: int) -> tuple[int, int]:
+    """A number of up to 31 bits and where it ends. Raises ``IndexError``."""
     value = 0
-    for shift in range(0, 70, 7):
+    for shift in range(0, 35, 7):
         byte = data[offset]
         offset += 1
         value |= (byte & 0x7F) << shift
         if not byte & 0x80:
+            if value >> 31:
+                break
             return value, offset
-    raise IndexError("varint too long")
+    raise IndexError("the varint is too large")

@@ -124,17 +124,33 @@ public final class DrainCommand {
     String unit = hasUnit ? words.get(3) : FitRules.UNSET;
     try {
       Path slot = UserText.path(words.get(1));
-      return new DrainCommand(slot, any, drops, unit, connectString, progress).run(result);
+      return new DrainCommand(slot, any, drops, unit, connectString, progress).run(null, result);
     } catch (IOException e) {
       progress.println("not drained: slot " + words.get(1) + " " + e.getMessage());
       return FAILED;
     }
   }
 
-  private int run(PrintStream result) throws InterruptedException {
+  /** Creates a slot for the server of a configuration. */
+  @FunctionalInterface
+  interface SlotMaker {
+    void make(SenderConfig config) throws InterruptedException;
+  }
+
+  /** Drains a slot that does not exist yet. Returns the exit status. */
+  static int runOnNew(
+      Path slot, SlotMaker maker, String unit, String connectString, PrintStream result)
+      throws InterruptedException {
+    return new DrainCommand(slot, true, false, unit, connectString, System.err).run(maker, result);
+  }
+
+  private int run(SlotMaker maker, PrintStream result) throws InterruptedException {
     SfException error = null;
     int status = DRAINED;
     try {
+      if (maker != null) {
+        maker.make(config());
+      }
       drain();
     } catch (SfException e) {
       error = e;

@@ -53,12 +53,13 @@ public final class SymbolFile {
 
   /** Reads the existing file up to its first bad chunk, which is no damage by itself. */
   public void read() throws IOException {
-    byte[] bytes = io.readHead(file, MAX_BYTES);
+    byte[] header = io.readHead(file, HEADER.length); // first: the rest may be a huge hole
     exists = true;
-    if (bytes.length < HEADER.length
-        || !Arrays.equals(bytes, 0, MAGIC_AND_VERSION, HEADER, 0, MAGIC_AND_VERSION)) {
+    if (header.length < HEADER.length
+        || !Arrays.equals(header, 0, MAGIC_AND_VERSION, HEADER, 0, MAGIC_AND_VERSION)) {
       return;
     }
+    byte[] bytes = io.readHead(file, MAX_BYTES);
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).position(HEADER.length);
     do {
       end = in.position();
