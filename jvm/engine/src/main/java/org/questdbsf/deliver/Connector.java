@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -59,9 +58,6 @@ final class Connector {
 
   /** What a probe made of each host's first hang-up. */
   private final Map<Endpoint, ConnectFailure> probed = new HashMap<>();
-
-  /** Hosts that took the WebSocket and then left the check's SQL unanswered. */
-  private final Set<Endpoint> crowded = new HashSet<>();
 
   private int host = -1;
   private int number;
@@ -171,8 +167,6 @@ final class Connector {
       context.counters().reconnectAttempts.increment();
     }
     var events = mailbox.eventsOf(number);
-    final long before = context.admission().version();
-    final boolean checked = crowded.contains(endpoint) && checkFirst(endpoint);
     QwpConnection connection;
     try {
       connection =
@@ -182,38 +176,15 @@ final class Connector {
       refused(next, explained(failure), round);
       return null;
     }
-    long version = checked ? before : context.admission().version();
     AdmittedConnection admitted = null;
     try {
-      admitted = admit(next, new AdmittedConnection(connection, number, version), checked, round);
+      admitted = admit(next, connection, round);
     } finally {
       if (admitted == null) {
         connection.abort();
       }
     }
     return admitted;
-  }
-
-  /**
-   * Checks before the upgrade, so that lanes do not hold the connections that their checks need. A
-   * denial is left to the check after the upgrade: only that shows whether the host takes rows.
-   */
-  private boolean checkFirst(Endpoint endpoint) throws InterruptedException {
-    try {
-      check(endpoint);
-      return true;
-    } catch (AdmissionDenied denied) {
-      crowded.remove(endpoint);
-      return false;
-    }
-  }
-
-  private void check(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
-    stopSignal.interruptibly(
-        () -> {
-          context.admission().admit(endpoint);
-          return null;
-        });
   }
 
   /** Once a server has answered, the port is right and a hang-up is an outage. */
@@ -253,11 +224,15 @@ final class Connector {
     return WORKING.in(context.engine()).stream().anyMatch(open -> open.endpoint().equals(endpoint));
   }
 
-  private AdmittedConnection admit(
-      int next, AdmittedConnection admitted, boolean checked, ConnectRound round)
+  /**
+   * The check follows the upgrade, so it passes only if the server has room for SQL beside this
+   * connection. Lanes that took the last place would leave none for the lookups that OKs wait for.
+   */
+  private AdmittedConnection admit(int next, QwpConnection connection, ConnectRound round)
       throws InterruptedException, TerminalFailure {
-    QwpConnection connection = admitted.connection();
     context.sizeLimit().seen(connection.endpoint(), connection.maxBatchBytes());
+    long version = context.admission().version();
+    AdmittedConnection admitted = new AdmittedConnection(connection, number, version);
     int head = context.ring().frameLength(context.head());
     if (admitted.tooLarge(head)) {
       cause = tooLarge(head, connection.maxBatchBytes());
@@ -267,16 +242,15 @@ final class Connector {
       return null;
     }
     try {
-      if (!checked) {
-        check(connection.endpoint());
-      }
+      stopSignal.interruptibly(
+          () -> {
+            context.admission().admit(connection.endpoint());
+            return null;
+          });
       return admitted;
     } catch (AdmissionDenied denied) {
       if (denied.terminal()) {
         throw context.admissionDenied(denied, admitted.host());
-      }
-      if (denied.unanswered()) {
-        crowded.add(connection.endpoint());
       }
       cause = denied.getMessage();
       round.failed(connection.endpoint(), Kind.TRANSPORT, cause);

@@ -12,7 +12,7 @@ public interface AdmissionCheck {
   AdmissionCheck ADMIT_ALL = endpoint -> {};
 
   /**
-   * Called for a new connection before anything is sent on it. May block for as long as its own
+   * Called on a new connection before anything is sent on it. May block for as long as its own
    * requests to the server take.
    *
    * @throws AdmissionDenied if nothing may be sent

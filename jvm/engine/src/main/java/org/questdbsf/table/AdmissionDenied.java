@@ -3,7 +3,6 @@ package org.questdbsf.table;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
 
 /**
  * Thrown when an {@link AdmissionCheck} refuses a connection. A terminal denial, such as an
@@ -40,11 +39,6 @@ public final class AdmissionDenied extends Exception {
 
   public boolean terminal() {
     return terminal;
-  }
-
-  /** Whether the check's SQL got no response, as on a server at its limit of connections. */
-  public boolean unanswered() {
-    return error().getCause() instanceof SqlFailure failure && failure.isUnanswered();
   }
 
   /** The table at fault, or null. */

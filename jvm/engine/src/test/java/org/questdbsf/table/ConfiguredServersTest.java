@@ -129,7 +129,7 @@ class ConfiguredServersTest {
   void sqlWithoutAnAnswerNamesTheLimitOfConnections() {
     answers.clear();
     AdmissionDenied e = denial();
-    assertTrue(e.unanswered());
+    assertFalse(e.terminal());
     assertNames(e.getMessage(), ConnectionLimit.SETTING);
   }
 
