@@ -136,7 +136,8 @@ class ManySymbolsTest {
     Server script = new Server();
     script.resetEvery = resetEvery;
     script.cap = "20000";
-    String keys = "initial_connect_retry=on;max_symbols_per_slot=500;auto_flush_rows=100;sf_format=";
+    String keys =
+        "initial_connect_retry=on;max_symbols_per_slot=500;auto_flush_rows=100;sf_format=";
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.open(server, slot() + keys + format)) {
       write(sender, "t", 0, 2_000);

@@ -2,7 +2,6 @@ package org.questdbsf.spark.driver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import org.questdbsf.spark.report.Health;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
