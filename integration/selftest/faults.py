@@ -176,6 +176,20 @@ FAULTS = (
         (JUnit(("org.questdbsf.slot.dir.DiskFaultTest",)),),
     ),
     Fault(
+        "dictionary not forced: frames reach the disk before their symbols",
+        f"{ENGINE}/slot/log/RingMaintenance.java",
+        "storage.writeSymbols(state.symbols, true);",
+        "storage.writeSymbols(state.symbols, false);",
+        (JUnit(("org.questdbsf.sender.SlotFormatsTest",)),),
+    ),
+    Fault(
+        "gap in a delta: a connection does not get the symbols that no frame carries",
+        f"{ENGINE}/deliver/FrameTransmitter.java",
+        "Math.max(known, symbols.recovered())",
+        "known",
+        (JUnit(("org.questdbsf.sender.SlotFormatsTest",)),),
+    ),
+    Fault(
         "a segment is unlinked before the watermark is forced",
         f"{ENGINE}/slot/log/RingMaintenance.java",
         "if (storage.durable() && !forceMarks(acked)) {",

@@ -22,6 +22,12 @@ class Relay:
         """How many bytes each new connection may send. The rest is swallowed, as by a network that failed."""
         self.exhausted = threading.Event()
         """Set when a connection has used up its allowance."""
+        self._sizes: list[int] = []
+
+    @property
+    def bytes_passed(self) -> int:
+        """What has gone through, in both directions."""
+        return sum(self._sizes)
 
     def open(self) -> None:
         """Ends the outage."""
@@ -47,6 +53,7 @@ class Relay:
     def _pump(self, source: socket.socket, sink: socket.socket, left: int | None) -> None:
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 16):
+                self._sizes.append(len(data[:left]))
                 sink.sendall(data[:left])
                 if left:
                     left = max(0, left - len(data))

@@ -1,0 +1,20 @@
+"""The cases of ``make interop`` that have many segments and few rows."""
+
+import pytest
+
+from integration.interop import cases, run
+
+pytest.importorskip("questdb", reason="the released client is not installed")
+
+
+def test_the_clients_drain_each_others_slots(server, tmp_path):
+    chosen = [
+        case for case in cases.every() if case.shape.segment == "8k" and case.ending == cases.KILLED
+    ]
+    assert run.outcome(server, tmp_path, chosen) == {
+        "ours_to_theirs": 9,
+        "theirs_to_ours": 5,
+        "failed": 0,
+        "lost": 0,
+        "altered": 0,
+    }
