@@ -185,7 +185,7 @@ FAULTS = (
     Fault(
         "gap in a delta: a connection does not get the symbols that no frame carries",
         f"{ENGINE}/deliver/FrameTransmitter.java",
-        "Math.max(known, symbols.recovered())",
+        "Math.max(known, symbols.catchUp())",
         "known",
         (JUnit(("org.questdbsf.sender.SlotFormatsTest",)),),
     ),

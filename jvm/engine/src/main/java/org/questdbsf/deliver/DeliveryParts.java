@@ -187,8 +187,10 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
       throw slot.refused(plan.damage().get());
     }
     SymbolEpochs symbols = plan.epochs(slot == null || slot.format() > 1);
-    // The dictionary file may lack symbols of frames that are about to be deleted.
-    ring.refersTo(new Symbols(symbols.recovered(), symbols.current()::encoded));
+    if (symbols.canContinue() && !symbols.inEachFrame()) {
+      // The dictionary file may lack symbols of frames that are about to be deleted.
+      ring.refersTo(new Symbols(symbols.current().size(), symbols.current()::encoded));
+    }
     SlotTargetFile targetFile = null;
     DeadLetterSink sink = deadLetters;
     if (slot != null) {

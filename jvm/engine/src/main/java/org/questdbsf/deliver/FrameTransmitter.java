@@ -323,7 +323,7 @@ final class FrameTransmitter {
       }
       if (catchUp != null && inFlight.fresh()) {
         int known = FramePeek.at(message.array(), offset, length).deltaStart();
-        sendDictionary(symbols.shipping(), Math.max(known, symbols.recovered()));
+        sendDictionary(symbols.shipping(), Math.max(known, symbols.catchUp()));
       }
       if (replacement == null) {
         message.writerIndex(message.writerIndex() + length);

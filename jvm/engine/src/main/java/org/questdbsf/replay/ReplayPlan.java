@@ -35,6 +35,8 @@ public final class ReplayPlan {
   private long tailFirst = NONE; // NONE if the last group is complete
   private long bytes;
   private boolean deltas; // an unacknowledged frame needs the symbols of earlier ones
+  private int carried = -1; // where the dictionary section of the last pending frame ends
+  private boolean skips; // a pending frame's section does not begin there
   private String gap; // describes the first frame whose earlier symbols are unknown, or null
   private boolean pendingGap; // an unacknowledged frame has such a gap
   private String redefinition; // describes the first frame that redefines an id, or null
@@ -54,7 +56,8 @@ public final class ReplayPlan {
 
   private void read(long fsn, byte[] frame, int length, RecoveredSymbols symbols) {
     final int known = symbols.size();
-    final int deltaStart = FramePeek.at(frame, 0, length, symbols).deltaStart();
+    final FramePeek peek = FramePeek.at(frame, 0, length, symbols);
+    final int deltaStart = peek.deltaStart();
     final boolean redefined = symbols.takeRedefined();
     if (deltaStart > known && !pendingGap) {
       pendingGap = fsn > acked;
@@ -71,6 +74,8 @@ public final class ReplayPlan {
     }
     bytes += length;
     deltas |= deltaStart > 0;
+    skips |= carried >= 0 && deltaStart != carried;
+    carried = peek.deltaEnd();
     if (redefined && tailFirst == NONE) { // a group stays on one connection
       dictionaryStarts.add(fsn);
     }
@@ -97,7 +102,9 @@ public final class ReplayPlan {
   public SymbolEpochs epochs(boolean wantsDeltas) {
     boolean inEachFrame = !wantsDeltas && !deltas;
     boolean sound = gap == null && (inEachFrame ? distinct : redefinition == null);
-    return new SymbolEpochs(inEachFrame, dictionary, dictionaryStarts, sound);
+    boolean holes = skips || tailFirst != NONE || (carried >= 0 && carried < dictionary.size());
+    int catchUp = holes && (deltas || (sound && !inEachFrame)) ? dictionary.size() : 0;
+    return new SymbolEpochs(inEachFrame, dictionary, dictionaryStarts, sound, catchUp);
   }
 
   /** The total size of the unacknowledged frames. */

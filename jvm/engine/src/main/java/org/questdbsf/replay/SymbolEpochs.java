@@ -18,7 +18,7 @@ public final class SymbolEpochs {
   private final boolean sound;
   private final Queue<Epoch> later = new ConcurrentLinkedQueue<>();
   private SymbolDictionary current; // producer thread only
-  private int recovered; // loop thread only, once it runs
+  private int catchUp; // loop thread only
   private SymbolDictionary shipping; // loop thread only
 
   /**
@@ -27,10 +27,12 @@ public final class SymbolEpochs {
    * @param first the dictionary that new frames start with
    * @param starts FSNs of the recovered frames that redefine symbol ids
    * @param sound whether new frames can continue {@code first}
+   * @param catchUp see {@link #catchUp}
    */
-  SymbolEpochs(boolean inEachFrame, SymbolDictionary first, List<Long> starts, boolean sound) {
+  SymbolEpochs(
+      boolean inEachFrame, SymbolDictionary first, List<Long> starts, boolean sound, int catchUp) {
     this.sound = sound;
-    this.recovered = sound && !inEachFrame ? first.size() : 0;
+    this.catchUp = catchUp;
     this.inEachFrame = inEachFrame;
     this.current = first;
     this.shipping = first;
@@ -48,11 +50,11 @@ public final class SymbolEpochs {
   }
 
   /**
-   * The number of ids of {@link #shipping} that were recovered. A connection gets them all, because
-   * the frames that introduced some of them may be gone. Loop thread only.
+   * The least number of ids that a new connection must get. Above 0 if the recovered dictionary has
+   * symbols that no frame brings, as a crash leaves them. Loop thread only.
    */
-  public int recovered() {
-    return recovered;
+  public int catchUp() {
+    return catchUp;
   }
 
   /** The dictionary that assigns ids for new frames. Producer thread only. */
@@ -85,7 +87,7 @@ public final class SymbolEpochs {
   public void enter(long fsn) {
     while (begins(fsn)) {
       shipping = later.remove().dictionary;
-      recovered = 0;
+      catchUp = 0;
     }
   }
 

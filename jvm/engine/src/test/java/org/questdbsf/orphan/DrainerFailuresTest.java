@@ -25,11 +25,8 @@ import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.OrphanSlots;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.qwp.encode.MessageEncoder;
-import org.questdbsf.qwp.encode.SymbolDictionary;
-import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.slot.dir.Slot;
+import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.target.SlotTarget;
 import org.questdbsf.testserver.NackRule;
@@ -182,22 +179,16 @@ class DrainerFailuresTest extends OrphanSlots {
 
   @Test
   void aSlotOfANewerClientIsLeftForIt() throws Exception {
-    SenderConfig config = config(ConfigPreset.SINK, address());
-    try (Slot slot = open("app-0", config)) {
-      slot.writeTarget(own().toMap());
-      SymbolDictionary dictionary = new SymbolDictionary();
-      TableBlock block = new TableBlock(table, dictionary, 127);
-      dictionary.idOf("known before");
-      block.column("slot", QwpType.SYMBOL).putText("app-0");
-      block.endRow();
-      MessageEncoder encoder = new MessageEncoder();
-      encoder.encode(block, 0, 1, dictionary, 1, 2);
-      slot.ring().append(encoder.array(), 0, encoder.length(), -1, () -> "");
+    orphan("app-0", own());
+    try (var segment =
+        new RandomAccessFile(dir.resolve("app-0/" + SegmentFormat.fileName(0)).toFile(), "rw")) {
+      segment.seek(SegmentFormat.VERSION_OFFSET);
+      segment.write(2);
     }
     try (DrainerPool pool = pool()) {
       String event = event("later app-0");
       assertTrue(event.contains("SLOT_NEWER_FORMAT"), event);
-      assertNames(event, "frame 0", "0..0");
+      assertNames(event, "version 2");
       assertEquals(0, pool.failed() + pool.failedSlots());
     }
     assertFalse(info("app-0").failed());

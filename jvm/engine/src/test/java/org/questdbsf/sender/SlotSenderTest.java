@@ -83,12 +83,12 @@ class SlotSenderTest {
       long atOpen = sender.counters().unackedBytes();
       assertEquals(0, sender.counters().bytesSettled.sum());
       Senders.publish(sender, "t", 10, 12);
-      assertTrueEventually(() -> silent.all().size() == 3, "the catch-up and both frames");
-      server.run(() -> server.open.get(0).ok(1));
+      assertTrueEventually(() -> silent.all().size() == 2, "both frames");
+      server.run(() -> server.open.get(0).ok(0));
       sender.awaitAcked(0);
       assertEquals(recovered, sender.counters().bytesSettled.sum());
       assertEquals(sender.counters().bytesWritten(), sender.counters().unackedBytes());
-      server.run(() -> server.open.get(0).ok(2));
+      server.run(() -> server.open.get(0).ok(1));
       sender.awaitAcked(1);
       assertEquals(0, sender.counters().unackedBytes());
       assertEquals(recovered, atOpen);
@@ -106,7 +106,7 @@ class SlotSenderTest {
       assertEquals(10, sender.dictionary().size());
       assertEquals(3, sender.dictionary().idOf("s3"));
       Senders.publish(sender, "t", 10, 12);
-      assertTrueEventually(() -> silent.all().size() == 3, "the catch-up and both frames");
+      assertTrueEventually(() -> silent.all().size() == 2, "both frames");
       assertEquals(12, sender.dictionary().size());
     }
   }

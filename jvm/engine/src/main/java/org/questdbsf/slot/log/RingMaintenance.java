@@ -92,7 +92,8 @@ final class RingMaintenance implements SegmentKeeper.Task {
       return Long.MAX_VALUE;
     }
     try {
-      while (oldest.endsBy(acked)) {
+      // A segment that has got a successor since the marks were made is still their head.
+      while (oldest.endsBy(acked) && (!storage.durable() || oldest.baseFsn() < forced.head())) {
         storage.remove(oldest);
         namesDirty = true;
         Segment next = oldest.next();

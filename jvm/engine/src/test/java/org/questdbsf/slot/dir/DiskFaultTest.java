@@ -1,17 +1,22 @@
 package org.questdbsf.slot.dir;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Texts.assertNames;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +28,7 @@ import org.questdbsf.fixture.Seeds;
 import org.questdbsf.fixture.SlotFiles;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.slot.files.AckWatermark;
+import org.questdbsf.slot.files.SlotManifest;
 import org.questdbsf.slot.files.SlotWitness;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.RingSettings;
@@ -374,6 +380,40 @@ class DiskFaultTest {
           long pending = cut.ring().publishedFsn() - cut.ring().ackedFsn();
           assertEquals(2 - acked, pending, "frames to send, seed " + seed);
         }
+      }
+    }
+  }
+
+  /** The producer moves to a new segment while the keeper forces the marks for a trim. */
+  @Test
+  void theHeadOfTheManifestIsNeverDeleted() throws Exception {
+    AtomicReference<Runnable> whileForcing = new AtomicReference<>();
+    List<Long> heads = new CopyOnWriteArrayList<>();
+    FaultyDiskIo io =
+        new FaultyDiskIo() {
+          @Override
+          public void force(Path file) throws IOException {
+            Optional.ofNullable(whileForcing.getAndSet(null)).ifPresent(Runnable::run);
+            super.force(file);
+          }
+
+          @Override
+          public void delete(Path file) throws IOException {
+            heads.add(SlotManifest.read(file.getParent(), this).orElseThrow().head());
+            super.delete(file);
+          }
+        };
+    try (SlotFixture fix = SlotFixture.inMemory()) {
+      fix.format = 2;
+      try (Slot slot = fix.open("s", io)) {
+        Trace trace = new Trace();
+        append(slot, trace, 3000);
+        append(slot, trace, 3000);
+        await(() -> count(io, "map " + SegmentFormat.fileName(2)) == 1);
+        whileForcing.set(() -> assertDoesNotThrow(() -> append(slot, trace, 3000)));
+        acknowledge(slot, trace, 1);
+        await(() -> heads.size() == 2);
+        assertEquals(List.of(1L, 2L), heads);
       }
     }
   }

@@ -64,7 +64,7 @@ class SegmentScannerTest {
     assertEquals(Kind.DAMAGED, scan(with(good, 0, 0)).kind(), "magic");
     assertEquals(Kind.NEWER, scan(with(good, 4, 2)).kind(), "version 2");
     assertEquals(Kind.DAMAGED, scan(with(good, 4, 0)).kind(), "version 0");
-    assertEquals(Kind.NEWER, scan(with(good, 5, 1)).kind(), "flag 0");
+    assertTrue(scan(with(good, 5, 1)).flagged() && !scan(good).flagged(), "flag 0");
     assertEquals(Kind.NEWER, scan(with(good, 5, 2)).kind(), "flag 1");
     assertEquals(Kind.DAMAGED, scan(with(good, 6, 1)).kind(), "reserved");
     assertEquals(Kind.DAMAGED, scan(with(good, 15, 0x80)).kind(), "negative base");
@@ -138,6 +138,8 @@ class SegmentScannerTest {
           assertEquals(4, s.frames(), where); // the time is for people
         } else if ((at >= 8 && at < 15) || (at == 15 && bit < 6)) {
           assertEquals(Kind.FRAMES, s.kind(), where); // another base: found by contiguity
+        } else if (at == 5 && bit == 0) {
+          assertTrue(s.flagged(), where); // refused for lack of a manifest
         } else if (at < 24) {
           assertTrue(s.kind() == Kind.DAMAGED || s.kind() == Kind.NEWER, where);
           assertNotNull(s.problem());
