@@ -19,6 +19,8 @@ def test_a_lowered_limit_of_uncommitted_rows(session: Any, new_server: NewServer
     server = new_server("--max-uncommitted-rows", "50000").start()
     server.sql("CREATE TABLE t (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
     numbers = session().range(ROWS, numPartitions=1)
-    save(numbers.selectExpr("id", f"timestamp_micros({START} + id) AS ts"), server, "t")
+    rows = numbers.selectExpr("id", f"timestamp_micros({START} + id) AS ts")
+    # Larger frames would be split, and the acknowledgement of the small rest would name the table.
+    save(rows, server, "t", frame_rows="60000")
     server.await_applied("t")
     assert server.sql("SELECT count(), count_distinct(id) FROM t") == [[ROWS, ROWS]]
