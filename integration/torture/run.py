@@ -38,6 +38,7 @@ GRAVE = ("lost_silently", "altered", "hung", "disagree")
 BATCH = 200
 USE_EVERY = 40  # every n-th case is also opened for use and read again
 SHOWN = 20
+ALWAYS = ("zeroed", "deleted")
 
 Case = tuple[Whole, Fault, Path]
 
@@ -132,7 +133,8 @@ class Torture:
             for name, data in slot.files.items():
                 (originals / slot.name / name).write_bytes(data)
         cases = ((slot, fault) for slot in whole for fault in damage.faults(slot))
-        todo = islice(cases, 0, None, self._each)
+        # The few faults of a whole file are each unlike the others, so a sample has them all.
+        todo = (c for n, c in enumerate(cases) if n % self._each == 0 or c[1].what in ALWAYS)
         before: list[Case] = []
         answered: list[Reading] = []
         while placed := self._place(list(islice(todo, BATCH)), originals):

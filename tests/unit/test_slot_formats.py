@@ -79,6 +79,14 @@ def test_what_the_released_client_refuses_is_refused_and_can_be_repaired(tmp_pat
     assert [line["tables"] for line in slots.dump(slot, rows=True)] == before[:kept]
 
 
+def test_the_loss_of_the_only_segment_is_named_without_a_witness(tmp_path):
+    slot = shutil.copytree(RECORDED / "ack_watermark", tmp_path / "lost")
+    (slot / f"sf-{0:016x}.sfa").unlink()
+    assert (state(slot), missing(slot)) == ((slots.CLEAN, -1, -1), [(3, 3)])
+    unused = make_delta_slot(tmp_path, (0, 0), ours=False)
+    assert (state(unused), missing(unused)) == ((slots.CLEAN, -1, -1), [])
+
+
 def test_rows_get_the_symbols_of_trimmed_frames(tmp_path, capsys):
     slot = make_delta_slot(tmp_path, *TRIMMED, acked=3)
     status, shown = answer(capsys, "slots", "show", slot)

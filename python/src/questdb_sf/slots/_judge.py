@@ -135,6 +135,7 @@ def judge_frames(segments: Sequence[Segment], clues: Clues) -> Judgement:
     result.refusal = result.refusal or _end(result.published, clues, result.missing)
     if not result.refusal and not result.missing:
         result.missing = _lost_active(segments, result.published, clues)
+        result.missing += [] if framed else _last_segment_gone(segments, clues)
     return result
 
 
@@ -191,6 +192,22 @@ def _lost_active(segments: Sequence[Segment], published: int, clues: Clues) -> l
         return []
     why = "and any later ones were not forced to disk, and are lost"
     return [Missing(first, manifest.active, why)]
+
+
+def _last_segment_gone(segments: Sequence[Segment], clues: Clues) -> list[Missing]:
+    """Without a witness, a slot that has lost its only segment looks like one whose deletion was interrupted.
+
+    An empty segment shows that neither happened, unless it is a spare, which has base FSN 0 and is not the first file.
+    """
+    if clues.manifest is None or clues.witness is not None:
+        return []
+    active = clues.manifest.active
+    stamped = (s for s in segments if s.valid_end and s.base_fsn == active)
+    if any(active > 0 or generation(s) <= 0 for s in stamped):
+        return []
+    first = clues.released + 1
+    why = "and any later ones are assumed acknowledged: their segment is gone"
+    return [Missing(first, first, why)]
 
 
 def _head_displaced(framed: Sequence[Segment], clues: Clues) -> bool:

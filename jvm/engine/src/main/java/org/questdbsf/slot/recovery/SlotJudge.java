@@ -179,6 +179,7 @@ final class SlotJudge {
     if (framed.isEmpty()) {
       checkEnd(-1);
       reportLostActive(-1);
+      reportLastSegmentGone();
       return new Decision(framed, List.of(), empty, -1, -1, -1, missing, notes);
     }
     return judgeFrames();
@@ -266,6 +267,24 @@ final class SlotJudge {
             m ->
                 reportMissing(
                     first, m.active(), "and any later ones were not forced to disk, and are lost"));
+  }
+
+  /**
+   * Without a witness, a slot that has lost its only segment looks like one whose deletion was
+   * interrupted. An empty segment shows that neither happened, unless it is a spare: that has base
+   * FSN 0, and is never the first file.
+   */
+  private void reportLastSegmentGone() {
+    if (evidence.manifest().isEmpty() || evidence.witness().isPresent()) {
+      return;
+    }
+    long active = evidence.manifest().get().active();
+    if (empty.stream()
+        .noneMatch(f -> f.scan().baseFsn() == active && (active > 0 || f.generation() <= 0))) {
+      long first = evidence.released() + 1;
+      reportMissing(
+          first, first, "and any later ones are assumed acknowledged: their segment is gone");
+    }
   }
 
   /** Highest FSN that a segment held. A torn segment is assumed to have reached the next one. */
