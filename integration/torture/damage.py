@@ -67,7 +67,7 @@ class Fault:
     what: str
     apply: Callable[[Path], None]
     segment: bool = False
-    offset: int = 0
+    offset: int = -1  # for a fault of the whole file
 
 
 def identity(frame: bytes, symbols: Sequence[str]) -> str:

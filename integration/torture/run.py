@@ -38,7 +38,6 @@ GRAVE = ("lost_silently", "altered", "hung", "disagree")
 BATCH = 200
 USE_EVERY = 40  # every n-th case is also opened for use and read again
 SHOWN = 20
-ALWAYS = ("zeroed", "deleted")
 
 Case = tuple[Whole, Fault, Path]
 
@@ -134,7 +133,7 @@ class Torture:
                 (originals / slot.name / name).write_bytes(data)
         cases = ((slot, fault) for slot in whole for fault in damage.faults(slot))
         # The few faults of a whole file are each unlike the others, so a sample has them all.
-        todo = (c for n, c in enumerate(cases) if n % self._each == 0 or c[1].what in ALWAYS)
+        todo = (c for n, c in enumerate(cases) if n % self._each == 0 or c[1].offset < 0)
         before: list[Case] = []
         answered: list[Reading] = []
         while placed := self._place(list(islice(todo, BATCH)), originals):

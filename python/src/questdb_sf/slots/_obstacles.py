@@ -33,6 +33,8 @@ _TABLE_KEYS = ("name", "columns", "dedup_keys", "require_dedup", "update_keys", 
 def find(directory: Path, names: list[str], bad_frame: str | None) -> str | None:
     """The first obstacle of a slot that has pending frames, or None. ``bad_frame`` comes from :func:`in_frame`."""
     slot = directory.resolve()
+    if _side_files.is_foreign(slot):  # recovery deletes these unread
+        names = [name for name in names if name not in (".target", _side_files.WITNESS)]
     return _access(slot, names) or bad_frame or _target(slot, names) or _marks(slot, names)
 
 
@@ -70,7 +72,7 @@ def in_frame(frame: Frame, symbols: list[str]) -> str | None:
 
 def _target(slot: Path, names: list[str]) -> str | None:
     """Without the file, a plain sender adopts the slot. With one that it cannot use, nobody does."""
-    if ".target" not in names or _side_files.is_foreign(slot):
+    if ".target" not in names:
         return None
     try:
         text = _side_files.read(slot / ".target", 1 << 20).decode("utf-8", "replace")
