@@ -30,7 +30,8 @@ def test_python_names_and_parameters():
 @pytest.mark.parametrize("release", RELEASES)
 def test_options_metrics_codes_and_commands(release):
     broken = offers.breakages(offers_of(release, printed=False), offers.declared(REPOSITORY))
-    assert not broken
+    # The format of new slots is no part of a program. test_stored_data.py opens those of each release.
+    assert broken == {f"{way} sf_format: lacks default=1" for way in ("sink", "sender")}
 
 
 def test_exit_statuses_and_json_keys(server, table, tmp_path):
