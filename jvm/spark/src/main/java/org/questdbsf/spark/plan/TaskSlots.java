@@ -3,6 +3,7 @@ package org.questdbsf.spark.plan;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -26,7 +27,8 @@ public final class TaskSlots {
     if (env == null) {
       return 0;
     }
-    int running = env.blockManager().master().getMemoryStatus().size() - 1; // less the driver
+    // The list includes the driver.
+    int running = SparkContext.getOrCreate().statusTracker().getExecutorInfos().length - 1;
     return connections(env.conf(), running, lanes(options));
   }
 
