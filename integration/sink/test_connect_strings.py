@@ -19,6 +19,7 @@ from tests.harness.server import REPOSITORY
 from tests.harness.spark import end_writes
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
+pytest.importorskip("jpype")
 questdb = pytest.importorskip("questdb", reason="the released client is not installed")
 
 pytestmark = pytest.mark.spark
