@@ -31,7 +31,7 @@ public final class AckWatermark {
     byte[] bytes = io.readHead(directory.resolve(FILE), RecordPair.FILE_BYTES + 1);
     if (bytes.length != BYTES) {
       return RecordPair.newest(bytes, MAGIC, record -> record.first() >= -1).stream()
-          .mapToLong(RecordPair.Record::first)
+          .mapToLong(RecordPair.Entry::first)
           .findAny();
     }
     ByteBuffer b = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -48,7 +48,7 @@ public final class AckWatermark {
   }
 
   /** A record of the file in format 2. */
-  static RecordPair.Record record(long generation, long fsn) {
-    return new RecordPair.Record(MAGIC, generation, fsn, 0);
+  static RecordPair.Entry record(long generation, long fsn) {
+    return new RecordPair.Entry(MAGIC, generation, fsn, 0);
   }
 }

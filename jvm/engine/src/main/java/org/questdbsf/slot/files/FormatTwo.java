@@ -14,7 +14,7 @@ final class FormatTwo implements SlotFormat {
   private final SlotWitness witness;
   private final SlotManifest manifest;
 
-  private RecordPair.Record acked; // the watermark's newer record
+  private RecordPair.Entry acked; // the watermark's newer record
   private boolean ackedForced;
 
   FormatTwo(Path directory, DiskIo io) {
@@ -68,7 +68,7 @@ final class FormatTwo implements SlotFormat {
   private void writeWatermark(long fsn, boolean force) throws IOException {
     try {
       if (fsn != acked.first()) {
-        RecordPair.Record next = AckWatermark.record(acked.generation() + 1, fsn);
+        RecordPair.Entry next = AckWatermark.record(acked.generation() + 1, fsn);
         ackedForced = false;
         io.write(watermark, next.offset(), next.encode());
         acked = next;

@@ -26,13 +26,13 @@ final class RecordPair {
   private static final int CRC_OFFSET = 60;
 
   /** One of the two records. */
-  record Record(int magic, long generation, long first, long second) {
+  record Entry(int magic, long generation, long first, long second) {
     int offset() {
       return (int) (generation & 1) * (FILE_BYTES / 2);
     }
 
-    Record next(long nextFirst, long nextSecond) {
-      return new Record(magic, generation + 1, nextFirst, nextSecond);
+    Entry next(long nextFirst, long nextSecond) {
+      return new Entry(magic, generation + 1, nextFirst, nextSecond);
     }
 
     byte[] encode() {
@@ -45,12 +45,12 @@ final class RecordPair {
   private RecordPair() {}
 
   /** Returns the valid record with the higher generation. */
-  static Optional<Record> newest(byte[] file, int magic, Predicate<Record> valid) {
-    Record newest = null;
+  static Optional<Entry> newest(byte[] file, int magic, Predicate<Entry> valid) {
+    Entry newest = null;
     ByteBuffer bytes = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
     for (int at = 0; file.length == FILE_BYTES && at < FILE_BYTES; at += FILE_BYTES / 2) {
-      Record found =
-          new Record(
+      Entry found =
+          new Entry(
               bytes.getInt(at),
               bytes.getLong(at + 8),
               bytes.getLong(at + 16),
@@ -74,8 +74,8 @@ final class RecordPair {
    *
    * @return the newer record
    */
-  static Record create(Path file, Record older, DiskIo io) throws IOException {
-    Record newer = older.next(older.first, older.second);
+  static Entry create(Path file, Entry older, DiskIo io) throws IOException {
+    Entry newer = older.next(older.first, older.second);
     ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
     bytes.put(older.offset(), older.encode()).put(newer.offset(), newer.encode());
     DiskIo.replace(io, file, bytes.array(), true);

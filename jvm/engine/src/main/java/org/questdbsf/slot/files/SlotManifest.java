@@ -33,7 +33,7 @@ public final class SlotManifest {
   private final DiskIo io;
 
   private DiskIo.Region region; // null unless mapped
-  private RecordPair.Record current; // guarded by this
+  private RecordPair.Entry current; // guarded by this
   private long forcedGeneration;
 
   SlotManifest(Path directory, DiskIo io) {
@@ -56,7 +56,7 @@ public final class SlotManifest {
   /** Replaces the file and maps it. The caller forces the directory. */
   synchronized void create(long head, long active) throws IOException {
     close();
-    var first = new RecordPair.Record(MAGIC, FIRST_GENERATION, head, active);
+    var first = new RecordPair.Entry(MAGIC, FIRST_GENERATION, head, active);
     current = RecordPair.create(file, first, io);
     forcedGeneration = current.generation();
     region = io.map(file, RecordPair.FILE_BYTES);
