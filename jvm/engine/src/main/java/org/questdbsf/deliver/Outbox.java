@@ -27,7 +27,7 @@ public final class Outbox {
   /** A backlog above this is not waited for, unless the dictionary can take no more. */
   private static final long SHORT_BACKLOG_BYTES = 32L << 20;
 
-  private static final long SHORT_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SHORT_WAIT_MILLIS = 1000;
 
   private final SendLoopContext context;
   private final boolean onDisk;
@@ -35,6 +35,7 @@ public final class Outbox {
   private final FrameSizeLimit sizeLimit;
   private final long deadlineMillis; // negative for no limit
   private final Supplier<String> stallDetail = this::describeState;
+  private long waitedInVainFor = -1; // a head frame; one wait for each is enough
   private volatile long appendingSince;
 
   Outbox(SendLoopContext context, boolean onDisk) {
@@ -66,12 +67,19 @@ public final class Outbox {
    * and nearly done; in an outage, a slot goes on with the dictionary that it has.
    */
   public boolean canRetireSymbols() throws InterruptedException {
-    boolean soon =
-        context.progress().state().kind() == SenderState.Kind.OK
-            && context.counters().unackedBytes() <= SHORT_BACKLOG_BYTES;
-    return !onDisk
-        || isDrained()
-        || (soon && context.progress().await(this::isDrained, SHORT_WAIT_NANOS));
+    if (!onDisk || isDrained()) {
+      return true;
+    }
+    if (context.head() == waitedInVainFor
+        || context.progress().state().kind() != SenderState.Kind.OK
+        || context.counters().unackedBytes() > SHORT_BACKLOG_BYTES) {
+      return false;
+    }
+    long millis = deadlineMillis < 0 ? SHORT_WAIT_MILLIS : deadlineMillis;
+    long nanos = TimeUnit.MILLISECONDS.toNanos(Math.min(millis, SHORT_WAIT_MILLIS));
+    boolean drained = context.progress().await(this::isDrained, nanos);
+    waitedInVainFor = drained ? -1 : context.head();
+    return drained;
   }
 
   private boolean isDrained() {
