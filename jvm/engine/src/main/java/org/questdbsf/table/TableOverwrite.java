@@ -27,7 +27,7 @@ public final class TableOverwrite {
   private static final long PAUSE_MILLIS = 50;
   private static final int RENAME_ATTEMPTS = 20;
   private static final int DROP_ATTEMPTS = 10;
-  private static final long DROP_PAUSE_MILLIS = 200;
+  private static final long DROP_PAUSE_MILLIS = 1500;
 
   /** With four bytes each and a suffix, these still fit the server's limit for a name. */
   private static final int NAME_CHARACTERS = 24;
