@@ -4,12 +4,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** A TCP proxy that tests can stop and restart, and whose connections they can cut. */
 final class Relay implements AutoCloseable {
@@ -17,14 +20,24 @@ final class Relay implements AutoCloseable {
   private final int port;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private volatile ServerSocket listening;
+  private volatile CompletableFuture<Void> accepting;
 
   /** A relay that is down. */
   Relay(int target) {
     this.target = target;
-    try (ServerSocket free = bind(0)) {
-      this.port = free.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    this.port = freePort();
+  }
+
+  /** Below the ephemeral range, or an outgoing connection could take it while the relay is down. */
+  private static int freePort() {
+    while (true) {
+      try (ServerSocket free = bind(ThreadLocalRandom.current().nextInt(12_000, 20_000))) {
+        return free.getLocalPort();
+      } catch (BindException e) {
+        continue; // in use
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
   }
 
@@ -45,7 +58,8 @@ final class Relay implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    start(() -> accept(listening));
+    ServerSocket from = listening;
+    accepting = CompletableFuture.runAsync(() -> accept(from), Relay::start);
     return this;
   }
 
@@ -56,6 +70,7 @@ final class Relay implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    accepting.join(); // the port is bound until its thread has left accept()
     cut();
   }
 
