@@ -1,6 +1,6 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills drops fit interop torture hostile \
+.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills soak drops fit interop torture hostile \
   selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
@@ -61,6 +61,9 @@ integration: build ## test the sink against QuestDB in a container; SERVER=real 
 
 kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
 	@.venv/bin/python -m integration.kills.run $(ARGS)
+
+soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"
+	@.venv/bin/python -m integration.soak.run $(ARGS)
 
 drops: build ## drop, rename, truncate and alter tables under full load; SERVER=real; ARGS="--rounds 20"
 	@.venv/bin/python -m integration.drops.run $(ARGS)

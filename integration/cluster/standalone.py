@@ -6,18 +6,19 @@ import os
 import socket
 import subprocess
 import time
+from collections.abc import Sequence
 from pathlib import Path
 from types import TracebackType
-from typing import IO
 
 from tests.harness.ports import free_port
+from tests.harness.waiting import PATIENCE_SECONDS
 
 
-def await_port(port: int, seconds: float = 60) -> None:
+def await_port(port: int, seconds: float = 60, host: str = "127.0.0.1") -> None:
     """Waits until the port accepts connections."""
     deadline = time.monotonic() + seconds
     with socket.socket() as trial:
-        while trial.connect_ex(("127.0.0.1", port)) != 0:
+        while trial.connect_ex((host, port)) != 0:
             if time.monotonic() > deadline:
                 raise TimeoutError(f"nothing listens on port {port} after {seconds:.0f} s")
             time.sleep(0.05)
@@ -29,8 +30,11 @@ class Standalone:
     Each worker has its own address, so Spark treats the workers as different hosts.
     """
 
-    def __init__(self, work: Path, workers: int = 2, cores: int = 1) -> None:
-        self.master = f"spark://127.0.0.1:{free_port()}"
+    def __init__(
+        self, work: Path, workers: int = 2, cores: int = 1, host: str = "127.0.0.1"
+    ) -> None:
+        self._host, self._port = host, free_port()
+        self.master = f"spark://{host}:{self._port}"
         self._work = work
         self._workers = workers
         self._cores = cores
@@ -38,22 +42,23 @@ class Standalone:
 
     def __enter__(self) -> Standalone:
         self._work.mkdir(parents=True, exist_ok=True)
-        port = self.master.rpartition(":")[2]
-        with (self._work / "cluster.log").open("wb") as log:
-            self._start(
-                log, "master.Master", "--host", "127.0.0.1", "--port", port, "--webui-port", "0"
-            )
-            await_port(int(port))  # a refused worker waits seconds before it retries
-            for number in range(self._workers):
-                self._start(
-                    log,
-                    "worker.Worker",
-                    *("--host", f"127.0.0.{number + 1}", "--webui-port", "0"),
-                    *("--cores", str(self._cores)),
-                    *("--memory", "1g", "--work-dir", str(self._work / f"worker-{number}")),
-                    self.master,
-                )
+        address = ("--host", self._host, "--port", str(self._port))
+        self._start((), "master.Master", *address, "--webui-port", "0")
+        # A refused worker waits seconds before it retries.
+        await_port(self._port, PATIENCE_SECONDS, self._host)
+        for number in range(self._workers):
+            self.start_worker(f"worker-{number}", f"127.0.0.{number + 1}")
         return self
+
+    def start_worker(self, name: str, host: str, launcher: Sequence[str] = ()) -> None:
+        """Adds a worker without waiting for it. ``launcher`` goes in front of its command."""
+        self._start(
+            launcher,
+            "worker.Worker",
+            *("--host", host, "--webui-port", "0", "--cores", str(self._cores)),
+            *("--memory", "1g", "--work-dir", str(self._work / name)),
+            self.master,
+        )
 
     def __exit__(
         self,
@@ -70,17 +75,15 @@ class Standalone:
                 process.kill()
                 process.wait()
 
-    def _start(self, log: IO[bytes], name: str, *arguments: str) -> None:
+    def _start(self, launcher: Sequence[str], name: str, *arguments: str) -> None:
         import pyspark
 
         home = Path(pyspark.__file__).parent
         environment = {**os.environ, "SPARK_HOME": str(home), "SPARK_DAEMON_MEMORY": "256m"}
-        self._processes.append(
-            subprocess.Popen(
-                [str(home / "bin/spark-class"), f"org.apache.spark.deploy.{name}", *arguments],
-                cwd=self._work,
-                env=environment,
-                stdout=log,
-                stderr=log,
+        command = [str(home / "bin/spark-class"), f"org.apache.spark.deploy.{name}", *arguments]
+        with (self._work / "cluster.log").open("ab") as log:
+            self._processes.append(
+                subprocess.Popen(
+                    [*launcher, *command], cwd=self._work, env=environment, stdout=log, stderr=log
+                )
             )
-        )

@@ -12,12 +12,13 @@ from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
 
 class QuestDb:
-    """Any QuestDB on 127.0.0.1.
+    """Any QuestDB, by default on 127.0.0.1.
 
     A row that was written is not yet acknowledged, and one that was acknowledged is not yet visible. So check a table
     with :meth:`assert_rows` or :meth:`assert_count`, which wait for both.
     """
 
+    host = "127.0.0.1"
     port: int
     await_acknowledged: Callable[[], None] = staticmethod(lambda: None)
     """Waits for the test's writers. The fixtures set it for Spark's queries; a ``Sender`` has ``drain``."""
@@ -25,7 +26,7 @@ class QuestDb:
     @property
     def addr(self) -> str:
         """host:port for the ``addr`` option."""
-        return f"127.0.0.1:{self.port}"
+        return f"{self.host}:{self.port}"
 
     @property
     def http(self) -> str:

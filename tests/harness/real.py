@@ -69,7 +69,7 @@ def _java() -> str:
 
 
 class JarServer(RealServer):
-    """The server in ``QUESTDB_JAR``. It listens on loopback only, and only for HTTP, which includes QWP."""
+    """The server in ``QUESTDB_JAR``. It listens on ``host`` only, and only for HTTP, which includes QWP."""
 
     def _command(self) -> list[str]:
         return [

@@ -12,7 +12,7 @@ import subprocess
 import time
 import warnings
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
 from typing import Any
@@ -23,8 +23,6 @@ from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-_READY_SECONDS = 90
-
 
 SMALL_FILES = {
     # QuestDB preallocates one page per file: by default 16 MiB for each column of each partition.
@@ -49,6 +47,10 @@ class ServerProcess(QuestDb, ABC):
         equivalent setting
     :param environment: QuestDB settings as ``QDB_...`` variables
     """
+
+    launcher: Sequence[str] = ()
+    """A command that executes the server's command in its own place, such as ``ip netns exec NAME``."""
+    ready_seconds: float = 90
 
     def __init__(
         self,
@@ -105,19 +107,21 @@ class ServerProcess(QuestDb, ABC):
     def start(self) -> ServerProcess:
         """Starts the server and waits until it answers SQL."""
         self._process, path = self._launch()
-        deadline = time.monotonic() + _READY_SECONDS
+        deadline = time.monotonic() + self.ready_seconds
         while not self._answers():
             if self._process.poll() is not None:
                 raise RuntimeError(f"the server ended with {self._process.returncode}; see {path}")
             if time.monotonic() > deadline:
                 self.kill()
-                raise RuntimeError(f"no answer from the server in {_READY_SECONDS} s; see {path}")
+                raise RuntimeError(
+                    f"no answer from the server in {self.ready_seconds} s; see {path}"
+                )
             time.sleep(0.05)
         return self
 
     def _launch(self, piped: bool = False) -> tuple[subprocess.Popen[bytes], Path]:
         """Starts the process. Returns it and its log. With ``piped``, stdin and stdout are pipes."""
-        command, environment = self._command(), self._environment()
+        command, environment = [*self.launcher, *self._command()], self._environment()
         self.root.mkdir(parents=True, exist_ok=True)
         path = self.root.parent / f"{self.root.name}-server.log"
         with path.open("ab") as log:

@@ -262,15 +262,21 @@ def files_logged(checkpoint: Path, log: str) -> int:
     A micro-batch normally covers one file. It covers two after a kill between the writes to the source's log and the
     query's log.
     """
+    offset = offset_logged(checkpoint, log)
+    return 0 if offset is None else int(offset["logOffset"]) + 1
+
+
+def offset_logged(checkpoint: Path, log: str) -> Any:
+    """Returns the source's offset for the last micro-batch in the ``offsets`` or ``commits`` log, or None."""
     try:
         names = [entry.name for entry in (checkpoint / log).iterdir()]
         last = max((int(name) for name in names if name.isdigit()), default=None)
         if last is None:
-            return 0
+            return None
         offsets = (checkpoint / "offsets" / str(last)).read_text(encoding="utf-8")
     except FileNotFoundError:
-        return 0
-    return int(json.loads(offsets.splitlines()[-1])["logOffset"]) + 1
+        return None
+    return json.loads(offsets.splitlines()[-1])
 
 
 def sink_metrics(query: Any) -> dict[str, str]:

@@ -39,7 +39,8 @@ class TestServer(ServerProcess):
         return [*_java(), "-jar", str(jar()), *self._all_arguments()]
 
     def _all_arguments(self) -> list[str]:
-        return ["--root", str(self.root), "--port", str(self.port), *self._arguments]
+        address = ["--host", self.host, "--port", str(self.port)]
+        return ["--root", str(self.root), *address, *self._arguments]
 
     def version(self) -> str:
         """Reads the version from gradle.properties, because an embedded QuestDB does not report it."""

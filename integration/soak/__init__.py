@@ -1,0 +1,1 @@
+"""``make soak``: a Spark cluster streams through network faults and kills for a long time."""
