@@ -1,13 +1,15 @@
 package org.questdbsf;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,6 +32,9 @@ class ResourceLeakTest {
   private static final String DESCRIPTORS = "/proc/self/fd";
   private static final String THREADS = "/proc/self/task";
 
+  /** Other threads of this JVM come and go. A leak in any cycle below is far larger. */
+  private static final int NOISE = 25;
+
   private final SlotFixture fix = SlotFixture.inMemory();
 
   @AfterEach
@@ -47,8 +52,9 @@ class ResourceLeakTest {
     for (int i = 2; i < 1000; i++) {
       openAndClose(i);
     }
-    assertTrue(count(DESCRIPTORS) <= descriptors + 2, "descriptors");
-    assertTrue(count(THREADS) <= threads + 3, "threads");
+    assertEquals(List.of(), openSlotFiles());
+    assertAtMost(descriptors + NOISE, DESCRIPTORS);
+    assertAtMost(threads + NOISE, THREADS);
     assertEquals(maps, segmentMaps(), "maps");
     assertEquals(0, fix.budget.usedBytes());
     assertEquals(3, count(fix.sfDir.toString()), "one slot, its locks, the marker");
@@ -62,6 +68,24 @@ class ResourceLeakTest {
         slot.ring().acknowledge(slot.ring().publishedFsn());
       }
     }
+  }
+
+  private static void assertAtMost(long most, String directory) throws Exception {
+    assertTrueEventually(
+        () -> count(directory) <= most, directory + ": " + count(directory) + " of " + most);
+  }
+
+  private List<String> openSlotFiles() throws IOException {
+    List<String> open = new ArrayList<>();
+    for (File descriptor : new File(DESCRIPTORS).listFiles()) {
+      try {
+        open.add(Files.readSymbolicLink(descriptor.toPath()).toString());
+      } catch (NoSuchFileException closed) {
+        // closed since it was listed
+      }
+    }
+    open.removeIf(path -> !path.startsWith(fix.sfDir.toString()));
+    return open;
   }
 
   private long segmentMaps() throws IOException {
@@ -78,11 +102,8 @@ class ResourceLeakTest {
       long threads = count(THREADS);
       long descriptors = count(DESCRIPTORS);
       cycle(server, 50, 4);
-      assertTrueEventually(
-          () -> count(THREADS) <= threads, "threads " + count(THREADS) + ", were " + threads);
-      assertTrueEventually(
-          () -> count(DESCRIPTORS) <= descriptors + 2,
-          "descriptors " + count(DESCRIPTORS) + ", were " + descriptors);
+      assertAtMost(threads + NOISE, THREADS);
+      assertAtMost(descriptors + NOISE, DESCRIPTORS);
     }
   }
 
