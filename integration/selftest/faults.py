@@ -219,17 +219,16 @@ FAULTS = (
     ),
     Fault(
         "an OK that may be for another table counts without a lookup",
-        f"{ENGINE}/deliver/AckTracker.java",
-        "if (context.admission().identifiesTables(admitted.endpoint())) {",
-        "if (durable) {",
+        f"{ENGINE}/deliver/UndecidedOks.java",
+        "verdict == OkAudit.Verdict.PROVEN || !watch.identifiesTables(endpoint)",
+        "verdict != null",
         (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
     ),
     Fault(
         "a replaced table is written to through the old connection",
-        f"{ENGINE}/deliver/FrameTransmitter.java",
-        "        case REPLACED -> {\n",
-        "        case REPLACED -> {\n          if (!stopSignal.stopping()) {\n            onUnchanged.run();\n"
-        "            return;\n          }\n",
+        f"{ENGINE}/deliver/UndecidedOks.java",
+        "case REPLACED -> replaced();",
+        "case REPLACED -> unchanged(lookup);",
         (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
     ),
     Fault(

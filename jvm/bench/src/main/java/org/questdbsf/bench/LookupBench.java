@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -24,6 +25,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableWatch;
 
 /**
  * Measures how many queries per second a JVM's lanes send to detect table changes. Compares one
@@ -136,10 +138,11 @@ public final class LookupBench {
   private void lookUp(TableCheck check, Load load) throws Exception {
     long now = System.nanoTime();
     boolean quiet = load == Load.QUIET;
+    TableWatch watch = check.watch();
     if (load == Load.OPEN) {
-      check.admitAgain(endpoint, now);
-    } else if (check.isDue(quiet, now)) {
-      check.admitAgain(endpoint, now - check.maxLookupAge(quiet));
+      watch.lookUp(endpoint, new TableWatch.Query(now, true, Set.of()));
+    } else if (watch.isDue(quiet, now)) {
+      watch.lookUp(endpoint, new TableWatch.Query(now - watch.maxLookupAge(quiet), true, Set.of()));
     }
   }
 

@@ -1,9 +1,12 @@
 package org.questdbsf.ack;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
+import org.questdbsf.qwp.Names;
 
 /**
  * Checks whether an OK proves that the rows of its frames were committed. A server may acknowledge
@@ -76,6 +79,7 @@ public final class OkAudit {
   private final FrameCommits.Visitor count = this::count;
   private final List<Table> tables = new ArrayList<>();
   private final List<Table> touched = new ArrayList<>();
+  private final Set<String> suspects = new HashSet<>();
   private UnaryOperator<String> identities;
   private boolean exact;
   private long audited;
@@ -98,6 +102,7 @@ public final class OkAudit {
     inFlight.begin();
     tables.clear();
     touched.clear();
+    suspects.clear();
   }
 
   /** Records that a dictionary message was sent. */
@@ -218,6 +223,7 @@ public final class OkAudit {
     long least = table.transaction + table.commits;
     if (table.reported < least) {
       unprovenTable = table.name;
+      suspects.add(Names.fold(table.name));
       reason =
           table.reported == 0
               ? "names no transaction of the table"
@@ -227,6 +233,9 @@ public final class OkAudit {
     }
     // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
+    if (!countable) {
+      suspects.add(Names.fold(table.name));
+    }
     table.transaction = table.reported;
     long sinceProven = 1L + now - Math.max(lastLookup, table.proven);
     if (!countable || table.reported <= MAX_TRANSACTIONS_PER_MILLI * sinceProven) {
@@ -257,6 +266,19 @@ public final class OkAudit {
    */
   public boolean wasExact() {
     return exact;
+  }
+
+  /**
+   * The tables whose numbers would look the same if they had been dropped and not created again,
+   * since {@link #clearSuspects}. Names in lower case.
+   */
+  public Set<String> suspects() {
+    return Set.copyOf(suspects);
+  }
+
+  /** Records that all OKs so far are settled. */
+  public void clearSuspects() {
+    suspects.clear();
   }
 
   /** Whether the last lookup found each doubted table as it was before its first frame. */

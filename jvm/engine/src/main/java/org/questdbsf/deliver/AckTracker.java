@@ -1,8 +1,6 @@
 package org.questdbsf.deliver;
 
-import java.util.ArrayDeque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.config.Policy;
@@ -19,25 +17,23 @@ import org.questdbsf.reject.TableActivity;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
+import org.questdbsf.table.AdmissionCheck.LookupResult;
+import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.TableWatch;
 import org.slf4j.Logger;
 
 /**
  * Advances the ring's watermark from the server's cumulative acknowledgements. The watermark covers
  * only sent frames that an OK proves ({@link OkAudit}), and never splits a deferred group. In
- * durable mode it covers only durable frames. An OK that falls short is held, and nothing more is
- * sent, until a lookup explains it; if none can, its frames are sent again. Loop's thread only.
+ * durable mode it covers only durable frames. {@link UndecidedOks} holds the OKs that need a
+ * lookup; if none can explain an OK that falls short, its frames are sent again. Loop's thread
+ * only.
  */
 final class AckTracker {
   private static final Logger LOG = ShownLog.of(AckTracker.class);
 
   /** A dropped table explains one rejection, or two if it races with the replay, but no more. */
   private static final int EXPLAINED_BY_DROPS = 2;
-
-  /** How long undecided OKs wait for the next table lookup while frames are in flight. */
-  private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-  /** An OK that waits for a lookup; {@code exact} as in {@link OkAudit#wasExact}. */
-  private record Held(ServerReply.Ok ok, boolean exact) {}
 
   private final SendLoopContext context;
   private final Clock clock;
@@ -46,42 +42,31 @@ final class AckTracker {
   private final OkAudit audit;
   private final RefusalHandler refusals;
   private final TableActivity activity;
-  private final Runnable onProgress;
+  private final TableWatch watch;
+  private final UndecidedOks undecided;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
 
-  /** OKs that wait for a lookup to confirm the identity of their tables. */
-  private final ArrayDeque<Held> undecided = new ArrayDeque<>();
-
-  private ServerReply.Ok questioned; // the newest held OK that fell short, or null
-  private boolean moved; // a held OK is of a new table
-  private boolean unexplained; // a lookup did not explain the questioned OK
-  private long undecidedSince;
-  private long newestUndecided;
-  private long lookupAt;
-  private boolean lookupFailed;
   private boolean durable;
   private AdmittedConnection admitted;
   private long rejectedHead = -1;
   private int headRejections; // OKs rejected while rejectedHead was the head frame
 
-  /**
-   * @param onProgress runs whenever the watermark or the highest accepted OK may have advanced
-   */
   AckTracker(
       SendLoopContext context,
       InFlight inFlight,
       OkAudit audit,
+      UndecidedOks undecided,
       RefusalHandler refusals,
-      TableActivity activity,
-      Runnable onProgress) {
+      TableActivity activity) {
     this.context = context;
     this.clock = context.clock();
     this.ring = context.ring();
+    this.watch = context.admission().watch();
     this.inFlight = inFlight;
     this.audit = audit;
+    this.undecided = undecided;
     this.refusals = refusals;
     this.activity = activity;
-    this.onProgress = onProgress;
   }
 
   /** Resets the state for a new connection. */
@@ -89,14 +74,9 @@ final class AckTracker {
     admitted = next;
     durable = next.connection().durableAck();
     durableAcks.reset();
-    undecided.clear();
-    questioned = null;
-    moved = false;
-    unexplained = false;
+    undecided.begin(next);
     // SQL cannot say which transaction must become durable.
-    audit.begin(
-        clock.nanoTime(),
-        table -> durable ? null : context.admission().identity(next.endpoint(), table));
+    audit.begin(clock.nanoTime(), table -> durable ? null : watch.identity(next.endpoint(), table));
   }
 
   /** Whether durable acks are pending. */
@@ -114,157 +94,56 @@ final class AckTracker {
     if (verdict == OkAudit.Verdict.UNPROVEN) {
       verdict = reassess(ok);
     }
-    switch (verdict) {
-      case UNPROVEN -> throw reject(ours);
-      case DOUBTFUL, MOVED -> {
-        questioned = ours;
-        moved |= verdict == OkAudit.Verdict.MOVED;
-        context.admission().unproven(admitted.endpoint(), audit.unprovenTable());
-        hold(ours, now);
-      }
-      case UNDECIDED -> {
-        if (context.admission().identifiesTables(admitted.endpoint())) {
-          hold(ours, now);
-        } else {
-          acceptInTurn(ours, now);
-        }
-      }
-      case PROVEN -> acceptInTurn(ours, now);
+    if (verdict == OkAudit.Verdict.UNPROVEN) {
+      throw reject(ours);
     }
-  }
-
-  /** OKs are cumulative, so none may overtake a held one. */
-  private void acceptInTurn(ServerReply.Ok ok, long now) {
-    if (undecided.isEmpty()) {
-      accept(ok);
-    } else if (ok.sequence() > undecided.getLast().ok.sequence()) {
-      hold(ok, now);
+    if (!undecided.holds(ours, verdict, now)) {
+      accept(ours);
     }
-  }
-
-  private void hold(ServerReply.Ok ok, long now) {
-    if (undecided.isEmpty()) {
-      undecidedSince = now;
-      lookupAt = now + LOOKUP_NANOS;
-      lookupFailed = false;
-    }
-    undecided.add(new Held(ok, audit.wasExact()));
-    newestUndecided = now;
   }
 
   private void accept(ServerReply.Ok ok) {
     inFlight.ok(context.plan().boundary(inFlight.fsnOf(ok.sequence())));
     acknowledgeSequence(durable ? durableAcks.onOk(ok.sequence(), ok.tables()) : ok.sequence());
-    onProgress.run();
-  }
-
-  /** Whether any OKs are waiting for a table lookup. */
-  boolean awaitsLookup() {
-    return !undecided.isEmpty();
-  }
-
-  /** Whether nothing may be sent before a lookup: the connection may be losing rows. */
-  boolean awaitsExplanation() {
-    return questioned != null;
+    refusals.settled();
   }
 
   /**
-   * Whether a lookup is due: the undecided OKs cover all sent frames or have waited long enough.
-   */
-  boolean isLookupDue(long now) {
-    return !undecided.isEmpty()
-        && (now - lookupAt >= 0
-            || !lookupFailed && undecided.getLast().ok.sequence() == inFlight.lastSequence());
-  }
-
-  /** Nanoseconds until the timer of {@link #isLookupDue} expires. */
-  long untilLookup(long now) {
-    return undecided.isEmpty() ? Long.MAX_VALUE : Math.max(1, lookupAt - now);
-  }
-
-  /**
-   * Records that a lookup started at or after {@code since} found the tables unchanged, so they
-   * contain the rows acknowledged before it. A lookup cannot confirm an OK that is newer than
-   * itself.
-   */
-  void tablesUnchanged(long since) {
-    audit.tablesUnchanged(since);
-    if (undecided.isEmpty() || since - newestUndecided < 0) {
-      return;
-    }
-    if (questioned != null) {
-      unexplained = moved || !audit.areDoubtedTablesTheSame();
-      if (unexplained) {
-        return;
-      }
-      questioned = null;
-      warnOfEarlyCommits();
-    }
-    while (!undecided.isEmpty()) {
-      accept(undecided.removeFirst().ok);
-    }
-  }
-
-  /** Disconnects if {@link #tablesUnchanged} could not vouch for an OK that fell short. */
-  void rejectIfUnexplained() throws Disconnect, TerminalFailure {
-    if (unexplained) {
-      throw reject(questioned);
-    }
-  }
-
-  /**
-   * Records that a table was replaced by one that has passed its check. If the server has moved on
-   * to the new table without a loss, the frames that it named one by one need not be sent again.
-   */
-  void tablesReplaced() throws Disconnect, TerminalFailure {
-    while (moved && !undecided.isEmpty() && undecided.getFirst().exact) {
-      accept(undecided.removeFirst().ok);
-    }
-    if (questioned != null && inFlight.fsnOf(questioned.sequence()) > inFlight.okFsn()) {
-      throw reject(questioned);
-    }
-  }
-
-  /** Records that a table failed its check, which ends the connection. */
-  void tablesDenied() {
-    if (questioned != null) {
-      context.inbox().offer(countRejection(questioned));
-    }
-  }
-
-  private void warnOfEarlyCommits() {
-    if (context.engine().warnOnce().isFirst(AckTracker.class, admitted.endpoint())) {
-      LOG.warn(
-          "Server {} left commits to table '{}' out of an acknowledgement. SQL shows that the table"
-              + " is unchanged, so the rows are not sent again. The server's"
-              + " qwp.max.uncommitted.rows may be lower than the rows of a frame; smaller frames"
-              + " (frame_rows) avoid this check.",
-          admitted.endpoint(),
-          audit.unprovenTable());
-    }
-  }
-
-  /**
-   * Records that a lookup was inconclusive because the server's SQL is busy.
+   * Applies the outcome of a lookup.
    *
-   * @throws Disconnect if OKs have waited too long
+   * @return whether a column was removed or has another type
    */
-  void lookupInconclusive(long now) throws Disconnect {
-    lookupAt = now + LOOKUP_NANOS;
-    lookupFailed = true;
-    long timeout = context.config().ackTimeoutMillis();
-    if (!undecided.isEmpty() && now - undecidedSince >= TimeUnit.MILLISECONDS.toNanos(timeout)) {
-      throw Disconnect.transport(
-          ("could not verify through SQL that acknowledged rows reached the right tables within %s"
-                  + " ms (ack_timeout_millis)")
-              .formatted(timeout));
+  boolean apply(UndecidedOks.Decision decision) throws Disconnect, TerminalFailure {
+    for (int i = 0; i < decision.accepted().size(); i++) {
+      accept(decision.accepted().get(i));
     }
+    ServerReply.Ok unexplained = decision.unexplained();
+    AdmissionDenied denied = decision.denied();
+    if (denied != null) {
+      if (unexplained != null) {
+        context.inbox().offer(countRejection(unexplained));
+      }
+      if (denied.terminal()) {
+        throw context.admissionDenied(denied, admitted.host());
+      }
+      throw Disconnect.transport(denied.getMessage());
+    }
+    if (unexplained != null && inFlight.fsnOf(unexplained.sequence()) > inFlight.okFsn()) {
+      throw reject(unexplained);
+    }
+    if (decision.tables() == LookupResult.REPLACED) {
+      throw Disconnect.of(
+          Disconnect.Kind.FRAME,
+          "a table was dropped, renamed or recreated; the server may lose rows sent on a"
+              + " connection that wrote to the old table");
+    }
+    return decision.tables() == LookupResult.ALTERED;
   }
 
   void onDurableAck(ServerReply.DurableAck ack) {
     if (durable) {
       acknowledgeSequence(durableAcks.onDurableAck(audit.known(ack.tables())));
-      onProgress.run();
+      refusals.settled();
     }
   }
 
@@ -290,7 +169,7 @@ final class AckTracker {
       context.counters().bytesSettled.add(ring.frameLength(unsent));
     }
     ring.acknowledge(lastFsn);
-    onProgress.run();
+    refusals.settled();
   }
 
   /**
@@ -313,9 +192,7 @@ final class AckTracker {
       }
       return OkAudit.Verdict.PROVEN;
     }
-    return context.admission().identifiesTables(endpoint)
-        ? OkAudit.Verdict.UNDECIDED
-        : OkAudit.Verdict.UNPROVEN;
+    return watch.identifiesTables(endpoint) ? OkAudit.Verdict.UNDECIDED : OkAudit.Verdict.UNPROVEN;
   }
 
   private int rejectionsOfHead() {
@@ -340,7 +217,7 @@ final class AckTracker {
    *     budget
    */
   private Disconnect reject(ServerReply.Ok ok) throws TerminalFailure {
-    context.admission().unproven(admitted.endpoint(), audit.unprovenTable());
+    watch.unproven(admitted.endpoint(), audit.unprovenTable());
     SenderError error = countRejection(ok);
     if (headRejections > EXPLAINED_BY_DROPS) {
       return refusals.refused(error, Retryability.UNCLEAR);

@@ -16,8 +16,6 @@ import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.AdmissionCheck;
-import org.questdbsf.table.AdmissionDenied;
 
 /**
  * Sends frames and reads replies. Each connection starts at the first unacknowledged frame. One
@@ -52,6 +50,7 @@ final class FrameTransmitter {
   private final InFlight inFlight = new InFlight();
   private final RefusalHandler refusals;
   private final OkAudit audit = new OkAudit();
+  private final UndecidedOks undecided;
   private final AckTracker acks;
   private final FrameRefitter refitter;
   private final MessageEncoder catchUp; // null if each frame carries its symbols
@@ -61,7 +60,7 @@ final class FrameTransmitter {
 
   private KeepaliveMonitor keepalive;
   private AdmittedConnection admitted;
-  private long admissionVersion;
+
   private long highestSent = -1;
   private boolean mayWaitForOk;
   private long waitFor; // message whose OK the next frame waits for
@@ -87,7 +86,8 @@ final class FrameTransmitter {
     TableActivity activity = TableActivity.of(context.config().endpoints(), context.engine());
     this.stopAndWait = new StopAndWait(context.plan());
     this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
-    this.acks = new AckTracker(context, inFlight, audit, refusals, activity, this::progressed);
+    this.undecided = new UndecidedOks(context, stopSignal, inFlight, audit);
+    this.acks = new AckTracker(context, inFlight, audit, undecided, refusals, activity);
     this.refitter = new FrameRefitter(context);
     this.symbols = context.symbols();
     this.catchUp = symbols.inEachFrame() ? null : new MessageEncoder();
@@ -102,7 +102,7 @@ final class FrameTransmitter {
    */
   void serve(AdmittedConnection next) throws Disconnect, TerminalFailure, InterruptedException {
     admitted = next;
-    admissionVersion = next.admissionVersion();
+
     inFlight.begin(ring.ackedFsn() + 1);
     symbols.enter(ring.ackedFsn() + 1);
     acks.begin(next);
@@ -114,13 +114,17 @@ final class FrameTransmitter {
     long pingMillis = context.config().durableAckKeepaliveIntervalMillis();
     keepalive =
         new KeepaliveMonitor(context.config().ackTimeoutMillis(), pingMillis, clock.nanoTime());
-    readEvents();
-    while (!stopSignal.stopping()) {
-      sendFrames();
-      awaitWork();
+    try {
       readEvents();
+      while (!stopSignal.stopping()) {
+        sendFrames();
+        awaitWork();
+        readEvents();
+      }
+      finish();
+    } finally {
+      noteProgress(); // frames may be settled on the way to a disconnect
     }
-    finish();
   }
 
   private void readEvents() throws Disconnect, TerminalFailure, InterruptedException {
@@ -132,9 +136,8 @@ final class FrameTransmitter {
       if (event.connection() != admitted.number()) {
         continue;
       }
-      if (acks.awaitsLookup() && endsConnection(event)) {
-        // Resolve the undecided OKs first, to avoid resending their frames.
-        checkTables(clock.nanoTime());
+      if (endsConnection(event)) {
+        apply(undecided.beforeDisconnect());
       }
       if (event instanceof Mailbox.Closed closed) {
         throw refusals.closed(closed.info(), admitted.host());
@@ -158,12 +161,10 @@ final class FrameTransmitter {
     } else if (reply instanceof ServerReply.Ok ok) {
       acks.onOk(ok);
     }
+    noteProgress();
   }
 
-  private void progressed() {
-    stopAndWait.settled(ring.ackedFsn());
-    refusals.settled(inFlight.okFsn());
-    refusals.settled(ring.ackedFsn());
+  private void noteProgress() {
     if (inFlight.okFsn() != okBefore || ring.ackedFsn() != ackedBefore) {
       okBefore = inFlight.okFsn();
       keepalive.progressed(clock.nanoTime());
@@ -183,7 +184,7 @@ final class FrameTransmitter {
             && fsn <= ring.publishedFsn()
             && !context.plan().isRetired(fsn)
             && stopAndWait.maySend(fsn, inFlight.okFsn(), ring.ackedFsn())
-            && !acks.awaitsExplanation()
+            && !undecided.awaitsExplanation()
             && !waitsToBeHead(fsn)
             && !waitsForFirstOk());
   }
@@ -208,13 +209,8 @@ final class FrameTransmitter {
       if (stopSignal.stopping()) {
         return;
       }
-      // Read this after seeing the frame: its requirements are registered before it is published.
-      long version = context.admission().version();
-      if (version != admissionVersion) {
-        runCheck(() -> context.admission().admitMore(admitted.endpoint()), () -> {});
-        admissionVersion = version;
-      }
-      checkTablesIfDue();
+      apply(undecided.admitMore());
+      apply(undecided.beforeFrame());
       long fsn = inFlight.nextFsn();
       if (waitsToBeHead(fsn)) {
         return;
@@ -243,54 +239,14 @@ final class FrameTransmitter {
     long fsn = inFlight.nextFsn();
     if (context.plan().isRetired(fsn) && ring.ackedFsn() == fsn - 1) {
       acks.drop(context.plan().tailLast());
+      noteProgress();
       inFlight.skipTo(context.plan().tailLast() + 1);
     }
   }
 
-  private void checkTablesIfDue() throws Disconnect, TerminalFailure, InterruptedException {
-    long now = clock.nanoTime();
-    boolean idle = inFlight.okFsn() + 1 >= inFlight.nextFsn();
-    if (acks.isLookupDue(now)) {
-      checkTables(now); // the OKs are valid only if the tables are still the same
-    } else if (context.admission().isDue(idle, now)) {
-      checkTables(now - context.admission().maxLookupAge(idle));
-    }
-  }
-
-  private void checkTables(long since) throws Disconnect, TerminalFailure, InterruptedException {
-    runCheck(
-        () -> context.admission().admitAgain(admitted.endpoint(), since),
-        () -> acks.tablesUnchanged(since));
-    acks.rejectIfUnexplained();
-  }
-
-  private void runCheck(
-      StopSignal.Interruptible<AdmissionCheck.LookupResult, AdmissionDenied> check,
-      Runnable onUnchanged)
-      throws Disconnect, TerminalFailure, InterruptedException {
-    try {
-      switch (stopSignal.interruptibly(check)) {
-        case REPLACED -> {
-          acks.tablesReplaced();
-          throw Disconnect.of(
-              Disconnect.Kind.FRAME,
-              "a table was dropped, renamed or recreated; the server may lose rows sent on a"
-                  + " connection that wrote to the old table");
-        }
-        case UNKNOWN -> acks.lookupInconclusive(clock.nanoTime());
-        case SAME -> onUnchanged.run();
-        case ALTERED -> {
-          altered = true;
-          onUnchanged.run();
-        }
-      }
-    } catch (AdmissionDenied denied) {
-      acks.tablesDenied();
-      if (denied.terminal()) {
-        throw context.admissionDenied(denied, admitted.host());
-      }
-      throw Disconnect.transport(denied.getMessage());
-    }
+  private void apply(UndecidedOks.Decision decision) throws Disconnect, TerminalFailure {
+    altered |= acks.apply(decision);
+    noteProgress();
   }
 
   private void send(long fsn, int length) throws Disconnect, TerminalFailure {
@@ -313,7 +269,7 @@ final class FrameTransmitter {
       audit.next(message.array(), offset, length);
       if (mayWaitForOk
           && audit.shouldWait()
-          && !context.admission().identifiesTables(connection.endpoint())) {
+          && !context.admission().watch().identifiesTables(connection.endpoint())) {
         waitFor = inFlight.lastSequence();
         waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
         return;
@@ -403,9 +359,7 @@ final class FrameTransmitter {
     long settled = Math.max(ring.ackedFsn(), inFlight.okFsn());
     keepalive.unacknowledged(inFlight.sent(settled + 1), now); // durable confirmations take longer
     boolean pending = acks.confirmationsPending();
-    if (pending || acks.isLookupDue(now)) {
-      checkTablesIfDue();
-    }
+    apply(undecided.betweenFrames(pending));
     KeepaliveMonitor.Verdict verdict = keepalive.check(now, pending);
     long waited = keepalive.waited(now);
     switch (verdict) {
@@ -421,7 +375,7 @@ final class FrameTransmitter {
       context.progress().unanswered(waited, admitted.host());
     }
     long nanos = keepalive.nanosToNextCheck(now, pending);
-    nanos = Math.min(nanos, acks.untilLookup(now));
+    nanos = Math.min(nanos, undecided.untilLookup(clock.nanoTime()));
     if (!audit.isAnswered(waitFor) && mayWaitForOk) {
       nanos = Math.max(1, Math.min(nanos, waitUntil - now));
     }

@@ -235,9 +235,11 @@ final class RefusalHandler {
     return context.error(Category.PROTOCOL_VIOLATION, Policy.RETRY, frames, text, host);
   }
 
-  /** Records that all frames through {@code fsn} were accepted or dropped. */
-  void settled(long fsn) {
-    poison.settled(fsn);
+  /** Records that frames were accepted or dropped. */
+  void settled() {
+    long acked = context.ring().ackedFsn();
+    stopAndWait.settled(acked);
+    poison.settled(Math.max(acked, inFlight.okFsn()));
   }
 
   private boolean isPoison(String table, Retryability retryability, long now) {

@@ -49,51 +49,9 @@ public interface AdmissionCheck {
     return LookupResult.SAME;
   }
 
-  /**
-   * Called when an acknowledgement does not account for a table's rows: the table was replaced, or
-   * the server lost the rows in another way. Loop's thread only.
-   */
-  default void unproven(Endpoint endpoint, String table) {}
-
-  /** What tells a table from others of its name, as of the last lookup; null if unknown. */
-  default String identity(Endpoint endpoint, String table) {
-    return null;
-  }
-
-  /** Whether {@link #admitAgain} can verify the identity of all tables on this server. */
-  default boolean identifiesTables(Endpoint endpoint) {
-    return false;
-  }
-
-  /**
-   * Whether {@link #admitAgain} should be called before the next frame. Must be cheap: the loop's
-   * thread calls it before each frame.
-   *
-   * @param quiet whether all sent frames are acknowledged
-   * @param now the clock's time in nanoseconds
-   */
-  default boolean isDue(boolean quiet, long now) {
-    return false;
-  }
-
-  /**
-   * The maximum age, in nanoseconds, of a lookup reused from another loop.
-   *
-   * @param quiet whether all sent frames are acknowledged
-   */
-  default long maxLookupAge(boolean quiet) {
-    return 0;
-  }
-
-  /**
-   * Verifies that the tables on an admitted connection are unchanged.
-   *
-   * @param since the earliest acceptable start of the lookup, in clock nanoseconds
-   * @throws AdmissionDenied if nothing more may be sent
-   */
-  default LookupResult admitAgain(Endpoint endpoint, long since)
-      throws AdmissionDenied, InterruptedException {
-    return LookupResult.SAME;
+  /** Watches the admitted tables for changes. */
+  default TableWatch watch() {
+    return TableWatch.NONE;
   }
 
   /** How frames meet a table that has passed the check; null to send them as they are. */

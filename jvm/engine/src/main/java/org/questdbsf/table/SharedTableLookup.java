@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.Endpoint;
@@ -13,12 +14,13 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.table.TableWatch.Query;
 
 /**
  * Shares table lookups on one server among all send loops of a context. Lookups run one at a time
- * on a persistent connection, at most twenty a second. A lookup serves all callers that asked
- * before it began. Later callers wait for the next one, unless an older result is recent enough.
- * Thread-safe.
+ * on a persistent connection, at most fifty a second, after a short burst. A lookup serves all
+ * callers that asked before it began. Later callers wait for the next one, unless an older result
+ * is recent enough. Thread-safe.
  *
  * <p>There is no background thread: the first waiter runs the lookup for all. If it is interrupted,
  * another takes its place.
@@ -33,6 +35,7 @@ final class SharedTableLookup {
    * @param names the requested table names, in lower case
    * @param existing the existing tables by lower-case name; null if the lookup failed
    * @param columns the columns of some of them; see {@link #DESCRIBED}
+   * @param query what it covers
    * @param failure why it failed, or null
    */
   record Result(
@@ -42,11 +45,10 @@ final class SharedTableLookup {
       Set<String> names,
       Map<String, TableLookup.TableSummary> existing,
       Map<String, TableLookup.Columns> columns,
+      Query query,
       SqlFailure failure) {
     private boolean serves(Request request) {
-      return began - request.since >= 0
-          && dialed - request.dialedSince >= 0
-          && names.containsAll(request.tables);
+      return request.isServedBy(query, dialed, names);
     }
 
     /** Returns the existing tables by lower-case name. */
@@ -58,11 +60,21 @@ final class SharedTableLookup {
     }
   }
 
-  private record Request(Set<String> tables, long since, long dialedSince) {}
+  private record Request(Set<String> tables, Query query, long dialedSince) {
+    boolean isServedBy(Query covered, long dialed, Set<String> names) {
+      return covered.since() - query.since() >= 0
+          && (covered.columns() || !query.columns())
+          && covered.suspects().containsAll(query.suspects())
+          && dialed - dialedSince >= 0
+          && names.containsAll(tables);
+    }
+  }
 
   /** A pending or running lookup. */
   private static final class Batch {
     final Set<String> names = new HashSet<>();
+    final Set<String> suspects = new HashSet<>();
+    boolean columns;
     long dialedSince;
     long began;
     boolean done;
@@ -74,20 +86,27 @@ final class SharedTableLookup {
 
     private void add(Request request) {
       names.addAll(request.tables);
+      suspects.addAll(request.query.suspects());
+      columns |= request.query.columns();
       if (request.dialedSince - dialedSince > 0) {
         dialedSince = request.dialedSince;
       }
     }
 
+    private Query query() {
+      return new Query(began, columns, suspects);
+    }
+
     private boolean serves(Request request) {
-      return began - request.since >= 0
-          && dialedSince - request.dialedSince >= 0
-          && names.containsAll(request.tables);
+      return request.isServedBy(query(), dialedSince, names);
     }
   }
 
-  /** The minimum interval between the starts of two lookups. */
-  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  /** The minimum average interval between the starts of two lookups. */
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** Unused time that later lookups may spend, so that those of a small batch need not wait. */
+  private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** Limits lookups to a quarter of the time when the server's SQL is slow. */
   private static final int COST_FACTOR = 4;
@@ -111,6 +130,7 @@ final class SharedTableLookup {
   // Guarded by this.
   private final Map<String, Long> requested = new HashMap<>(); // last request time by table name
   private Result last;
+  private Result lastWithColumns;
   private Batch running;
   private Batch next;
   private long nextStartAt;
@@ -119,21 +139,20 @@ final class SharedTableLookup {
   private SharedTableLookup(SqlOverHttp.Session sql, Clock clock) {
     this.sql = sql;
     this.clock = clock;
-    this.nextStartAt = clock.nanoTime();
-    this.lastRequestAt = nextStartAt;
+    this.lastRequestAt = clock.nanoTime();
+    this.nextStartAt = lastRequestAt - BURST_NANOS;
   }
 
   /**
    * Looks up tables, or reuses the result of another loop's lookup.
    *
    * @param tables names in lower case
-   * @param since the earliest acceptable start of the lookup, in clock nanoseconds
    * @param dialedSince the earliest acceptable start of its connection, since the server behind an
    *     address can change
    * @throws SqlFailure when the secret of the connection cannot be resolved
    */
   static Result lookup(
-      SqlOverHttp sql, Endpoint endpoint, List<String> tables, long since, long dialedSince)
+      SqlOverHttp sql, Endpoint endpoint, List<String> tables, Query query, long dialedSince)
       throws SqlFailure, InterruptedException {
     Object connectionKey = sql.connectionKey(endpoint);
     Map<Object, SharedTableLookup> servers = SERVERS.in(sql.context());
@@ -142,7 +161,7 @@ final class SharedTableLookup {
         servers.computeIfAbsent(
             connectionKey,
             key -> new SharedTableLookup(sql.session(endpoint), sql.context().clock()));
-    return shared.submit(new Request(Set.copyOf(tables), since, dialedSince));
+    return shared.submit(new Request(Set.copyOf(tables), query, dialedSince));
   }
 
   private synchronized boolean isExpired() {
@@ -156,8 +175,9 @@ final class SharedTableLookup {
       synchronized (this) {
         lastRequestAt = clock.nanoTime();
         request.tables.forEach(table -> requested.put(table, lastRequestAt));
-        if (last != null && last.serves(request)) {
-          return last;
+        Result recent = request.query.columns() ? lastWithColumns : last;
+        if (recent != null && recent.serves(request)) {
+          return recent;
         }
         if (running != null && running.serves(request)) {
           batch = running;
@@ -213,28 +233,41 @@ final class SharedTableLookup {
     SqlFailure failure = null;
     try {
       var listed = new HashMap<>(TableLookup.summaries(sql, batch.names, batch.dialedSince));
-      columns = describe(listed, batch.dialedSince);
+      columns = describe(listed, batch);
       existing = Map.copyOf(listed);
     } catch (SqlFailure e) {
       failure = e;
     }
     long nanos = clock.nanoTime() - batch.began;
     return new Result(
-        batch.began, sql.dialed(), nanos, Set.copyOf(batch.names), existing, columns, failure);
+        batch.began,
+        sql.dialed(),
+        nanos,
+        Set.copyOf(batch.names),
+        existing,
+        columns,
+        batch.query(),
+        failure);
   }
 
   /** Removes tables that turn out to be gone: servers list a dropped table for a moment. */
   private Map<String, TableLookup.Columns> describe(
-      Map<String, TableLookup.TableSummary> existing, long dialedSince)
+      Map<String, TableLookup.TableSummary> existing, Batch batch)
       throws SqlFailure, InterruptedException {
-    List<String> names = existing.keySet().stream().sorted().toList();
+    Set<String> chosen = new TreeSet<>(batch.suspects);
+    chosen.retainAll(existing.keySet());
+    if (batch.columns) {
+      List<String> names = existing.keySet().stream().sorted().toList();
+      for (int i = 0; i < Math.min(DESCRIBED, names.size()); i++) {
+        nextDescribed = (nextDescribed + 1) % names.size();
+        chosen.add(names.get(nextDescribed));
+      }
+    }
     Map<String, TableLookup.Columns> columns = new HashMap<>();
-    for (int i = 0; i < Math.min(DESCRIBED, names.size()); i++) {
-      nextDescribed = (nextDescribed + 1) % names.size();
-      String name = names.get(nextDescribed);
+    for (String name : chosen) {
       try {
         SqlResult found =
-            sql.query(TableLookup.columnsQuery(existing.get(name).table()), dialedSince);
+            sql.query(TableLookup.columnsQuery(existing.get(name).table()), batch.dialedSince);
         columns.put(name, TableLookup.columns(found));
       } catch (SqlFailure e) {
         if (e.isTableMissing()) {
@@ -255,10 +288,12 @@ final class SharedTableLookup {
       running = null;
       long nanos = clock.nanoTime() - batch.began;
       long interval = Math.min(COST_FACTOR * nanos, nanos + MAX_PAUSE_NANOS);
-      nextStartAt = batch.began + Math.max(MIN_INTERVAL_NANOS, interval);
+      long unused = Math.min(BURST_NANOS, batch.began - nextStartAt);
+      nextStartAt = batch.began - unused + Math.max(MIN_INTERVAL_NANOS, interval);
     }
     if (batch.result != null && batch.result.failure == null) {
       last = batch.result;
+      lastWithColumns = batch.columns ? last : lastWithColumns;
     }
     batch.done = true;
     notifyAll();

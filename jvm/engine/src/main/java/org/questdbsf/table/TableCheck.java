@@ -26,8 +26,8 @@ import org.slf4j.Logger;
  * connected server. Otherwise the server would create it without keys. {@link #fit} then says how
  * frames meet it. Each send loop has its own check; any thread may call {@link #require}, {@link
  * #facts}, {@link #retentionFloor} and {@link #suspendedTables}. Results stay valid until the
- * connection or the table changes. {@link TableChangeDetector} decides when to check again, and
- * {@link DedupKeyRepair} repairs a table that the server has recreated.
+ * connection or the table changes. {@link SqlTableWatch} notices such changes, and {@link
+ * DedupKeyRepair} repairs a table that the server has recreated.
  *
  * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If there is
  * {@linkplain SqlFailure#isNoSql no SQL}, one warning is logged and rows are sent unchecked, unless
@@ -36,9 +36,6 @@ import org.slf4j.Logger;
  */
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = ShownLog.of(TableCheck.class);
-
-  /** Fewer may only mean that the server has just stopped. */
-  private static final int UNANSWERED_TO_WARN = 3;
 
   private record Required(TableSpec spec, long version) {}
 
@@ -54,12 +51,12 @@ public final class TableCheck implements AdmissionCheck {
 
   // Loop thread only.
   private final TableChangeDetector changes;
+  private final SqlTableWatch watch;
   private final DedupKeyRepair repair;
   private final Map<String, TableFit> fits = new HashMap<>();
   private final Map<String, Long> checkedInRun = new HashMap<>();
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
-  private int unanswered; // lookups in a row, on the current connection
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -78,6 +75,8 @@ public final class TableCheck implements AdmissionCheck {
     this.clock = sql.context().clock();
     this.repair = new DedupKeyRepair(sql);
     this.known = new KnownTables(sql);
+    Iterable<TableSpec> specs = () -> required.values().stream().map(Required::spec).iterator();
+    this.watch = new SqlTableWatch(sql, changes, known, suspended, specs, this::check);
   }
 
   /**
@@ -201,9 +200,8 @@ public final class TableCheck implements AdmissionCheck {
   public void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     check(endpoint, 0);
     admitted = endpoint;
-    unanswered = 0;
     known.ask(endpoint);
-    changes.recordLookup(clock.nanoTime(), 0);
+    watch.begin();
   }
 
   @Override
@@ -212,99 +210,8 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
-  public void unproven(Endpoint endpoint, String table) {
-    changes.recordAuditFailure(endpoint, table);
-  }
-
-  @Override
-  public String identity(Endpoint endpoint, String table) {
-    TableFacts facts = changes.snapshot(endpoint, table);
-    return facts == null ? null : facts.identity();
-  }
-
-  @Override
-  public boolean identifiesTables(Endpoint endpoint) {
-    return required.keySet().stream().allMatch(table -> changes.identifies(endpoint, table));
-  }
-
-  @Override
-  public boolean isDue(boolean quiet, long now) {
-    return changes.isDue(quiet, now);
-  }
-
-  @Override
-  public long maxLookupAge(boolean quiet) {
-    return changes.maxLookupAge(quiet);
-  }
-
-  @Override
-  public LookupResult admitAgain(Endpoint endpoint, long since)
-      throws AdmissionDenied, InterruptedException {
-    long began = clock.nanoTime();
-    long cost = 0;
-    LookupResult result = LookupResult.SAME;
-    try {
-      List<String> names = changes.tables(endpoint);
-      SharedTableLookup.Result lookup =
-          SharedTableLookup.lookup(
-              sql, endpoint, names, changes.notBefore(since), changes.checkedAt());
-      began = lookup.began();
-      cost = lookup.nanos();
-      Map<String, TableLookup.TableSummary> current = lookup.tables();
-      unanswered = 0;
-      for (Required table : List.copyOf(required.values())) {
-        String name = table.spec.table();
-        TableFacts before = changes.snapshot(endpoint, name);
-        TableLookup.TableSummary now = current.get(key(name));
-        if (before == null) {
-          if (now != null && changes.isAbsent(endpoint, name)) {
-            check(endpoint, table.spec); // created since the last check: track it from now on
-          }
-          continue; // was absent, is not checked yet, or cannot be checked
-        }
-        if (now != null && before.identity().equals(now.identity())) {
-          if (now.suspended() != null) {
-            suspended.observe(endpoint, now.table(), now.suspended(), began, clock.nanoTime());
-          }
-          if (follow(endpoint, name, before, lookup.columns().get(key(name)))
-              && result == LookupResult.SAME) {
-            result = LookupResult.ALTERED;
-          }
-        } else {
-          check(endpoint, table.spec);
-          result = LookupResult.REPLACED;
-        }
-      }
-    } catch (SqlFailure e) {
-      // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
-      LOG.debug("Cannot recheck the tables on {}: {}", endpoint, e.describe());
-      unanswered = e.isUnanswered() ? unanswered + 1 : 0;
-      if (unanswered == UNANSWERED_TO_WARN) {
-        String why = ConnectionLimit.explain(e.describe());
-        warnOnce("limit " + endpoint, "Rows may wait, because table lookups fail: {}.", why);
-      }
-      cost = clock.nanoTime() - began;
-      result = LookupResult.UNKNOWN;
-    } finally {
-      changes.recordLookup(began, cost);
-    }
-    return result;
-  }
-
-  /** Takes over a table's new columns, and returns whether one was removed or changed. */
-  private boolean follow(
-      Endpoint endpoint, String table, TableFacts before, TableLookup.Columns now) {
-    if (now == null || before.has(now)) {
-      return false;
-    }
-    TableFacts current = before.with(now);
-    changes.altered(endpoint, table, current);
-    known.put(table, current);
-    return isAltered(before, current);
-  }
-
-  private static boolean isAltered(TableFacts before, TableFacts now) {
-    return !now.columns().entrySet().containsAll(before.columns().entrySet());
+  public TableWatch watch() {
+    return watch;
   }
 
   private LookupResult check(Endpoint endpoint, long above)
@@ -371,7 +278,9 @@ public final class TableCheck implements AdmissionCheck {
     if (replaced || repaired) {
       return LookupResult.REPLACED;
     }
-    return before != null && isAltered(before, current) ? LookupResult.ALTERED : LookupResult.SAME;
+    return before == null || current.keepsColumnsOf(before)
+        ? LookupResult.SAME
+        : LookupResult.ALTERED;
   }
 
   /**

@@ -50,6 +50,11 @@ public record TableFacts(
     return columns.equals(later.types()) && dedupKeys.equals(later.keys());
   }
 
+  /** Whether no column of an earlier state was removed or has another type. */
+  boolean keepsColumnsOf(TableFacts earlier) {
+    return columns.entrySet().containsAll(earlier.columns.entrySet());
+  }
+
   /** A server-created table has no keys and the default name for its designated timestamp. */
   boolean mayBeAutoCreated() {
     return dedupKeys.isEmpty()

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,13 +25,15 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
+import org.questdbsf.table.TableWatch;
 
 /** Tests how a sender handles an OK that does not account for its frames. */
 class AckAuditTest {
   private final List<SenderError> told = new CopyOnWriteArrayList<>();
 
   /** An admission check whose table lookups find what a test says. */
-  private static class ScriptedLookups implements AdmissionCheck {
+  private static class ScriptedLookups implements AdmissionCheck, TableWatch {
+    final List<Query> queries = new CopyOnWriteArrayList<>();
     final AtomicInteger asked = new AtomicInteger();
     final List<String> unproven = new CopyOnWriteArrayList<>();
     volatile LookupResult found = LookupResult.SAME;
@@ -45,8 +48,8 @@ class AckAuditTest {
     public void admit(Endpoint endpoint) {}
 
     @Override
-    public long version() {
-      return 0;
+    public TableWatch watch() {
+      return this;
     }
 
     @Override
@@ -60,9 +63,10 @@ class AckAuditTest {
     }
 
     @Override
-    public LookupResult admitAgain(Endpoint endpoint, long since) {
+    public Lookup lookUp(Endpoint endpoint, Query query) {
+      queries.add(query);
       asked.incrementAndGet();
-      return found;
+      return new Lookup(found, query.since());
     }
   }
 
@@ -224,6 +228,18 @@ class AckAuditTest {
     }
   }
 
+  @Test
+  void anOkThatAccountsForAllFramesWaitsForNoColumns() throws Exception {
+    ScriptedLookups admission = new ScriptedLookups();
+    try (ScriptServer server = new ScriptServer(Recorder.accepting());
+        Sender sender = builder(server, "").admission(admission).build()) {
+      sender.awaitAcked(Senders.publish(sender, "t", 0, 1));
+      assertEquals(1, admission.queries.size());
+      assertFalse(admission.queries.get(0).columns());
+      assertEquals(Set.of(), admission.queries.get(0).suspects());
+    }
+  }
+
   /** It was made for another lane, and the table may have been replaced since. */
   @Test
   void aLookupOlderThanAnUndecidedOkDoesNotSettleIt() throws Exception {
@@ -242,12 +258,12 @@ class AckAuditTest {
           }
 
           @Override
-          public LookupResult admitAgain(Endpoint endpoint, long since) {
-            if (since - began >= 0) {
-              return super.admitAgain(endpoint, since);
+          public Lookup lookUp(Endpoint endpoint, Query query) {
+            if (query.since() - began >= 0) {
+              return super.lookUp(endpoint, query);
             }
             old.incrementAndGet();
-            return LookupResult.SAME;
+            return new Lookup(LookupResult.SAME, query.since());
           }
         };
     admission.found = AdmissionCheck.LookupResult.UNKNOWN;
@@ -330,6 +346,7 @@ class AckAuditTest {
       admission.found = AdmissionCheck.LookupResult.SAME;
       sender.awaitAcked(1);
       assertEquals(List.of(List.of(0L, 1L)), script.connections);
+      assertEquals(Set.of("t"), admission.queries.get(0).suspects());
     }
   }
 
@@ -339,9 +356,9 @@ class AckAuditTest {
     ScriptedLookups admission =
         new ScriptedLookups() {
           @Override
-          public LookupResult admitAgain(Endpoint endpoint, long since) {
+          public Lookup lookUp(Endpoint endpoint, Query query) {
             identity = null;
-            return LookupResult.SAME;
+            return super.lookUp(endpoint, query);
           }
         };
     admission.identity = "t~1";

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.RawServer;
@@ -32,11 +33,13 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.table.TableWatch.Query;
 
 /** Tests the load that the table queries of a JVM's lanes put on a server. */
 class SharedTableLookupTest {
   private static final int LANES = 64;
-  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int BURST = 5;
 
   private final ManualClock clock = new ManualClock();
   private final ExecutorService lanes = Executors.newCachedThreadPool();
@@ -86,11 +89,20 @@ class SharedTableLookupTest {
 
   private SharedTableLookup.Result lookup(EngineContext context, long since, String... tables)
       throws Exception {
+    return lookup(context, all(since), tables);
+  }
+
+  private static Query all(long since) {
+    return new Query(since, true, Set.of());
+  }
+
+  private SharedTableLookup.Result lookup(EngineContext context, Query query, String... tables)
+      throws Exception {
     // Each lane has settings of its own, with the same in them.
     SqlOverHttp sql =
         new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings(), context);
     return SharedTableLookup.lookup(
-        sql, endpoint, List.of(tables), since, since - TimeUnit.HOURS.toNanos(1));
+        sql, endpoint, List.of(tables), query, query.since() - TimeUnit.HOURS.toNanos(1));
   }
 
   @Test
@@ -117,7 +129,7 @@ class SharedTableLookupTest {
     for (Future<?> lane : all) {
       lane.get();
     }
-    long most = 2 + (System.nanoTime() - began) / INTERVAL_NANOS;
+    long most = 2 + BURST + (System.nanoTime() - began) / INTERVAL_NANOS;
     assertTrue(queries.get() <= most, queries + " queries where " + most + " are the most");
     assertEquals(1, connections.get());
   }
@@ -227,6 +239,34 @@ class SharedTableLookupTest {
     }
   }
 
+  /** The clock stands still, so a lookup that had to wait would never start. */
+  @Test
+  @Timeout(60)
+  void theLookupsAroundASmallBatchDoNotWait() throws Exception {
+    answers.release(1_000_000);
+    try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
+      for (int i = 0; i < BURST; i++) {
+        clock.pass(1);
+        lookup(context, clock.nanoTime(), "one");
+      }
+      assertEquals(BURST, queries.get());
+    }
+  }
+
+  @Test
+  void columnsAreReadOnlyIfAskedForOrOfSuspects() throws Exception {
+    answers.release(1_000_000);
+    EngineContext context = EngineContext.shared();
+    long since = System.nanoTime();
+    assertEquals(Map.of(), lookup(context, new Query(since, false, Set.of()), "one").columns());
+    var suspected = lookup(context, new Query(since, false, Set.of("one")), "one");
+    assertEquals(Set.of("one"), suspected.columns().keySet());
+    var whole = lookup(since, "one");
+    assertNotSame(suspected, whole);
+    lookup(context, new Query(System.nanoTime(), false, Set.of()), "one");
+    assertSame(whole, lookup(since, "one"), "a lookup without columns does not displace it");
+  }
+
   /** The thread that runs the lookup for all may be stopped; another one takes over. */
   @Test
   void anotherWaiterRunsTheLookupIfTheFirstIsInterrupted() throws Exception {
@@ -252,9 +292,9 @@ class SharedTableLookupTest {
     SharedTableLookup.Result first = lookup(System.nanoTime(), "one");
     long checked = System.nanoTime();
     List<String> one = List.of("one");
-    assertNotSame(first, SharedTableLookup.lookup(sql, endpoint, one, first.began(), checked));
+    assertNotSame(first, SharedTableLookup.lookup(sql, endpoint, one, all(first.began()), checked));
     assertEquals(2, connections.get());
-    SharedTableLookup.lookup(sql, endpoint, one, System.nanoTime(), checked);
+    SharedTableLookup.lookup(sql, endpoint, one, all(System.nanoTime()), checked);
     assertEquals(2, connections.get());
   }
 

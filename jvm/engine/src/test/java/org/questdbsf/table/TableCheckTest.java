@@ -379,14 +379,31 @@ class TableCheckTest extends WithTestServer {
   }
 
   @Test
+  void aLookupAheadChangesNothingUntilAFrameUsesIt() throws Exception {
+    TableSpec.Builder spec = TableSpec.builder("ahead").designated("ts", QwpType.TIMESTAMP);
+    TableCheck check = check(spec.onMissing(OnMissingTable.CREATE).build());
+    check.admit(endpoint);
+    run("DROP TABLE ahead");
+    long since = System.nanoTime();
+    check.watch().lookAhead(endpoint, since);
+    assertTrue(TableLookup.find(sql, endpoint, "ahead").isEmpty());
+    long asked = System.nanoTime();
+    var lookup = check.watch().lookUp(endpoint, new TableWatch.Query(since, true, Set.of()));
+    assertTrue(lookup.began() - asked < 0, "the earlier lookup is reused");
+    assertEquals(AdmissionCheck.LookupResult.REPLACED, lookup.result());
+    assertTrue(TableLookup.find(sql, endpoint, "ahead").isPresent());
+  }
+
+  @Test
   void namesAreFoldedAsOnTheServer() throws Exception {
     for (String name : List.of("İzmir", "ΟΔΟΣ")) {
       run("CREATE TABLE '" + name + "' (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
       TableCheck check = check(TableSpec.leftToServer(name, List.of(), QwpType.TIMESTAMP));
       check.admit(endpoint);
       assertTrue(check.facts(name).isPresent(), name);
+      var query = new TableWatch.Query(System.nanoTime(), true, Set.of());
       assertEquals(
-          AdmissionCheck.LookupResult.SAME, check.admitAgain(endpoint, System.nanoTime()), name);
+          AdmissionCheck.LookupResult.SAME, check.watch().lookUp(endpoint, query).result(), name);
     }
   }
 }

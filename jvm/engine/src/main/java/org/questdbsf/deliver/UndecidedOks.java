@@ -1,0 +1,268 @@
+package org.questdbsf.deliver;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.ack.InFlight;
+import org.questdbsf.ack.OkAudit;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ws.ServerReply.Ok;
+import org.questdbsf.table.AdmissionCheck.LookupResult;
+import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.TableWatch;
+import org.questdbsf.table.TableWatch.Lookup;
+import org.questdbsf.table.TableWatch.Query;
+import org.slf4j.Logger;
+
+/**
+ * Holds the OKs that only SQL can decide, and runs all lookups of an admitted connection: before a
+ * frame, ahead of an expected one, and after an OK. Each returns a {@link Decision}, which {@link
+ * AckTracker} applies. Loop's thread only.
+ */
+final class UndecidedOks {
+  private static final Logger LOG = ShownLog.of(AckTracker.class);
+
+  /** How long undecided OKs wait for the next table lookup while frames are in flight. */
+  private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /**
+   * The outcome of a lookup.
+   *
+   * @param accepted the OKs that count now, oldest first
+   * @param unexplained an OK that fell short and that the lookup does not explain, or null
+   * @param denied why nothing more may be sent, or null
+   */
+  record Decision(LookupResult tables, List<Ok> accepted, Ok unexplained, AdmissionDenied denied) {
+    static final Decision NONE = new Decision(LookupResult.SAME, List.of(), null, null);
+  }
+
+  /** An OK that waits for a lookup; {@code exact} as in {@link OkAudit#wasExact}. */
+  private record Held(Ok ok, boolean exact) {}
+
+  private final SendLoopContext context;
+  private final TableWatch watch;
+  private final StopSignal stopSignal;
+  private final InFlight inFlight;
+  private final OkAudit audit;
+  private final Cadence cadence;
+  private final ArrayDeque<Held> held = new ArrayDeque<>();
+
+  private Endpoint endpoint;
+  private long admissionVersion;
+  private Ok questioned; // the newest held OK that fell short, or null
+  private boolean moved; // a held OK is of a new table
+  private long oldestHeldAt;
+  private long newestHeldAt;
+  private long lookupAt;
+  private boolean lookupFailed;
+
+  UndecidedOks(SendLoopContext context, StopSignal stopSignal, InFlight inFlight, OkAudit audit) {
+    this.context = context;
+    this.watch = context.admission().watch();
+    this.stopSignal = stopSignal;
+    this.inFlight = inFlight;
+    this.audit = audit;
+    this.cadence = new Cadence(context.clock().nanoTime());
+  }
+
+  /** Resets the state for a new connection. */
+  void begin(AdmittedConnection next) {
+    endpoint = next.endpoint();
+    admissionVersion = next.admissionVersion();
+    held.clear();
+    questioned = null;
+    moved = false;
+  }
+
+  /**
+   * Holds an OK that the audit did not reject, if it needs a lookup or would overtake a held one.
+   *
+   * @return false if it counts at once
+   */
+  boolean holds(Ok ok, OkAudit.Verdict verdict, long now) {
+    if (verdict == OkAudit.Verdict.DOUBTFUL || verdict == OkAudit.Verdict.MOVED) {
+      questioned = ok;
+      moved |= verdict == OkAudit.Verdict.MOVED;
+      watch.unproven(endpoint, audit.unprovenTable());
+    } else if (verdict == OkAudit.Verdict.PROVEN || !watch.identifiesTables(endpoint)) {
+      if (held.isEmpty()) {
+        return false;
+      }
+      if (ok.sequence() <= held.getLast().ok.sequence()) {
+        return true;
+      }
+    }
+    if (held.isEmpty()) {
+      oldestHeldAt = now;
+      lookupAt = now + LOOKUP_NANOS;
+      lookupFailed = false;
+    }
+    held.add(new Held(ok, audit.wasExact()));
+    newestHeldAt = now;
+    return true;
+  }
+
+  /** Whether nothing may be sent before a lookup: the connection may be losing rows. */
+  boolean awaitsExplanation() {
+    return questioned != null;
+  }
+
+  /** Checks requirements that were added since the last frame. Call it after seeing the next. */
+  Decision admitMore() throws Disconnect, InterruptedException {
+    // A frame's requirements are registered before it is published.
+    long version = context.admission().version();
+    if (version == admissionVersion) {
+      return Decision.NONE;
+    }
+    admissionVersion = version;
+    return decide(() -> new Lookup(context.admission().admitMore(endpoint), 0), false);
+  }
+
+  /** Looks the tables up if a held OK or the frame that is about to be sent needs it. */
+  Decision beforeFrame() throws Disconnect, InterruptedException {
+    long now = context.clock().nanoTime();
+    cadence.frame(now);
+    return isLookupDue(now) ? settle(now, true) : refreshIfDue(now);
+  }
+
+  /**
+   * Looks the tables up if that is due although no frame is about to be sent.
+   *
+   * @param confirmationsPending whether durable acks are awaited, which a dropped table never gets
+   */
+  Decision betweenFrames(boolean confirmationsPending) throws Disconnect, InterruptedException {
+    long now = context.clock().nanoTime();
+    if (isLookupDue(now)) {
+      // A producer may be waiting for just these OKs, and they need no columns.
+      return settle(now, !coverAllSent());
+    }
+    if (cadence.untilNextBatch(now) <= 0) {
+      lookAhead(cadence.takeNextBatch());
+    }
+    return confirmationsPending ? refreshIfDue(now) : Decision.NONE;
+  }
+
+  /** Decides the held OKs before the connection ends, so that their frames are not sent again. */
+  Decision beforeDisconnect() throws Disconnect, InterruptedException {
+    return held.isEmpty() ? Decision.NONE : settle(context.clock().nanoTime(), true);
+  }
+
+  /** Nanoseconds until {@link #betweenFrames} has something to do. */
+  long untilLookup(long now) {
+    long untilSettling = held.isEmpty() ? Long.MAX_VALUE : lookupAt - now;
+    return Math.max(1, Math.min(untilSettling, cadence.untilNextBatch(now)));
+  }
+
+  private boolean isLookupDue(long now) {
+    return !held.isEmpty() && (now - lookupAt >= 0 || !lookupFailed && coverAllSent());
+  }
+
+  private boolean coverAllSent() {
+    return held.getLast().ok.sequence() == inFlight.lastSequence();
+  }
+
+  private boolean isQuiet() {
+    return inFlight.okFsn() + 1 >= inFlight.nextFsn();
+  }
+
+  private void lookAhead(long frameAt) throws InterruptedException {
+    if (isQuiet() && watch.isDue(true, frameAt)) {
+      stopSignal.interruptibly(
+          () -> {
+            watch.lookAhead(endpoint, frameAt - watch.maxLookupAge(true));
+            return null;
+          });
+    }
+  }
+
+  private Decision refreshIfDue(long now) throws Disconnect, InterruptedException {
+    boolean quiet = isQuiet();
+    return watch.isDue(quiet, now) ? settle(now - watch.maxLookupAge(quiet), true) : Decision.NONE;
+  }
+
+  private Decision settle(long since, boolean columns) throws Disconnect, InterruptedException {
+    Query query = new Query(since, columns, audit.suspects());
+    return decide(() -> watch.lookUp(endpoint, query), true);
+  }
+
+  /**
+   * Runs a lookup.
+   *
+   * @param whole whether it covers all tables
+   */
+  private Decision decide(StopSignal.Interruptible<Lookup, AdmissionDenied> lookUp, boolean whole)
+      throws Disconnect, InterruptedException {
+    Lookup lookup;
+    try {
+      lookup = stopSignal.interruptibly(lookUp);
+    } catch (AdmissionDenied denied) {
+      return new Decision(LookupResult.UNKNOWN, List.of(), questioned, denied);
+    }
+    return switch (lookup.result()) {
+      case REPLACED -> replaced();
+      case UNKNOWN -> inconclusive();
+      case SAME, ALTERED ->
+          whole ? unchanged(lookup) : new Decision(lookup.result(), List.of(), null, null);
+    };
+  }
+
+  /** The tables hold the rows of every OK that arrived before the lookup began. */
+  private Decision unchanged(Lookup lookup) {
+    audit.tablesUnchanged(lookup.began());
+    if (!held.isEmpty() && lookup.began() - newestHeldAt < 0) {
+      return new Decision(lookup.result(), List.of(), null, null);
+    }
+    if (questioned != null) {
+      if (moved || !audit.areDoubtedTablesTheSame()) {
+        return new Decision(lookup.result(), List.of(), questioned, null);
+      }
+      questioned = null;
+      warnOfEarlyCommits();
+    }
+    List<Ok> accepted = held.stream().map(Held::ok).toList();
+    held.clear();
+    audit.clearSuspects();
+    return new Decision(lookup.result(), accepted, null, null);
+  }
+
+  /**
+   * A table was replaced by one that has passed its check. If the server has moved on to the new
+   * table without a loss, the frames that it named one by one need not be sent again.
+   */
+  private Decision replaced() {
+    List<Ok> accepted = new ArrayList<>();
+    while (moved && !held.isEmpty() && held.getFirst().exact) {
+      accepted.add(held.removeFirst().ok);
+    }
+    return new Decision(LookupResult.REPLACED, accepted, questioned, null);
+  }
+
+  /** The server's SQL is busy. */
+  private Decision inconclusive() throws Disconnect {
+    long now = context.clock().nanoTime();
+    lookupAt = now + LOOKUP_NANOS;
+    lookupFailed = true;
+    long timeout = context.config().ackTimeoutMillis();
+    if (!held.isEmpty() && now - oldestHeldAt >= TimeUnit.MILLISECONDS.toNanos(timeout)) {
+      throw Disconnect.transport(
+          ("could not verify through SQL that acknowledged rows reached the right tables within %s"
+                  + " ms (ack_timeout_millis)")
+              .formatted(timeout));
+    }
+    return Decision.NONE;
+  }
+
+  private void warnOfEarlyCommits() {
+    if (context.engine().warnOnce().isFirst(UndecidedOks.class, endpoint)) {
+      LOG.warn(
+          "Server {} left commits to table '{}' out of an acknowledgement. SQL shows that the table"
+              + " is unchanged, so the rows are not sent again. The server's"
+              + " qwp.max.uncommitted.rows may be lower than the rows of a frame; smaller frames"
+              + " (frame_rows) avoid this check.",
+          endpoint,
+          audit.unprovenTable());
+    }
+  }
+}
