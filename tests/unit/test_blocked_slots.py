@@ -154,3 +154,10 @@ def test_a_frame_is_read_from_a_file_saved_on_windows(monkeypatch, capsys, encod
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(content)))
     status, decoded = answer(capsys, "frame", "decode", "-")
     assert (status, decoded["tables"][0]["data"]) == (0, [{"n": 7}])
+
+
+def test_a_target_of_megabytes_is_no_obstacle(tmp_path, capsys):
+    slot = make_slot(tmp_path, (0, 1), acked=-1)
+    (slot / ".target").write_text(f"application={'x' * (2 << 20)}\n{TARGET}")
+    status, shown = answer(capsys, "slots", "show", slot)
+    assert (status, shown["verdict"]) == (0, slots.CLEAN)

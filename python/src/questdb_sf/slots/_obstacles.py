@@ -75,9 +75,10 @@ def _target(slot: Path, names: list[str]) -> str | None:
     if ".target" not in names:
         return None
     try:
-        text = _side_files.read(slot / ".target", 1 << 20).decode("utf-8", "replace")
+        stored = _side_files.read(slot / ".target", _side_files.MAX_TEXT_BYTES)
     except OSError as error:
         return f"its .target cannot be read ({error})"
+    text = stored.decode("utf-8", "replace")
     entries = dict(line.split("=", 1) for line in text.split("\n") if "=" in line)
     if "\r" in text or "\0" in text or text.startswith("\ufeff"):
         fault = "is not UTF-8 with LF line ends and without a byte-order mark"

@@ -21,6 +21,8 @@ WITNESS: Final = ".witness"
 OWNER_DIRECTORY: Final = ".lock.owner"
 """The lock of the Node.js client, which flock does not see."""
 DICTIONARY: Final = ".symbol-dict"
+MAX_TEXT_BYTES: Final = 64 << 20
+"""The engine's limit; a ``.target`` of many tables takes megabytes."""
 _RECORD_FILE_BYTES = 8192
 _FIRST_OWN_GENERATION = 1 << 40  # other clients begin a new slot at 1
 _DICTIONARY_MAGIC = b"SYD1\x01"
@@ -59,13 +61,14 @@ def read(path: Path, limit: int = -1) -> bytes:
     check_own(path)
     descriptor = os.open(path, _READ)
     with os.fdopen(descriptor, "rb") as file:
-        return file.read(limit)
+        # read() allocates as much as it is asked for
+        return file.read(min(limit, os.fstat(descriptor).st_size))
 
 
 def read_text(path: Path) -> str | None:
-    """A small text file, or None if there is none that can be read."""
+    """A text file, or None if there is none that can be read."""
     try:
-        return read(path, 1 << 20).decode("utf-8", "replace").strip()
+        return read(path, MAX_TEXT_BYTES).decode("utf-8", "replace").strip()
     except OSError:
         return None
 

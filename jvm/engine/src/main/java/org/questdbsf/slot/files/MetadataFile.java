@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
@@ -21,7 +22,11 @@ public final class MetadataFile {
   public static final String LAST_ERROR = ".last_error";
   public static final String TARGET = ".target";
   public static final String OUTAGE = ".outage";
-  private static final int MAX_BYTES = 1 << 20;
+
+  /** Room for the 10,000 tables of a connection, with about a hundred columns each. */
+  static final int MAX_BYTES = 64 << 20;
+
+  private static final Pattern KEY = Pattern.compile("[A-Za-z0-9_.-]+");
 
   private MetadataFile() {}
 
@@ -32,7 +37,13 @@ public final class MetadataFile {
 
   /** Replaces a file atomically and durably by renaming a temporary file. */
   public static void write(Path directory, String name, String text, DiskIo io) throws IOException {
-    DiskIo.replace(io, directory.resolve(name), text.getBytes(StandardCharsets.UTF_8), true);
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    if (bytes.length > MAX_BYTES) { // the slot's next owner could not read it
+      throw new IOException(
+          "%s bytes exceed the limit of %s; write fewer tables or columns through one slot"
+              .formatted(bytes.length, MAX_BYTES));
+    }
+    DiskIo.replace(io, directory.resolve(name), bytes, true);
     io.forceDirectory(directory);
   }
 
@@ -51,7 +62,7 @@ public final class MetadataFile {
   public static String encode(Map<String, String> entries) {
     StringBuilder text = new StringBuilder();
     for (var entry : new TreeMap<>(entries).entrySet()) {
-      if (!entry.getKey().matches("[A-Za-z0-9_.-]+")) {
+      if (!KEY.matcher(entry.getKey()).matches()) {
         throw new IllegalArgumentException("invalid metadata key: " + entry.getKey());
       }
       text.append(entry.getKey()).append('=').append(escape(entry.getValue())).append('\n');

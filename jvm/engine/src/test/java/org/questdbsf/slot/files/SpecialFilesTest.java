@@ -84,9 +84,20 @@ class SpecialFilesTest {
   }
 
   @Test
+  void aFileThatCouldNotBeReadIsNotWritten() throws Exception {
+    Path directory = Files.createDirectories(fix.slot("large"));
+    MetadataFile.write(directory, MetadataFile.TARGET, "tables=0\n", DiskIo.PRODUCTION);
+    String text = "x".repeat(MetadataFile.MAX_BYTES + 1);
+    assertThrows(
+        IOException.class,
+        () -> MetadataFile.write(directory, MetadataFile.TARGET, text, DiskIo.PRODUCTION));
+    assertEquals("0", MetadataFile.readTarget(directory, DiskIo.PRODUCTION).get("tables"));
+  }
+
+  @Test
   void oneEntryThatCannotBeReadHidesNoOther() throws Exception {
     SlotFiles.write(fix.slot("good"), SegmentFormat.fileName(0), SlotFiles.segment(4096, 0));
-    SlotFiles.write(fix.slot("large"), MetadataFile.TARGET, new byte[(1 << 20) + 1]);
+    SlotFiles.write(fix.slot("large"), MetadataFile.TARGET, new byte[MetadataFile.MAX_BYTES + 1]);
     fifo(fix.slot("odd").resolve(MetadataFile.TARGET));
     Files.createDirectories(fix.slot("closed"));
     FaultyDiskIo io = new FaultyDiskIo();
