@@ -1,11 +1,15 @@
 package org.questdbsf.spark.driver;
 
-import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.MetricSum;
@@ -30,6 +34,25 @@ final class Backlog {
   /** Rows of one task, in frames up to this FSN. */
   private record Committed(long fsn, long rows) {}
 
+  /** A lane's unacknowledged tasks. An outage adds one with each batch, so nothing scans them. */
+  private static final class Waiting {
+    final Queue<Committed> tasks = new PriorityQueue<>(Comparator.comparingLong(Committed::fsn));
+    long rows;
+
+    void add(Committed task) {
+      tasks.add(task);
+      rows += task.rows();
+    }
+
+    /** Removes the tasks up to an FSN. Returns null if none is left. */
+    Waiting after(long ackedFsn) {
+      while (!tasks.isEmpty() && tasks.peek().fsn() <= ackedFsn) {
+        rows -= tasks.remove().rows();
+      }
+      return tasks.isEmpty() ? null : this;
+    }
+  }
+
   /** An executor's gauges, the number of their snapshot, and when they arrived. */
   private record Gauges(MetricValues values, long number, long atNanos) {}
 
@@ -41,7 +64,10 @@ final class Backlog {
 
   private final Clock clock;
   private final Map<ExecutorId, Gauges> gauges = new HashMap<>();
-  private final Map<LaneKey, ArrayDeque<Committed>> waiting = new LinkedHashMap<>();
+
+  /** By slot, then by incarnation. No entry is empty. */
+  private final Map<SlotKey, NavigableMap<Long, Waiting>> waiting = new HashMap<>();
+
   private final Map<LaneKey, Long> acked = newest();
 
   /** Lanes of a slot below this incarnation have been drained by an adopter. */
@@ -107,53 +133,55 @@ final class Backlog {
       if (onDisk) {
         acked.merge(key, lane.ackedFsn(), Math::max);
       }
-      acknowledged(key, lane.ackedFsn());
+      acknowledged(new SlotKey(host, lane.slot()), lane);
     }
     for (LaneReport slot : report.snapshot().adopted()) {
-      adopted.merge(new SlotKey(host, slot.slot()), slot.incarnation(), Math::max);
+      SlotKey key = new SlotKey(host, slot.slot());
+      adopted.merge(key, slot.incarnation(), Math::max);
+      change(key, lanes -> lanes.headMap(slot.incarnation()).clear());
     }
-    waiting.keySet().removeIf(this::isAdopted);
-  }
-
-  private boolean isAdopted(LaneKey lane) {
-    Long drainedBelow = adopted.get(new SlotKey(lane.host(), lane.slot()));
-    return drainedBelow != null && lane.incarnation() < drainedBelow;
   }
 
   private void addCommitted(String host, TaskReport.Part part) {
-    LaneKey lane = new LaneKey(host, part.slot(), part.incarnation());
-    if (part.lastFsn() > acked.getOrDefault(lane, -1L)) {
+    SlotKey slot = new SlotKey(host, part.slot());
+    if (part.lastFsn() > acked.getOrDefault(new LaneKey(host, part.slot(), part.incarnation()), -1L)
+        && part.incarnation() >= adopted.getOrDefault(slot, Long.MIN_VALUE)) {
       waiting
-          .computeIfAbsent(lane, key -> new ArrayDeque<>())
-          .addLast(new Committed(part.lastFsn(), part.rows()));
+          .computeIfAbsent(slot, key -> new TreeMap<>())
+          .computeIfAbsent(part.incarnation(), key -> new Waiting())
+          .add(new Committed(part.lastFsn(), part.rows()));
     }
   }
 
-  private void acknowledged(LaneKey lane, long fsn) {
-    ArrayDeque<Committed> rows = waiting.get(lane);
-    if (rows == null) {
-      return;
-    }
-    rows.removeIf(task -> task.fsn() <= fsn);
-    if (rows.isEmpty()) {
-      waiting.remove(lane);
-    }
+  private void acknowledged(SlotKey slot, LaneReport lane) {
+    change(
+        slot,
+        lanes ->
+            lanes.computeIfPresent(lane.incarnation(), (key, rows) -> rows.after(lane.ackedFsn())));
+  }
+
+  private void change(SlotKey slot, Consumer<NavigableMap<Long, Waiting>> removal) {
+    waiting.computeIfPresent(
+        slot,
+        (key, lanes) -> {
+          removal.accept(lanes);
+          return lanes.isEmpty() ? null : lanes;
+        });
   }
 
   /** Rows that are committed and not known to be acknowledged. */
   synchronized long undeliveredRows() {
-    return waiting.values().stream().flatMap(ArrayDeque::stream).mapToLong(Committed::rows).sum();
+    return waiting.values().stream().mapToLong(Backlog::rows).sum();
   }
 
   /** The undelivered rows by {@code host:slot}. */
   synchronized Map<String, Long> undeliveredBySlot() {
     Map<String, Long> bySlot = new TreeMap<>();
-    waiting.forEach(
-        (lane, committed) ->
-            bySlot.merge(
-                lane.host() + ":" + lane.slot(),
-                committed.stream().mapToLong(Committed::rows).sum(),
-                Long::sum));
+    waiting.forEach((slot, lanes) -> bySlot.put(slot.host() + ":" + slot.slot(), rows(lanes)));
     return bySlot;
+  }
+
+  private static long rows(Map<Long, Waiting> lanes) {
+    return lanes.values().stream().mapToLong(lane -> lane.rows).sum();
   }
 }

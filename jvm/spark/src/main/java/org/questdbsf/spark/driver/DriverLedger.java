@@ -176,7 +176,8 @@ public final class DriverLedger {
 
   /** Merges the task reports of one batch. */
   public synchronized void commit(List<TaskReport> reports) {
-    reports.forEach(this::merge);
+    reports.forEach(this::add);
+    showHealth(); // once, because it looks at every executor
     if (!onDriver.isOk() && reports.stream().anyMatch(report -> report.output().rows() > 0)) {
       serverAnswered(); // or those tasks would not have ended
     }
@@ -184,6 +185,11 @@ public final class DriverLedger {
 
   /** Merges a report from a task or an executor. */
   public synchronized void merge(TaskReport report) {
+    add(report);
+    showHealth();
+  }
+
+  private void add(TaskReport report) {
     Snapshot snapshot = report.snapshot();
     ExecutorId executor = snapshot.executor();
     ExecutorState state = executors.computeIfAbsent(executor, key -> new ExecutorState());
@@ -199,7 +205,6 @@ public final class DriverLedger {
       if (!isUnproven(state)) {
         changeHealth(executor, state, state.newestHealth);
       }
-      showHealth();
     }
     backlog.trackRows(report, commitOn.onDisk());
     report.events().forEach(this::emit);

@@ -1,11 +1,17 @@
 package org.questdbsf.spark.driver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -72,6 +78,42 @@ class DriverLedgerTest {
     assertEquals(0, ledger.undeliveredRows());
     new Reports("1").wrote(30, new TaskReport.Part("/sf/a", 7, 2, 30)).to(ledger);
     assertEquals(30, ledger.undeliveredRows(), "a later lane on the slot");
+  }
+
+  @Test
+  void tasksOfOneLaneAreDeliveredByTheirFramesInAnyOrderOfCommits() {
+    new Reports("1").wrote(100, new TaskReport.Part("/sf/a", 5, 9, 100)).to(ledger);
+    new Reports("1").wrote(30, new TaskReport.Part("/sf/a", 5, 4, 30)).to(ledger);
+    new Reports("1").lane(new LaneReport("/sf/a", 5, 9, 8)).to(ledger);
+    assertEquals(Map.of("h:/sf/a", 100L), ledger.undeliveredBySlot());
+  }
+
+  /** A scan of all executors or lanes allocates, so bytes count the work, whatever the load. */
+  @Test
+  void aTaskCostsTheDriverTheSameAmongMoreExecutors() {
+    AtomicInteger shown = new AtomicInteger();
+    ledger.onHealth(health -> shown.incrementAndGet());
+    long few = bytesForEachTask(100);
+    long many = bytesForEachTask(2000);
+    assertTrue(many < 3 * few, many + " bytes against " + few);
+    assertEquals(2, shown.get());
+    assertEquals(2100, ledger.undeliveredRows());
+  }
+
+  private long bytesForEachTask(int executors) {
+    List<TaskReport> batch =
+        IntStream.range(0, executors)
+            .mapToObj(
+                n ->
+                    new Reports("host" + n, "e" + n)
+                        .wrote(1, new TaskReport.Part("/sf/a", 5, executors, 1))
+                        .adopted(new LaneReport("/sf/b", 1, 9, 9))
+                        .build())
+            .toList();
+    ThreadMXBean thread = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = thread.getCurrentThreadAllocatedBytes();
+    ledger.commit(batch);
+    return (thread.getCurrentThreadAllocatedBytes() - before) / executors;
   }
 
   @Test
