@@ -27,6 +27,7 @@ final class PlainTables {
   private final RowJudge judge; // null if the user has asked for rows to be dropped instead
   private final SlotTargetFile targetFile; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
+  private boolean unrecorded; // the target file lacks some requirements
 
   /** The columns of all blocks of a table. A column may appear with more than one type. */
   private static final class Known {
@@ -91,6 +92,7 @@ final class PlainTables {
     known.columns.addAll(earlier);
     known.recorded = spec;
     require(spec.table(), known);
+    record();
     known.requested = true;
     return exists;
   }
@@ -115,6 +117,16 @@ final class PlainTables {
    * @throws SfException DISK_FAILED if the slot cannot record the columns
    */
   void register(TableBlock block, TableSpec.Origin origin) {
+    expect(block, origin);
+    record();
+    block.noteColumns();
+  }
+
+  /**
+   * Notes the columns of a block that is about to be registered. The target file is written whole,
+   * so the blocks of a flush should share one write.
+   */
+  void expect(TableBlock block, TableSpec.Origin origin) {
     Known known = known(block.table());
     boolean grown = false;
     for (ColumnBuffer column : block.columns()) {
@@ -127,7 +139,6 @@ final class PlainTables {
     if (grown || before != known.designated || known.columns.isEmpty()) {
       require(block.table(), known);
     }
-    block.noteColumns();
   }
 
   private void require(String table, Known known) {
@@ -136,8 +147,13 @@ final class PlainTables {
         known.recorded == null
             ? TableSpec.leftToServer(table, columns, known.designated)
             : known.recorded.with(columns, known.designated));
-    if (targetFile != null) {
+    unrecorded = targetFile != null;
+  }
+
+  private void record() {
+    if (unrecorded) {
       targetFile.require(check.required());
+      unrecorded = false;
     }
   }
 }

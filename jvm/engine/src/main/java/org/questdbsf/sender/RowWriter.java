@@ -3,7 +3,7 @@ package org.questdbsf.sender;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.Map;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Outbox;
@@ -29,19 +29,27 @@ final class RowWriter {
   private final Clock clock;
   private final Outbox outbox;
   private final FramePublisher publisher;
+  private final PlainTables tables; // null if the caller supplied the admission check
   private final SymbolEpochs symbols;
-  private final Map<String, TableBlock> blocks = new LinkedHashMap<>();
+  private final Map<String, TableBlock> blocks = new HashMap<>();
+  private final FilledBlocks filled = new FilledBlocks(TableBlock::encodedBytes);
   private TableBlock row;
   private int symbolsBeforeRow;
   private int rows;
   private long firstRowAt;
 
-  RowWriter(SenderConfig config, Clock clock, Outbox outbox, FramePublisher publisher) {
+  RowWriter(
+      SenderConfig config,
+      Clock clock,
+      Outbox outbox,
+      FramePublisher publisher,
+      PlainTables tables) {
     this.config = config;
     this.clock = clock;
     this.outbox = outbox;
     this.symbols = outbox.symbols();
     this.publisher = publisher;
+    this.tables = tables;
   }
 
   void begin(String table) {
@@ -109,6 +117,7 @@ final class RowWriter {
       cancel();
       throw e;
     }
+    filled.grew(row);
     row = null;
     if (rows++ == 0) {
       firstRowAt = clock.nanoTime();
@@ -136,25 +145,17 @@ final class RowWriter {
     if (config.autoFlushBytes() > 0) {
       limit = Math.min(limit, config.autoFlushBytes());
     }
-    return checkSize && bufferedBytes() >= limit;
+    return checkSize && filled.bytes() >= limit;
   }
 
   private void checkBufferLimit() {
-    long buffered = bufferedBytes();
+    long buffered = filled.bytes();
     if (buffered > config.maxBufSize()) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
           "%s rows (%s bytes) are buffered, but max_buf_size is %s; flush more often"
               .formatted(rows, buffered, config.maxBufSize()));
     }
-  }
-
-  private long bufferedBytes() {
-    long bytes = 0;
-    for (TableBlock block : blocks.values()) {
-      bytes += block.rows() == 0 ? 0 : block.encodedBytes();
-    }
-    return bytes;
   }
 
   /** Publishes all completed rows and keeps any that fail. No row may be open. */
@@ -165,20 +166,20 @@ final class RowWriter {
     try {
       publishAll();
     } finally {
-      rows = 0;
-      for (TableBlock block : blocks.values()) {
-        rows += block.rows() - block.published();
-      }
+      rows = filled.flushed();
     }
   }
 
   private void publishAll() throws InterruptedException {
+    for (TableBlock block : filled.blocks()) {
+      if (tables != null && block.hasNewColumns()) {
+        tables.expect(block, TableSpec.Origin.SPARSE);
+      }
+    }
     SfException tooLarge = null;
-    for (TableBlock block : blocks.values()) {
+    for (TableBlock block : filled.blocks()) {
       try {
-        if (block.rows() > 0) {
-          publisher.publish(block, TableSpec.Origin.SPARSE, 0, this::dropOversized);
-        }
+        publisher.publish(block, TableSpec.Origin.SPARSE, 0, this::dropOversized);
       } catch (SfException e) {
         if (e.code() != ErrorCode.FRAME_TOO_LARGE) {
           throw e;

@@ -52,7 +52,7 @@ public final class Sender implements AutoCloseable {
     this.outbox = delivery.outbox();
     this.tables = tables;
     this.publisher = new FramePublisher(config, outbox, tables);
-    this.rows = new RowWriter(config, clock, outbox, publisher);
+    this.rows = new RowWriter(config, clock, outbox, publisher, tables);
     this.row = new Row(this, rows);
   }
 

@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
+import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,12 +25,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.slot.dir.SlotDirectory;
+import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.spark.driver.DriverLedger;
 import org.questdbsf.spark.driver.TestDriver;
 import org.questdbsf.spark.lane.TestExecutor;
 import org.questdbsf.spark.lane.TestExecutor.Loan;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
@@ -68,6 +77,29 @@ class SfDataWriterTest {
             .map(CustomTaskMetric::value)
             .toList();
     assertEquals(List.of(1L), frames, "in the SQL tab");
+  }
+
+  /** The slot's target is written whole, so a write for each table would grow with their square. */
+  @Test
+  void theTablesOfOneTaskAreRecordedTogetherBeforeTheirFrames() throws Exception {
+    Map<String, String> given =
+        new HashMap<>(Map.of("addr", "127.0.0.1:1", "table_column", "t", "timestamp", "ts"));
+    given.putAll(Map.of("commit_on", "store", "sf_dir", dir.toString(), "sf_min_free_bytes", "0"));
+    given.putAll(Map.of("max_lanes", "1", "drain_orphans", "off"));
+    SfOptions options = SfOptions.of(given);
+    StructType schema = StructType.fromDDL("t string, n long, ts timestamp");
+    LaneSettings settings =
+        Planned.settings(
+            options, SchemaCheck.plan(options, schema, null), true, new RunId("q", 1), "family");
+    SfDataWriter writer = new SfDataWriter(executor.pools, settings, schema, 0, 0, 0);
+    for (long n = 0; n < 20; n++) {
+      writer.write(new GenericInternalRow(new Object[] {UTF8String.fromString("t" + n), n, n}));
+    }
+    Callable<String> recorded =
+        () -> SlotDirectory.list(dir, DiskIo.PRODUCTION).get(0).target().get("tables");
+    assertEquals("0", recorded.call());
+    assertEquals(20, commit(writer).snapshot().metrics().get(SfMetric.FRAMES_WRITTEN));
+    assertEquals("20", recorded.call());
   }
 
   /** A task whose symbols filled two lanes: that the last is drained says nothing of the first. */

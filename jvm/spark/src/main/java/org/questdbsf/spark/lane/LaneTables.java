@@ -41,6 +41,8 @@ final class LaneTables {
   /** By folded table name: every column that a frame of this lane may have. */
   private final Map<String, Set<TableSpec.Column>> declared = new HashMap<>();
 
+  private boolean unrecorded; // the slot lacks some of them
+
   LaneTables(Sender sender, TableCheck check) {
     this.sender = sender;
     this.check = check;
@@ -112,7 +114,7 @@ final class LaneTables {
         .bind(block, range);
   }
 
-  /** Tells the send loop, and a later adopter of the slot, what the frames will hold. */
+  /** Tells the send loop what the frames will hold. */
   private void declare(TableSpec spec, RowPlan plan) {
     String name = Names.fold(spec.table());
     Set<TableSpec.Column> columns = new LinkedHashSet<>(spec.columns());
@@ -128,9 +130,20 @@ final class LaneTables {
     Set<TableSpec.Column> before = plan.table() == null ? null : Set.copyOf(spec.columns());
     if (!columns.equals(declared.getOrDefault(name, before))) {
       check.require(spec.with(List.copyOf(columns), spec.designatedType()));
-      sender.requireTables(check.required());
+      unrecorded = true;
     }
     declared.put(name, columns);
+  }
+
+  /**
+   * Tells a later adopter of the slot what the frames will hold. Call it before publishing a block.
+   * The slot's file is written whole, so all tables bound since the last frame share one write.
+   */
+  void record() {
+    if (unrecorded) {
+      sender.requireTables(check.required());
+      unrecorded = false;
+    }
   }
 
   /** Discards unpublished rows. */

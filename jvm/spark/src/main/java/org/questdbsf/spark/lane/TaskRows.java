@@ -242,6 +242,7 @@ public final class TaskRows {
     }
     long bytes = buffer.block.encodedBytes();
     RowRange named = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
+    lane.tables().record();
     lane.frameRows().begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
     try {
       lastFsn = sender.publish(buffer.block);
