@@ -91,6 +91,10 @@ audit: build ## check the bundled libraries for known vulnerabilities; exits 3 i
 bench: setup ## run JMH and compare Arrow writes with the released client; ARGS=--long for longer runs
 	@tools/bench.sh $(ARGS)
 
+.PHONY: scale
+scale: setup ## measure the cost of many lanes, tables and symbols, and of recovery; ARGS="tables" selects curves
+	@. tools/env.sh && run_gradle -q :questdb-sf-bench:scale -Pcurves="$(ARGS)"
+
 docs: setup ## build the HTML docs in build/docs; warnings are errors
 	@.venv/bin/python -m sphinx -W --keep-going -q -b html docs build/docs && echo build/docs/index.html
 

@@ -117,7 +117,9 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
     target = Target.BACKEND;
     if (backend == null) {
       backend = new Backend(ctx, port.httpPort());
+      port.counters().httpConnections.incrementAndGet();
     }
+    port.counters().httpRequests.incrementAndGet();
     backend.send(request);
   }
 

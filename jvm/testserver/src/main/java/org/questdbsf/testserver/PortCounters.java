@@ -10,6 +10,8 @@ final class PortCounters {
   final AtomicLong nacks = new AtomicLong();
   final AtomicLong pings = new AtomicLong();
   final AtomicLong upgradesRefused = new AtomicLong();
+  final AtomicLong httpConnections = new AtomicLong();
+  final AtomicLong httpRequests = new AtomicLong();
 
   private final AtomicLong messagesReceived = new AtomicLong();
   private final AtomicLong rowsReceived = new AtomicLong();

@@ -130,6 +130,8 @@ public final class TestServer implements AutoCloseable {
 
   private Map<String, Object> countersJson(PortCounters port) {
     Map<String, Object> json = counters().toJson();
+    json.put("http_connections", httpConnections());
+    json.put("http_requests", httpRequests());
     json.put("this_port", port.snapshot().toJson());
     Map<String, Object> tables = new LinkedHashMap<>();
     counterFile
@@ -185,6 +187,16 @@ public final class TestServer implements AutoCloseable {
   /** The n-th port's counters since process start. None of them is durable. */
   public Counters counters(int n) {
     return portCounters.get(n).snapshot();
+  }
+
+  /** The requests, such as SQL, that the ports have forwarded to the real server. */
+  public long httpRequests() {
+    return portCounters.stream().mapToLong(port -> port.httpRequests.get()).sum();
+  }
+
+  /** The connections that brought the {@link #httpRequests}. */
+  public long httpConnections() {
+    return portCounters.stream().mapToLong(port -> port.httpConnections.get()).sum();
   }
 
   /**
