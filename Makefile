@@ -88,7 +88,7 @@ selftest: build ## inject faults into copies of the engine and check that tests 
 audit: build ## check the bundled libraries for known vulnerabilities; exits 3 if OSV is unavailable
 	@.venv/bin/python tools/audit.py $(ARGS)
 
-bench: setup ## run JMH and compare Arrow writes with the released client; ARGS=--long for longer runs
+bench: setup ## measure speed against the floor, the released client and JDBC; SERVER=real; ARGS="--only KEY --profile", "--jmh"
 	@tools/bench.sh $(ARGS)
 
 .PHONY: scale

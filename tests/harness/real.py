@@ -30,7 +30,7 @@ class RealServer(ServerProcess):
 
     def _real_settings(self) -> dict[str, str]:
         """Returns the ``QDB_...`` variables, including those translated from the arguments."""
-        settings = SMALL_FILES | _IDLE_WORKERS
+        settings = SMALL_FILES | _IDLE_WORKERS if self.frugal else {}
         for name, value in self._options():
             if name not in _SETTING_OF:
                 raise NotApplicable(f"{name} needs a scriptable server: SERVER=testserver")

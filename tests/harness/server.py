@@ -51,6 +51,8 @@ class ServerProcess(QuestDb, ABC):
     launcher: Sequence[str] = ()
     """A command that executes the server's command in its own place, such as ``ip netns exec NAME``."""
     ready_seconds: float = 90
+    frugal = True
+    """Whether the server saves disk and idle CPU at the cost of speed. Benchmarks turn it off before the start."""
 
     def __init__(
         self,
@@ -102,7 +104,7 @@ class ServerProcess(QuestDb, ABC):
 
     def _environment(self) -> dict[str, str]:
         """Returns the server's environment variables."""
-        return {**os.environ, **SMALL_FILES, **self._settings}
+        return {**os.environ, **(SMALL_FILES if self.frugal else {}), **self._settings}
 
     def start(self) -> ServerProcess:
         """Starts the server and waits until it answers SQL."""

@@ -1,12 +1,15 @@
-"""Prints each job's cost relative to its floor (baseline) in the same JMH run, as a table and as one JSON line."""
+"""Runs the engine's JMH benchmarks, and prints each job's cost relative to its floor in the same run."""
 
 from __future__ import annotations
 
 import json
+import subprocess
 import sys
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+from tests.harness.server import REPOSITORY
 
 
 @dataclass(frozen=True)
@@ -43,8 +46,28 @@ def floor_of(job: tuple[str, ...]) -> tuple[str, ...]:
     return ("AppendFloorBench" if kind == "AppendBench" else kind, "floor", *parameters)
 
 
-def main(path: Path, arrow: Path, looks: Path) -> None:
-    """Prints the JMH results, the :mod:`arrow_bench` results and the rate of table queries."""
+def _gradle(log: Path, *arguments: str) -> str:
+    """Runs Gradle and returns its output, which is also saved in ``log``."""
+    command = [
+        "bash",
+        "-c",
+        '. tools/env.sh && set -o pipefail && run_gradle -q "$@"',
+        "-",
+        *arguments,
+    ]
+    with log.open("w", encoding="utf-8") as output:
+        if subprocess.run(command, cwd=REPOSITORY, stdout=output, check=False).returncode:
+            raise SystemExit(f"{arguments[0]} failed: see {log}")
+    return log.read_text(encoding="utf-8")
+
+
+def measure(out: Path, long: bool, arguments: list[str]) -> dict[str, Any]:
+    """Runs JMH with further ``arguments``, counts the lanes' table queries, and prints and returns both."""
+    path = out / "jmh.json"
+    length = "-f 3 -wi 3 -i 5 -w 2 -r 2" if long else "-f 1 -wi 2 -i 3 -w 500ms -r 500ms"
+    options = f"{length} -foe true -prof gc -rf json -rff {path} {' '.join(arguments)}"
+    _gradle(out / "jmh.log", ":questdb-sf-bench:jmh", f"-PjmhArgs={options}")
+    looks = _gradle(out / "looks.log", ":questdb-sf-bench:looks")
     costs = read(path)
     lines = []
     for job, cost in costs.items():
@@ -68,40 +91,13 @@ def main(path: Path, arrow: Path, looks: Path) -> None:
     for line in lines:
         cells = (f"{line[n]:>16}" if n != "job" else f"{line[n]:<24}" for n in head)
         print("".join(cells), file=sys.stderr)
-    rows = json.loads(arrow.read_text(encoding="utf-8"))
-    into = rows["into_database"]
-    for what, kind, ratio in (
-        ("to a server that only acknowledges", rows, rows["arrow_vs_released_rows"]),
-        ("into a local database", into, rows["arrow_vs_released_rows_into_database"]),
-    ):
-        print(
-            f"Arrow tables {what}: {kind['arrow_rows_per_second']:,} rows/s, the released client's rows "
-            f"{kind['released_rows_per_second']:,} rows/s: {ratio} times "
-            f"(CPU time per row: {kind['cpu_ratio']} times)",
-            file=sys.stderr,
-        )
-    print(f"bar: {rows['bar']} times to the server that only acknowledges", file=sys.stderr)
-    per_second: dict[str, dict[str, float]] = json.loads(looks.read_text(encoding="utf-8"))[
-        "looks_per_second"
-    ]
+    found = next(line for line in looks.splitlines() if line.startswith("{"))
+    (out / "looks.json").write_text(found + "\n", encoding="utf-8")
+    per_second: dict[str, dict[str, float]] = json.loads(found)["looks_per_second"]
     for load, rates in per_second.items():
         print(
             f"table queries, {load}: {rates['lanes_1']} per second by one lane, "
             f"{rates['lanes_64']} by 64: {rates['ratio']} times",
             file=sys.stderr,
         )
-    print(
-        json.dumps(
-            {
-                "results": lines,
-                "jmh": str(path),
-                "arrow_vs_released_rows": rows["arrow_vs_released_rows"],
-                "arrow": rows,
-                "looks_per_second": per_second,
-            }
-        )
-    )
-
-
-if __name__ == "__main__":
-    main(Path(sys.argv[1]), Path(sys.argv[2]), Path(sys.argv[3]))
+    return {"results": lines, "jmh": str(path), "looks_per_second": per_second}

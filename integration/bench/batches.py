@@ -1,0 +1,130 @@
+"""Spark's batch writes: the sink, the floor, the peer and JDBC."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Collection, Iterator
+from functools import partial
+from typing import Any
+
+from integration.bench import jfr, source
+from integration.bench.rig import Rig
+from integration.bench.rounds import Comparison, Contender, Sample, check_rows, interleave, timed
+from integration.bench.source import Source
+
+_FLOOR = "org.questdbsf.bench.FloorSink"
+
+Write = Callable[[Any, list[str], str, str], None]
+"""Writes a DataFrame with these symbol columns to an address and a table."""
+
+
+def _sink(frame: Any, symbols: list[str], addr: str, table: str) -> None:
+    options = {"addr": addr, "table": table, "timestamp": "ts", "symbols": ",".join(symbols)}
+    frame.write.format("questdb-sf").mode("append").options(**options).save()
+
+
+def _peer(frame: Any, symbols: list[str], addr: str, table: str) -> None:
+    def task(batches: Iterator[Any]) -> Iterator[Any]:
+        import pyarrow as pa
+        import questdb
+
+        # One call for the whole task: a call for each batch would wait for each commit.
+        first = next(batches)
+        stream = pa.RecordBatchReader.from_batches(first.schema, itertools.chain([first], batches))
+        # Without query_pool_min=0 the client also connects for reading.
+        with questdb.QuestDB.from_conf(f"ws::addr={addr};query_pool_min=0;") as client:
+            types = dict.fromkeys(symbols, "symbol")
+            client.dataframe(stream, table_name=table, schema_overrides=types, at="ts")
+        yield from ()
+
+    frame.mapInArrow(task, "nothing long").write.format("noop").mode("append").save()
+
+
+def _jdbc(pg_port: int, frame: Any, symbols: list[str], addr: str, table: str) -> None:
+    frame.write.format("jdbc").mode("append").options(
+        url=f"jdbc:postgresql://127.0.0.1:{pg_port}/qdb?reWriteBatchedInserts=true",
+        driver="org.postgresql.Driver",
+        user="admin",
+        password="quest",
+        dbtable=table,
+        batchsize=2000,
+    ).save()
+
+
+def _floor(rig: Rig, frame: Any, rows: int) -> Sample:
+    sample = timed(rows, frame.write.format(_FLOOR).mode("append").save, rig.spark_cpu)
+    check_rows("the floor", rig.spark._jvm.org.questdbsf.bench.FloorSink.takeRows(), rows)
+    return sample
+
+
+def _acknowledged(rig: Rig, name: str, write: Write, frame: Any, data: Source) -> Sample:
+    table, server = rig.unique(name), rig.ack_server
+    job = partial(write, frame, data.symbols, server.addr, table)
+    sample = timed(data.rows, job, rig.spark_cpu)
+    check_rows(name, server.received(table).rows, data.rows)
+    return sample
+
+
+def _visible(rig: Rig, name: str, write: Write, frame: Any, data: Source) -> Sample:
+    table, server = rig.new_table(name), rig.database
+
+    def job() -> None:
+        write(frame, data.symbols, server.addr, table)
+        server.await_applied(table, 300)
+
+    sample = timed(data.rows, job, rig.spark_cpu)
+    check_rows(name, server.count(table), data.rows)
+    server.sql(f"DROP TABLE {table}")
+    return sample
+
+
+def _compare(
+    rig: Rig, sink: Contender, others: dict[str, Contender], keys: Collection[str]
+) -> dict[str, Comparison]:
+    """Compares the sink with those ``others`` whose keys are wanted."""
+    names = {key: key.partition("_vs_")[2] for key in others if key in keys}
+    contenders = {"sink": sink} | {name: others[key] for key, name in names.items()}
+    samples = interleave(contenders, rig.effort.warm_up, rig.effort.rounds)
+    if rig.profile:
+        jfr.profile(rig.spark._jvm, next(iter(names)), sink)
+    return {key: Comparison.of_rates(samples["sink"], samples[name]) for key, name in names.items()}
+
+
+def _to_ack_server(
+    rig: Rig, data: Source, case: str, keys: Collection[str]
+) -> dict[str, Comparison]:
+    frame = rig.spark.read.parquet(str(data.directory))
+    others: dict[str, Contender] = {
+        f"{case}_vs_floor": partial(_floor, rig, frame, data.rows),
+        f"{case}_vs_released": partial(_acknowledged, rig, "released", _peer, frame, data),
+    }
+    return _compare(rig, partial(_acknowledged, rig, "sink", _sink, frame, data), others, keys)
+
+
+def batch(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """Few symbols, to the server that only acknowledges."""
+    return _to_ack_server(rig, rig.trades(rig.effort.rows), "batch", keys)
+
+
+def symbols(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """Many symbols."""
+    return _to_ack_server(rig, rig.trades(rig.effort.rows, source.MANY_SYMBOLS), "symbols", keys)
+
+
+def wide(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """Many columns, and about as many cells as in the other cases."""
+    data = Source.of(source.wide(rig.effort.rows // 40), rig.work / "wide")
+    return _to_ack_server(rig, data, "wide", keys)
+
+
+def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """Into a new table of the database, until all rows are visible."""
+    data = rig.trades(rig.effort.rows // 4)
+    frame = rig.spark.read.parquet(str(data.directory))
+    others: dict[str, Contender] = {
+        "database_vs_released": partial(_visible, rig, "released", _peer, frame, data),
+        "database_vs_jdbc": partial(
+            _visible, rig, "jdbc", partial(_jdbc, rig.pg_port), frame, data
+        ),
+    }
+    return _compare(rig, partial(_visible, rig, "sink", _sink, frame, data), others, keys)

@@ -1,0 +1,135 @@
+"""Measures the sink and Sender beside the floor, the released client and JDBC. docs/performance.md has the method.
+
+Prints a table, then one JSON line with each ratio. The picture, every round's figures and the profiles go to
+build/bench. A wrong count of rows fails the run; a missed bar does not, since it depends on the machine.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import shutil
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Collection
+from dataclasses import asdict
+from pathlib import Path
+
+from integration.bench import batches, jfr, jmh, picture, report, senders, streams
+from integration.bench.bars import BARS
+from integration.bench.rig import LONG, OUT, QUICK, USUAL, Rig
+from integration.bench.rounds import Comparison
+from tests.harness import servers
+from tests.harness.server import REPOSITORY
+
+Case = Callable[[Rig, Collection[str]], dict[str, Comparison]]
+
+CASES: dict[Case, tuple[str, ...]] = {
+    batches.batch: ("batch_vs_floor", "batch_vs_released"),
+    batches.symbols: ("symbols_vs_floor",),
+    batches.wide: ("wide_vs_floor",),
+    streams.store: ("store_vs_ack",),
+    senders.arrow: ("arrow_vs_released",),
+    # The database starts last, because even an idle one takes CPU.
+    batches.database: ("database_vs_released", "database_vs_jdbc"),
+    streams.small_batch: ("small_batch_vs_noop",),
+    senders.acknowledgement: ("ack_vs_released",),
+}
+"""The cases in the order in which they run, and the keys that each measures."""
+
+
+def _keys(text: str) -> list[str]:
+    keys = text.split(",")
+    if unknown := [key for key in keys if key not in BARS]:
+        raise argparse.ArgumentTypeError(f"no key {unknown[0]}; choose from {', '.join(BARS)}")
+    return keys
+
+
+def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
+    """Returns the options, and the arguments that are JMH's."""
+    parser = argparse.ArgumentParser(prog="make bench", description=__doc__, allow_abbrev=False)
+    parser.add_argument("--only", type=_keys, metavar="KEY[,KEY]", help=", ".join(BARS))
+    length = parser.add_mutually_exclusive_group()
+    length.add_argument(
+        "--quick", action="store_true", help="few rows and rounds: a trial, not a measurement"
+    )
+    length.add_argument("--long", action="store_true", help="about four times the rounds")
+    parser.add_argument(
+        "--profile", action="store_true", help="after each case, profile our side with JFR"
+    )
+    parser.add_argument(
+        "--write",
+        action="store_true",
+        help="put the figures into the README and docs/performance.md",
+    )
+    parser.add_argument(
+        "--jmh",
+        action="store_true",
+        help="run the engine's JMH benchmarks instead; other arguments are for JMH",
+    )
+    chosen, rest = parser.parse_known_args(given)
+    if unknown := [argument for argument in rest if argument.startswith("--")]:
+        parser.error(f"unrecognized arguments: {' '.join(unknown)}")
+    chosen.jmh = chosen.jmh or bool(rest)
+    if chosen.jmh and (chosen.only or chosen.profile or chosen.write):
+        parser.error(f"--only, --profile and --write do not apply to JMH {' '.join(rest)}")
+    if chosen.write and (chosen.only or chosen.quick):
+        parser.error("--write needs a whole run: leave out --only and --quick")
+    if servers.kind() == "image" and not chosen.jmh and "database_vs_jdbc" in (chosen.only or BARS):
+        parser.error(
+            "database_vs_jdbc cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
+        )
+    return chosen, rest
+
+
+def measure(rig: Rig, wanted: Collection[str]) -> dict[str, Comparison]:
+    """Runs the cases of the wanted keys. Returns the results in the order of the table."""
+    results: dict[str, Comparison] = {}
+    started = time.monotonic()
+    for case, offered in CASES.items():
+        if keys := [key for key in offered if key in wanted]:
+            print(f"{time.monotonic() - started:.0f} s: {', '.join(keys)}", file=sys.stderr)
+            results |= case(rig, keys)
+    return {key: results[key] for key in BARS if key in results}
+
+
+def main() -> None:
+    """Runs the benchmark."""
+    chosen, for_jmh = arguments(sys.argv[1:])
+    OUT.mkdir(parents=True, exist_ok=True)
+    if chosen.jmh:
+        print(json.dumps(jmh.measure(OUT, chosen.long, for_jmh)))
+        return
+    if chosen.profile:
+        os.environ["JAVA_TOOL_OPTIONS"] = (
+            f"{os.environ.get('JAVA_TOOL_OPTIONS', '')} {jfr.JVM_OPTIONS}"
+        )
+    effort = QUICK if chosen.quick else LONG if chosen.long else USUAL
+    load = os.getloadavg()[0]
+    # Slots need a real file system, and /tmp may be in memory.
+    with (
+        tempfile.TemporaryDirectory(dir=OUT) as work,
+        Rig(Path(work), effort, chosen.profile) as rig,
+    ):
+        results = measure(rig, chosen.only or BARS)
+    kind = "the test server, on" if servers.scriptable() else "a real server,"
+    database = rig.database_version and f"{kind} QuestDB {rig.database_version}"
+    figures = f"{report.table(results)}\n\n{report.setting(database, load)}"
+    picture.draw(results, OUT / "bench.svg")
+    rounds = json.dumps(results, default=asdict)
+    (OUT / "rounds.json").write_text(rounds + "\n", encoding="utf-8")
+    if chosen.write:
+        shown = f"![Each ratio against its bar](images/bench.svg)\n\n{figures}"
+        report.rewrite(REPOSITORY / "docs/performance.md", shown)
+        report.rewrite(REPOSITORY / "README.md", report.headlines(results))
+        shutil.copy(OUT / "bench.svg", REPOSITORY / "docs/images/bench.svg")
+    print(f"\n{figures}\nThe picture is {OUT / 'bench.svg'}.")
+    values = {key: found.value for key, found in results.items()}
+    missed = [key for key, value in values.items() if not BARS[key].met(value)]
+    print(json.dumps(values | {"missed": missed, "server": servers.kind()}))
+
+
+if __name__ == "__main__":
+    main()
