@@ -172,17 +172,29 @@ final class FramePublisher {
       to = from + (to - from) / 2;
     }
     long bytes = size(block, from, to);
-    long target = Math.min(config.frameBytes(), hard);
-    if (bytes > target && to > from + 1) {
-      // Raise the target size so that symbols do not dominate the frame.
-      target = Math.min(hard, Math.max(target, 4 * overhead(block, from, to)));
-    }
+    long target = Math.min(hard, target(overhead(block, from, to)));
     while (bytes > target && to > from + 1) {
       long fitting = (to - from) * target / bytes;
       to = from + (int) Math.max(1, Math.min(fitting, to - from - 1));
       bytes = size(block, from, to);
     }
     return bytes > hard || deltaEnd(block, from, to) > QwpLimits.MAX_SYMBOLS ? from : to;
+  }
+
+  /** The size that a frame should have. It is raised so that symbols do not dominate the frame. */
+  private long target(long overhead) {
+    return Math.max(config.frameBytes(), 4 * overhead);
+  }
+
+  /** See {@link Sender#rowsToSpare}. */
+  long rowsToSpare(TableBlock block) {
+    boolean current = block.dictionary() == symbols.current();
+    long overhead = current ? overhead(block, block.published(), block.rows()) : 0;
+    long bytes = block.encodedBytes();
+    long room = Math.min(config.frameBytes(), target(overhead) - overhead) - bytes;
+    long perRow = 1 + (overhead + bytes) / (block.rows() - block.published());
+    // Stop short of the target: a block just above it would leave a tiny second frame.
+    return room < Math.max(perRow, config.frameBytes() / 16) ? 0 : Math.max(1, room / perRow / 2);
   }
 
   /** Returns the size in bytes of a single frame with all of a block's unpublished rows. */

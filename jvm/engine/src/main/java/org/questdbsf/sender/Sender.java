@@ -271,6 +271,14 @@ public final class Sender implements AutoCloseable {
   }
 
   /**
+   * Returns 0 if a block's unpublished rows, of which there must be some, fill a frame. Otherwise
+   * estimates how many rows may be added before asking again. Producer's thread only.
+   */
+  public long rowsToSpare(TableBlock block) {
+    return publisher.rowsToSpare(block);
+  }
+
+  /**
    * The frame size in bytes that {@link #publish} aims for; lower until a server advertises its
    * cap.
    */

@@ -3,6 +3,7 @@ package org.questdbsf.spark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
@@ -18,6 +19,7 @@ import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.encode.StagedRows;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
@@ -34,11 +36,14 @@ import org.slf4j.Logger;
 
 /**
  * Writes the rows of one task. Borrows a lane at the first row and returns it however the task
- * ends. Not thread-safe.
+ * ends. Rows are encoded in short runs, so the error of a row may come from a later call. Not
+ * thread-safe.
  */
 final class SfDataWriter implements DataWriter<InternalRow> {
   private static final Logger LOG = ShownLog.of(SfDataWriter.class);
   private static final String BATCH_ID = "streaming.sql.batchId";
+  private static final long METRICS_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final CustomTaskMetric[] UNCHANGED = {};
 
   private final LaneSettings settings;
   private final TaskRef task;
@@ -46,6 +51,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final Clock clock;
   private final TaskLanes lanes;
   private final UnaryOperator<InternalRow> flatten;
+  private final StagedRows staged;
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
   private TaskRows rows;
@@ -53,6 +59,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private long seen;
   private long written;
   private long rowsInParts;
+  private long metricsDue;
+  private boolean committed;
 
   SfDataWriter(
       LanePools pools,
@@ -73,6 +81,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     this.lanes = new TaskLanes(pools, settings);
     FlatSchema flat = new FlatSchema(settings.options(), schema);
     this.flatten = flat.rows();
+    this.staged = new StagedRows(flat.schema().size());
+    this.metricsDue = clock.nanoTime();
     this.deadLetters = deadLetters(flat.schema(), taskId);
     if (context != null) { // Spark calls this however the task ends
       TaskCompletionListener release = ended -> lanes.release(false);
@@ -91,29 +101,70 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   @Override
   public void write(InternalRow given) throws IOException {
     InternalRow row = flatten.apply(given);
+    if (staged.add(row)) {
+      if (staged.isFull()) {
+        writeRows(null);
+      }
+    } else {
+      writeRows(row);
+    }
+  }
+
+  /** Writes the staged rows, and then {@code last} unless it is null. */
+  private void writeRows(InternalRow last) throws IOException {
+    try {
+      for (int i = staged.size() == 0 ? 0 : writeRun(); i < staged.size(); i++) {
+        writeRow(staged.get(i));
+      }
+      if (last != null) {
+        writeRow(last);
+      }
+    } catch (InterruptedException e) {
+      throw SinkException.interrupted(e, "the task was interrupted while waiting");
+    } finally {
+      staged.restart(rows == null ? 0 : rows.runLimit());
+    }
+  }
+
+  /** Returns how many of the staged rows it has written. */
+  private int writeRun() throws InterruptedException {
+    int count = rows.appendRun(staged, seen + 1);
+    seen += count;
+    if (count > 0) {
+      appended(count);
+    }
+    return count;
+  }
+
+  private void writeRow(InternalRow row) throws IOException, InterruptedException {
     seen++;
-    boolean appended = false;
     try {
       if (rows == null) {
         rows = new TaskRows(settings, lanes.borrow(), task, clock);
       }
       rows.append(row, seen);
-      appended = true;
-      written++;
-      rows.publishDue();
-      if (rows.wantsNewLane()) {
-        changeLane();
-      }
-    } catch (InterruptedException e) {
-      throw SinkException.interrupted(e, "the task was interrupted while waiting");
     } catch (SfException e) {
-      if (appended || !isRowError(e)) {
+      if (!isRowError(e)) {
         throw withContext(e);
       }
       if (deadLetters == null) {
         throw withRowNumber(e);
       }
       deadLetters.add(row, seen, RowDeadLetters.forUser(settings, e));
+      return;
+    }
+    appended(1);
+  }
+
+  private void appended(int count) throws InterruptedException {
+    written += count;
+    try {
+      rows.publishDue();
+      if (rows.wantsNewLane()) {
+        changeLane();
+      }
+    } catch (SfException e) {
+      throw withContext(e);
     }
   }
 
@@ -178,6 +229,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   @Override
   public WriterCommitMessage commit() throws IOException {
+    writeRows(null);
     try {
       if (rows != null) {
         commitRows();
@@ -191,6 +243,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     } catch (SfException e) {
       throw withContext(e);
     }
+    committed = true;
     updateSparkMetrics();
     TaskReport report = lanes.report(output());
     lanes.release(true);
@@ -238,9 +291,17 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     lanes.release(false);
   }
 
-  /** Called by Spark before the first row, every 100 rows, and after the last; and by commit. */
+  /**
+   * Called by Spark before the first row, every 100 rows, and after the last; and by commit. Adding
+   * up the lanes costs as much as many rows, so most calls leave Spark with the values it has.
+   */
   @Override
   public CustomTaskMetric[] currentMetricsValues() {
+    long now = clock.nanoTime();
+    if (!committed && now - metricsDue < 0) {
+      return UNCHANGED;
+    }
+    metricsDue = now + METRICS_INTERVAL_NANOS;
     return lanes.metrics(output());
   }
 

@@ -21,7 +21,7 @@ class PackagesTest {
       report
       lane      encode options plan report
       driver    options plan report
-      top       driver lane options plan report
+      top       driver encode lane options plan report
       """;
 
   private static final JavaClasses SINK =

@@ -10,9 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
@@ -100,6 +102,57 @@ class SfDataWriterTest {
     assertEquals("0", recorded.call());
     assertEquals(20, commit(writer).snapshot().metrics().get(SfMetric.FRAMES_WRITTEN));
     assertEquals("20", recorded.call());
+  }
+
+  /** Returns the report of a task that writes the same 3,000 rows in one of Spark's two forms. */
+  private TaskReport writeAs(UnaryOperator<InternalRow> form, String query) throws IOException {
+    String[] options = Planned.store(dir.resolve(query), "frame_bytes", "8k");
+    SfDataWriter writer = writer(Planned.stream(query, options));
+    for (long n = 0; n < 3000; n++) {
+      writer.write(form.apply(row(n)));
+    }
+    return commit(writer);
+  }
+
+  @Test
+  void framesAreNearlyFullWhetherOrNotRowsGoInRuns() throws Exception {
+    TaskReport single = writeAs(UnaryOperator.identity(), "single");
+    TaskReport runs = writeAs(UnsafeProjection.create(Planned.SCHEMA)::apply, "runs");
+    long frames = runs.snapshot().metrics().get(SfMetric.FRAMES_WRITTEN);
+    assertEquals(single.snapshot().metrics().get(SfMetric.FRAMES_WRITTEN), frames);
+    assertEquals(single.output().bytes(), runs.output().bytes());
+    assertEquals(3000, runs.output().rows());
+    assertEquals(runs.output().bytes() / 8192.0, frames, 2);
+  }
+
+  /** The first fault is met by a later write, the second by the commit. */
+  @ParameterizedTest
+  @ValueSource(ints = {700, 999})
+  void theFaultOfARowInARunNamesThatRow(int bad) {
+    SfDataWriter writer = writer(Planned.stream("q", Planned.store(dir)));
+    UnsafeProjection unsafe = UnsafeProjection.create(Planned.SCHEMA);
+    Errors.of(
+        ErrorCode.VALUE_INVALID,
+        () -> {
+          for (int n = 1; n <= 1000; n++) {
+            writer.write(unsafe.apply(row(n == bad ? -1 : n)));
+          }
+          writer.commit();
+        },
+        "row " + bad + " of");
+    writer.abort();
+  }
+
+  @Test
+  void metricsAreAddedUpOnlyFromTimeToTime() throws Exception {
+    SfDataWriter writer = writer(Planned.stream("q", Planned.store(dir)));
+    int all = writer.currentMetricsValues().length;
+    writer.write(row(1));
+    assertEquals(0, writer.currentMetricsValues().length);
+    executor.pass(Duration.ofSeconds(1));
+    assertEquals(1, writer.currentMetricsValues()[0].value(), "rows");
+    commit(writer);
+    assertEquals(all, writer.currentMetricsValues().length);
   }
 
   /** A task whose symbols filled two lanes: that the last is drained says nothing of the first. */

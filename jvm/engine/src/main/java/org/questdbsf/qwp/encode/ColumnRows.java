@@ -79,6 +79,19 @@ final class ColumnRows {
     filled += source.rows();
   }
 
+  /** Marks a null for each set bit, starting this many slots after the filled ones. */
+  void markNulls(int ahead, long bits) {
+    if (bits != 0) {
+      nulls.mark(filled + ahead, bits);
+    }
+  }
+
+  /** Counts slots that were filled in place. Mark their nulls first. */
+  void keep(int slots) {
+    store.keep(nulls, filled, filled + slots);
+    filled += slots;
+  }
+
   /** Discards the current row's value. */
   void cancel() {
     if (filled > block.rows()) {

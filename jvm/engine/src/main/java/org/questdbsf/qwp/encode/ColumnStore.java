@@ -30,6 +30,9 @@ abstract class ColumnStore {
   /** Fills the slots [from, to) with placeholders; zeros if the type has no null. */
   abstract void skip(int from, int to);
 
+  /** Counts the slots [from, to), which {@link PackedColumns} has filled in place. */
+  void keep(NullMap nulls, int from, int to) {}
+
   /** Removes the last slot, which must not be marked as null. */
   void drop(int slot) {}
 

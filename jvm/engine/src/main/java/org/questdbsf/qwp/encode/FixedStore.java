@@ -97,13 +97,16 @@ class FixedStore extends ColumnStore {
       System.arraycopy(data, from * width, out.array(), at, values * width);
       return;
     }
-    int slot = nulls.next(false, from, to);
-    while (slot < to) {
-      int end = nulls.next(true, slot, to);
-      int bytes = (end - slot) * width;
-      System.arraycopy(data, slot * width, out.array(), at, bytes);
-      at += bytes;
-      slot = nulls.next(false, end, to);
+    byte[] target = out.array();
+    for (int first = from; first < to; first += 64) {
+      for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1, at += width) {
+        int source = (first + Long.numberOfTrailingZeros(bits)) * width;
+        switch (width) {
+          case 8 -> LittleEndian.putLong(target, at, LittleEndian.getLong(data, source));
+          case 4 -> LittleEndian.putInt(target, at, LittleEndian.getInt(data, source));
+          default -> System.arraycopy(data, source, target, at, width);
+        }
+      }
     }
   }
 }

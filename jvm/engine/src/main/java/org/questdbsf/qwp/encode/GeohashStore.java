@@ -81,12 +81,11 @@ final class GeohashStore extends FixedStore {
     out.putByte(precision);
     int size = valueBytes();
     int at = out.claim((long) valuesInRange * size);
-    for (int slot = nulls.next(false, from, to); slot < to; ) {
-      int end = nulls.next(true, slot, to);
-      for (; slot < end; slot++, at += size) {
+    for (int first = from; first < to; first += 64) {
+      for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1, at += size) {
+        int slot = first + Long.numberOfTrailingZeros(bits);
         System.arraycopy(data, slot << 3, out.array(), at, size);
       }
-      slot = nulls.next(false, end, to);
     }
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.qwp.encode;
 
 import java.util.Arrays;
+import org.questdbsf.qwp.LittleEndian;
 
 /** Marks the null slots of a column, one bit per slot. Costs nothing until the first null. */
 final class NullMap {
@@ -18,29 +19,27 @@ final class NullMap {
 
   /** Marks the slots [from, to) as null. They must not be marked yet. */
   void set(int from, int to) {
-    if (to > words.length * 64L) {
-      words = Arrays.copyOf(words, (int) Math.max((to + 63L) >> 6, words.length * 2L));
+    for (int slot = from; slot < to; slot += 64) {
+      mark(slot, lowest(-1L, to - slot));
     }
-    for (int slot = from; slot < to; slot++) {
-      words[slot >> 6] |= 1L << slot;
-    }
-    count += to - from;
   }
 
   /** Copies the source's nulls to the slots starting at {@code slot}, which must be unmarked. */
   void set(SourceRows source, int slot) {
-    int to = slot + source.rows();
-    if (to > words.length * 64L) {
-      words = Arrays.copyOf(words, (int) Math.max((to + 63L) >> 6, words.length * 2L));
+    for (int row = 0; row < source.rows(); row += 64) {
+      mark(slot + row, source.nulls(row));
     }
-    for (int row = 0; row < source.rows(); row += 64, slot += 64) {
-      long bits = source.nulls(row);
-      words[slot >> 6] |= bits << slot;
-      if (bits >>> 1 >>> ~slot != 0) {
-        words[(slot >> 6) + 1] |= bits >>> 1 >>> ~slot;
-      }
-      count += Long.bitCount(bits);
+  }
+
+  /** Marks a slot for each set bit, starting at {@code slot}. They must not be marked yet. */
+  void mark(int slot, long bits) {
+    int index = slot >> 6;
+    if (index + 1 >= words.length) {
+      words = Arrays.copyOf(words, Math.max(index + 2, words.length * 2));
     }
+    words[index] |= bits << slot;
+    words[index + 1] |= bits >>> 1 >>> ~slot;
+    count += Long.bitCount(bits);
   }
 
   /** Unmarks a null slot. */
@@ -68,28 +67,23 @@ final class NullMap {
     return nulls;
   }
 
-  /** Returns the first slot in [from, to) whose mark equals {@code isNull}, or {@code to}. */
-  int next(boolean isNull, int from, int to) {
-    for (int slot = from; slot < to; slot += 64) {
-      long bits = word(slot, to);
-      int found = slot + Long.numberOfTrailingZeros(isNull ? bits : ~bits);
-      if (found < Math.min(to, slot + 64L)) {
-        return found;
-      }
-    }
-    return to;
+  /** Returns a bit for each of 64 slots from {@code slot} that is below {@code to} and not null. */
+  long values(int slot, int to) {
+    return lowest(~word(slot, to), to - slot);
+  }
+
+  /** Clears all but the lowest {@code count} bits. */
+  static long lowest(long bits, int count) {
+    return count < 64 ? bits & (1L << count) - 1 : bits;
   }
 
   /** Writes the bitmap of the slots [from, to), first slot in the lowest bit of the first byte. */
   void write(WireBuffer out, int from, int to) {
-    for (int slot = from; slot < to; slot += 64) {
-      long bits = word(slot, to);
-      int bytes = Math.min(8, (to - slot + 7) >> 3);
-      int at = out.claim(bytes);
-      for (int i = 0; i < bytes; i++) {
-        out.array()[at + i] = (byte) (bits >>> (i << 3));
-      }
+    int first = out.claim(to - from + 63L >> 6 << 3);
+    for (int slot = from, at = first; slot < to; slot += 64, at += 8) {
+      LittleEndian.putLong(out.array(), at, word(slot, to));
     }
+    out.truncate(first + (to - from + 7 >> 3));
   }
 
   /** Returns 64 bits starting at {@code slot}, with those at or above {@code to} cleared. */
@@ -99,7 +93,6 @@ final class NullMap {
     if ((slot & 63) != 0 && index + 1 < words.length) {
       bits |= words[index + 1] << -slot;
     }
-    int left = to - slot;
-    return left < 64 ? bits & (1L << left) - 1 : bits;
+    return lowest(bits, to - slot);
   }
 }

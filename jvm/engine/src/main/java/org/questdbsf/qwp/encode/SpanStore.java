@@ -63,6 +63,12 @@ class SpanStore extends ColumnStore {
     used = end;
   }
 
+  /** Returns the end offsets, with capacity for this many slots in total. */
+  final int[] ends(int slots) {
+    ensureSlots(slots);
+    return ends;
+  }
+
   private void ensureSlots(int slots) {
     if (slots > ends.length) {
       ends = Arrays.copyOf(ends, Math.max(slots, ends.length * 2));
@@ -82,6 +88,11 @@ class SpanStore extends ColumnStore {
   void skip(int from, int to) {
     ensureSlots(to);
     Arrays.fill(ends, from, to, used);
+  }
+
+  @Override
+  void keep(NullMap nulls, int from, int to) {
+    used = start(to);
   }
 
   @Override
@@ -105,13 +116,11 @@ class SpanStore extends ColumnStore {
     int at = out.claim(4L * (values + 1L));
     byte[] target = out.array();
     LittleEndian.putInt(target, at, 0);
-    for (int slot = nulls.next(false, from, to); slot < to; ) {
-      int end = nulls.next(true, slot, to);
-      for (; slot < end; slot++) {
+    for (int first = from; first < to; first += 64) {
+      for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1) {
         at += 4;
-        LittleEndian.putInt(target, at, ends[slot] - base);
+        LittleEndian.putInt(target, at, ends[first + Long.numberOfTrailingZeros(bits)] - base);
       }
-      slot = nulls.next(false, end, to);
     }
     writeSpan(out, from, to);
   }

@@ -30,10 +30,18 @@ public final class SymbolDictionary {
     }
   }
 
+  /** A text up to this length has a key of two words: its bytes, and its length in the last. */
+  private static final int SHORT_BYTES = 15;
+
+  /** The second word of the key of every longer text. */
+  private static final long LONG_TEXT = -1;
+
   private final int maxSymbols;
   private volatile Texts texts = new Texts(new byte[4096], new int[257]);
   private int size;
-  private int[] hashes = new int[256];
+
+  /** Two words for each id. A short text is compared without a loop; a long one has its hash. */
+  private long[] keys = new long[512];
 
   /** Hash table of id + 1. It starts sparse, because each collision costs a mispredicted branch. */
   private int[] slots = new int[4096];
@@ -85,24 +93,39 @@ public final class SymbolDictionary {
   }
 
   int idOf(byte[] utf8, int off, int len, CellLocation cell) {
-    int hash = hash(utf8, off, len);
-    int id = find(utf8, off, len, hash);
+    int id = find(utf8, off, len);
     if (id >= 0) {
       return id;
     }
-    add(utf8, off, len, hash, cell);
+    add(utf8, off, len, cell);
     return size - 1;
   }
 
-  private int find(byte[] utf8, int off, int len, int hash) {
+  /** Returns a text's id, or −1 if it has none. */
+  int find(byte[] utf8, int off, int len) {
+    if (len > SHORT_BYTES) {
+      return findLong(utf8, off, len);
+    }
+    long low = low(utf8, off, len);
+    long high = high(utf8, off, len);
+    int mask = slots.length - 1;
+    for (int slot = hash(low, high), id; (id = slots[slot & mask] - 1) >= 0; slot++) {
+      if ((keys[2 * id] ^ low | keys[2 * id + 1] ^ high) == 0) {
+        return id;
+      }
+    }
+    return -1;
+  }
+
+  private int findLong(byte[] utf8, int off, int len) {
+    long digest = digest(utf8, off, len);
     int mask = slots.length - 1;
     Texts known = texts;
-    int slot = hash & mask;
-    for (int id; (id = slots[slot] - 1) >= 0; slot = slot + 1 & mask) {
-      if (hashes[id] == hash) {
+    for (int slot = hash(digest, LONG_TEXT), id; (id = slots[slot & mask] - 1) >= 0; slot++) {
+      if (keys[2 * id] == digest) {
         int end = known.starts[id + 1];
         if (end - known.starts[id] == Varint.size(len) + len
-            && equal(known.encoded, end - len, utf8, off, len)) {
+            && Arrays.equals(known.encoded, end - len, end, utf8, off, off + len)) {
           return id;
         }
       }
@@ -110,7 +133,7 @@ public final class SymbolDictionary {
     return -1;
   }
 
-  private void add(byte[] utf8, int off, int len, int hash, CellLocation cell) {
+  private void add(byte[] utf8, int off, int len, CellLocation cell) {
     if (len > QwpLimits.MAX_SYMBOL_BYTES) {
       throw tooLong(len, cell);
     }
@@ -119,7 +142,7 @@ public final class SymbolDictionary {
       throw refused(
           ErrorCode.VALUE_INVALID, "the symbol is not UTF-8 at byte " + (bad - off), cell);
     }
-    put(utf8, off, len, hash, cell);
+    put(utf8, off, len, cell);
   }
 
   /**
@@ -128,13 +151,12 @@ public final class SymbolDictionary {
    * @return whether the text is new
    */
   public boolean append(byte[] utf8) {
-    int hash = hash(utf8, 0, utf8.length);
-    boolean isNew = find(utf8, 0, utf8.length, hash) < 0;
-    put(utf8, 0, utf8.length, hash, null);
+    boolean isNew = find(utf8, 0, utf8.length) < 0;
+    put(utf8, 0, utf8.length, null);
     return isNew;
   }
 
-  private void put(byte[] utf8, int off, int len, int hash, CellLocation cell) {
+  private void put(byte[] utf8, int off, int len, CellLocation cell) {
     int start = texts.starts[size];
     int bytes = Varint.size(len) + len;
     if (size >= maxSymbols || start + bytes > QwpLimits.MAX_DICTIONARY_BYTES) {
@@ -149,7 +171,8 @@ public final class SymbolDictionary {
     Texts target = texts;
     System.arraycopy(utf8, off, target.encoded, Varint.put(target.encoded, start, len), len);
     target.starts[size + 1] = start + bytes;
-    hashes[size] = hash;
+    keys[2 * size] = len > SHORT_BYTES ? digest(utf8, off, len) : low(utf8, off, len);
+    keys[2 * size + 1] = len > SHORT_BYTES ? LONG_TEXT : high(utf8, off, len);
     size++;
     insert(size - 1);
   }
@@ -168,8 +191,8 @@ public final class SymbolDictionary {
       }
       texts = new Texts(encoded, starts);
     }
-    if (size == hashes.length) {
-      hashes = Arrays.copyOf(hashes, size * 2);
+    if (2 * size == keys.length) {
+      keys = Arrays.copyOf(keys, keys.length * 2);
     }
     if ((size + 1) * 2 > slots.length) {
       slots = new int[slots.length * 2];
@@ -181,7 +204,7 @@ public final class SymbolDictionary {
 
   private void insert(int id) {
     int mask = slots.length - 1;
-    int slot = hashes[id] & mask;
+    int slot = hashOf(id) & mask;
     while (slots[slot] != 0) {
       slot = slot + 1 & mask;
     }
@@ -228,7 +251,7 @@ public final class SymbolDictionary {
     while (size > newSize) {
       size--;
       int mask = slots.length - 1;
-      int slot = hashes[size] & mask;
+      int slot = hashOf(size) & mask;
       while (slots[slot] != size + 1) {
         slot = slot + 1 & mask;
       }
@@ -245,34 +268,46 @@ public final class SymbolDictionary {
     out.putBytes(known.encoded, start, known.starts[toId] - start);
   }
 
-  /** Hashes short texts with overlapping reads, to avoid a loop with an unpredictable exit. */
-  private static int hash(byte[] b, int off, int len) {
-    long h = len * 0x9E3779B97F4A7C15L;
-    int end = off + len;
-    if (len >= 8) {
-      h = mix(h ^ LittleEndian.getLong(b, off));
-      for (int at = off + 8; end - at > 8; at += 8) {
-        h = mix(h ^ LittleEndian.getLong(b, at));
-      }
-      h = mix(h ^ LittleEndian.getLong(b, end - 8));
-    } else if (len >= 4) {
-      long rest = LittleEndian.getInt(b, off);
-      h = mix(h ^ rest << 32 ^ LittleEndian.getInt(b, end - 4) & 0xFFFF_FFFFL);
-    } else if (len > 0) {
-      h = mix(h ^ (b[off] & 0xFF) << 16 ^ (b[off + (len >> 1)] & 0xFF) << 8 ^ b[end - 1] & 0xFF);
-    }
-    // The last bytes of a text affect the high bits, but the low bits select the slot.
-    return (int) (h * 0x9E3779B97F4A7C15L >>> 32);
+  private int hashOf(int id) {
+    return hash(keys[2 * id], keys[2 * id + 1]);
   }
 
-  private static boolean equal(byte[] a, int from, byte[] b, int off, int len) {
-    if (len < 8 || len > 16) {
-      return Arrays.equals(a, from, from + len, b, off, off + len);
+  private static int hash(long low, long high) {
+    // The last bytes of a text affect the high bits, but the low bits select the slot.
+    long h = mix(low) + high;
+    return (int) ((h ^ h >>> 29) * 0x9E3779B97F4A7C15L >>> 32);
+  }
+
+  private static long digest(byte[] b, int off, int len) {
+    long h = len;
+    int last = off + len - 8;
+    for (int at = off; at < last; at += 8) {
+      h = mix(h ^ LittleEndian.getLong(b, at));
     }
-    long differing = LittleEndian.getLong(a, from) ^ LittleEndian.getLong(b, off);
-    int last = len - 8;
-    differing |= LittleEndian.getLong(a, from + last) ^ LittleEndian.getLong(b, off + last);
-    return differing == 0;
+    return mix(h ^ LittleEndian.getLong(b, last));
+  }
+
+  // No branches: lengths on both sides of eight would defeat prediction. 7 - len >> 31 is all ones
+  // if the first word is full, and a shift counts modulo 64.
+  private static long low(byte[] b, int off, int len) {
+    return word(b, off) & (~(-1L << 8 * len) | 7 - len >> 31);
+  }
+
+  private static long high(byte[] b, int off, int len) {
+    return word(b, off + 8) & ~(-1L << 8 * len) & 7 - len >> 31 | (long) len << 56;
+  }
+
+  /** Reads eight bytes; those beyond the end of the array are zero. */
+  private static long word(byte[] b, int at) {
+    return at <= b.length - Long.BYTES ? LittleEndian.getLong(b, at) : lastWord(b, at);
+  }
+
+  private static long lastWord(byte[] b, int at) {
+    long word = 0;
+    for (int i = b.length - 1; i >= at; i--) {
+      word = word << 8 | b[i] & 0xFF;
+    }
+    return word;
   }
 
   private static long mix(long h) {

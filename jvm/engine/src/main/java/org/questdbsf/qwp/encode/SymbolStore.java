@@ -6,6 +6,10 @@ import org.questdbsf.qwp.Varint;
 
 /** Symbol ids: four bytes per slot in memory, one varint per value on the wire. */
 final class SymbolStore extends FixedStore {
+  // The lowest ids whose varints have these sizes.
+  private static final int TWO_BYTES = 1 << 7;
+  private static final int FOUR_BYTES = 1 << 21;
+
   private long bytes;
   private int highest = -1;
   private int highestBefore = -1;
@@ -48,9 +52,31 @@ final class SymbolStore extends FixedStore {
     highestBefore = most;
   }
 
-  /** Varint size, branch-free for one and two bytes: ids around 128 would defeat prediction. */
+  /** The null slots must hold 0, so that the loops need no branch. */
+  @Override
+  void keep(NullMap nulls, int from, int to) {
+    int values = to - from - nulls.count(from, to);
+    if (values == 0) {
+      return;
+    }
+    int most = 0;
+    for (int slot = from; slot < to; slot++) {
+      most = Math.max(most, id(slot));
+    }
+    long sum = values;
+    if (most >= TWO_BYTES) {
+      for (int slot = from; slot < to; slot++) {
+        sum += size(id(slot)) - 1;
+      }
+    }
+    bytes += sum;
+    highest = Math.max(highest, most);
+    highestBefore = highest;
+  }
+
+  /** Varint size, branch-free up to three bytes: ids of mixed sizes would defeat prediction. */
   private static int size(int id) {
-    return id < 0x4000 ? 1 + (0x7F - id >>> 31) : Varint.size(id);
+    return id < FOUR_BYTES ? 1 + (0x7F - id >>> 31) + (0x3FFF - id >>> 31) : Varint.size(id);
   }
 
   /** Returns the highest id, with or without the last value; -1 if there is none. */
@@ -60,12 +86,10 @@ final class SymbolStore extends FixedStore {
 
   int highest(NullMap nulls, int from, int to) {
     int found = -1;
-    for (int slot = nulls.next(false, from, to); slot < to; ) {
-      int end = nulls.next(true, slot, to);
-      for (; slot < end; slot++) {
-        found = Math.max(found, id(slot));
+    for (int first = from; first < to; first += 64) {
+      for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1) {
+        found = Math.max(found, id(first + Long.numberOfTrailingZeros(bits)));
       }
-      slot = nulls.next(false, end, to);
     }
     return found;
   }
@@ -96,36 +120,41 @@ final class SymbolStore extends FixedStore {
   @Override
   long bytes(NullMap nulls, int from, int to, int values) {
     long sum = 0;
-    for (int slot = nulls.next(false, from, to); slot < to; ) {
-      int end = nulls.next(true, slot, to);
-      for (; slot < end; slot++) {
-        sum += size(id(slot));
+    for (int first = from; first < to; first += 64) {
+      for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1) {
+        sum += size(id(first + Long.numberOfTrailingZeros(bits)));
       }
-      slot = nulls.next(false, end, to);
     }
     return sum;
   }
 
   @Override
   void write(WireBuffer out, NullMap nulls, int from, int to, int values) {
+    if (highest < TWO_BYTES && values == to - from) {
+      int shift = out.claim(values) - from;
+      byte[] target = out.array();
+      for (int slot = from; slot < to; slot++) {
+        target[slot + shift] = data[slot << 2];
+      }
+      return;
+    }
     // Ids are below 2^31, so each takes at most five bytes. Unused space is released at the end.
     int begin = out.claim(5L * values);
     byte[] target = out.array();
     int at = begin;
-    for (int slot = nulls.next(false, from, to); slot < to; ) {
-      int end = nulls.next(true, slot, to);
-      for (; slot < end; slot++) {
-        int id = id(slot);
-        if (id < 0x4000) {
-          int more = 0x7F - id >>> 31;
-          target[at] = (byte) (id & 0x7F | more << 7);
-          target[at + 1] = (byte) (id >> 7);
-          at += 1 + more;
+    for (int first = from; first < to; first += 64) {
+      for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1) {
+        int id = id(first + Long.numberOfTrailingZeros(bits));
+        if (id < FOUR_BYTES) {
+          int second = 0x7F - id >>> 31;
+          int third = 0x3FFF - id >>> 31;
+          int groups = id & 0x7F | id << 1 & 0x7F00 | id << 2 & 0x7F_0000;
+          LittleEndian.putInt(target, at, groups | second << 7 | third << 15);
+          at += 1 + second + third;
         } else {
           at = Varint.put(target, at, id);
         }
       }
-      slot = nulls.next(false, end, to);
     }
     out.truncate(at);
   }

@@ -58,7 +58,7 @@ public final class DesignatedRange {
       throw FieldWriters.invalid(
           "designated timestamp " + instant(time) + " is before 1970, which QuestDB refuses");
     }
-    long micros = time / unitsInMicro;
+    long micros = unitsInMicro == 1 ? time : time / NANOS_IN_MICRO; // a constant divides faster
     if (time > latest) {
       throw FieldWriters.invalid(
           "designated timestamp %s is after %s, the latest that QuestDB can store in this column"

@@ -7,8 +7,10 @@ import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.fit.ValueKind;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.PackedColumns;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
@@ -55,6 +57,23 @@ public final class FieldWriters {
       case DOUBLE_ARRAY, LONG_ARRAY -> new ArrayWriter(column, fit);
       default -> TimeWriters.of(kind, fit, options);
     };
+  }
+
+  /**
+   * Describes a column for {@link PackedColumns}, if its values are stored as Spark holds them or
+   * multiplied by a constant. Otherwise returns null.
+   */
+  static PackedColumns.Field packed(ColumnPlan column, ColumnBuffer out, SfOptions options) {
+    SparkType kind = SparkType.of(column.source());
+    ValueKind target = ValueKind.of(out.type());
+    long factor =
+        switch (kind) {
+          case BOOLEAN, BYTE, SHORT, INT, LONG, FLOAT, DOUBLE, STRING, BINARY ->
+              kind.valueKind() == target ? 1 : 0;
+          default -> TimeWriters.factor(kind, out.type(), options);
+        };
+    int bytes = column.source().defaultSize();
+    return factor == 0 ? null : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
   }
 
   private static FieldWriter decimal(DecimalType source, ColumnFit fit) {

@@ -1,12 +1,16 @@
 package org.questdbsf.spark.encode;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnFit;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.PackedColumns;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
@@ -19,10 +23,11 @@ import org.questdbsf.spark.plan.SparkType;
 /**
  * Writes rows into a {@link TableBlock}: one small function per column, created once per lane from
  * the {@link RowPlan}; no boxing and no allocation per row. A row that cannot be written leaves no
- * trace. Not thread-safe.
+ * trace. {@link #fillRun} gives the same result as {@link #fill}, faster. Not thread-safe.
  */
 public final class RowEncoder {
   private final RowPlan plan;
+  private final SfOptions options;
   private final int[] ordinals;
   private final FieldWriter[] writers;
   private final ColumnFit[] judgesNull; // null where a null needs no judgement
@@ -30,6 +35,7 @@ public final class RowEncoder {
 
   public RowEncoder(RowPlan plan, SfOptions options) {
     this.plan = plan;
+    this.options = options;
     List<ColumnPlan> columns = plan.columns();
     this.ordinals = new int[columns.size()];
     this.writers = new FieldWriter[columns.size()];
@@ -62,7 +68,21 @@ public final class RowEncoder {
       TableBlock block,
       ColumnBuffer[] columns,
       ColumnBuffer designated,
-      DesignatedRange range) {}
+      DesignatedRange range,
+      Runs runs) {}
+
+  /** How runs fill a block: some columns in bulk, the others row by row. */
+  public static final class Runs {
+    private final PackedColumns packed;
+    private final int[] others;
+    private final boolean packsTime;
+
+    private Runs(PackedColumns packed, int[] others, boolean packsTime) {
+      this.packed = packed;
+      this.others = others;
+      this.packsTime = packsTime;
+    }
+  }
 
   /** Adds the plan's columns to a block, which may then be filled by {@link #fill}. */
   public Binding bind(TableBlock block, DesignatedRange range) {
@@ -79,7 +99,91 @@ public final class RowEncoder {
     }
     ColumnBuffer time =
         plan.designated() == null ? null : block.designated(plan.designated().target().type());
-    return new Binding(this, block, columns, time, range);
+    Runs runs = plan.tableOrdinal() < 0 ? runs(columns, time) : null;
+    return new Binding(this, block, columns, time, range, runs);
+  }
+
+  private Runs runs(ColumnBuffer[] columns, ColumnBuffer time) {
+    // Symbols get their ids in the order of the cells, so all go the same way.
+    boolean packsSymbols =
+        plan.columns().stream()
+            .filter(column -> column.target().type() == QwpType.SYMBOL)
+            .allMatch(column -> SparkType.of(column.source()) == SparkType.STRING);
+    List<PackedColumns.Field> fields = new ArrayList<>();
+    IntStream.Builder others = IntStream.builder();
+    for (int i = 0; i < columns.length; i++) {
+      PackedColumns.Field field = FieldWriters.packed(plan.columns().get(i), columns[i], options);
+      if (field != null && (packsSymbols || columns[i].type() != QwpType.SYMBOL)) {
+        fields.add(field);
+      } else {
+        others.add(i);
+      }
+    }
+    PackedColumns.Field timeField =
+        time == null ? null : FieldWriters.packed(plan.designated(), time, options);
+    if (timeField != null) {
+      fields.add(timeField);
+    }
+    return new Runs(new PackedColumns(fields), others.build().toArray(), timeField != null);
+  }
+
+  /**
+   * Fills and ends the leading rows of a run. Stops before a row that may be refused, changed or
+   * too large; {@link #fill} must judge that one. Only for a plan with one table.
+   *
+   * @param maxRowBytes a size up to which a row is known to fit a frame
+   * @return the number of rows ended
+   */
+  public int fillRun(StagedRows rows, Binding to, long maxRowBytes) {
+    Runs runs = to.runs;
+    long room = maxRowBytes - rows.largest();
+    if (to.block.rowBytes() > room) {
+      return 0;
+    }
+    boolean byRow = runs.others.length > 0 || designated != null && !runs.packsTime;
+    int plain = rows.readBy(runs.packed);
+    int done = 0;
+    try {
+      for (; done < plain; done++) {
+        if (!byRow) {
+          finishPacked(done, to);
+        } else if (!finishRow(rows.get(done), done, to, room)) {
+          to.block.cancelRow();
+          break;
+        }
+      }
+    } catch (SfException e) {
+      to.block.cancelRow(); // fill meets the same fault, and reports it
+    } finally {
+      runs.packed.keep(done);
+      if (!byRow) {
+        to.block.endRows(done);
+      }
+    }
+    return done;
+  }
+
+  private static void finishPacked(int index, Binding to) {
+    to.runs.packed.addSymbols(index);
+    if (to.runs.packsTime) {
+      to.range.check(to.runs.packed.time(index));
+    }
+  }
+
+  /** Fills the columns that are not packed. Ends the row, unless it may be too large. */
+  private boolean finishRow(InternalRow row, int index, Binding to, long room) {
+    for (int column : to.runs.others) {
+      fillColumn(row, column, to);
+    }
+    if (to.block.rowBytes() > room) {
+      return false;
+    }
+    finishPacked(index, to);
+    if (designated != null && !to.runs.packsTime) {
+      fillTime(row, to);
+    }
+    to.block.endRow();
+    return true;
   }
 
   /**
@@ -89,24 +193,26 @@ public final class RowEncoder {
    *     block unchanged
    */
   public void fill(InternalRow row, Binding to) {
-    int at = -1;
+    int at = 0;
     try {
-      for (int i = 0; i < ordinals.length; i++) {
-        at = i;
-        int ordinal = ordinals[i];
-        if (!row.isNullAt(ordinal)) {
-          writers[i].write(row, ordinal, to.columns[i]);
-        } else if (judgesNull[i] != null) {
-          judgesNull[i].putNull();
-        }
+      for (; at < ordinals.length; at++) {
+        fillColumn(row, at, to);
       }
-      at = ordinals.length;
       if (designated != null) {
         fillTime(row, to);
       }
     } catch (SfException e) {
       to.block.cancelRow();
       throw located(e, at, to);
+    }
+  }
+
+  private void fillColumn(InternalRow row, int column, Binding to) {
+    int ordinal = ordinals[column];
+    if (!row.isNullAt(ordinal)) {
+      writers[column].write(row, ordinal, to.columns[column]);
+    } else if (judgesNull[column] != null) {
+      judgesNull[column].putNull();
     }
   }
 

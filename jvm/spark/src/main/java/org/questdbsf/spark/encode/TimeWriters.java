@@ -22,7 +22,7 @@ import org.questdbsf.spark.plan.SparkType;
  */
 final class TimeWriters {
   private static final long NANOS_IN_MICRO = 1000;
-
+  private static final long MICROS_IN_MILLI = 1000;
   private static final long MILLIS_IN_DAY = 86_400_000L;
   private static final long MICROS_IN_SECOND = 1_000_000;
 
@@ -58,6 +58,26 @@ final class TimeWriters {
             return fit.timeOfText(text, 0, text.length);
           };
       default -> (row, i) -> fit.time(reader.read(row, i), unit);
+    };
+  }
+
+  /** The number by which a stored time is multiplied for this column; 0 if that is not enough. */
+  static long factor(SparkType kind, QwpType column, SfOptions options) {
+    long inMilli =
+        switch (column) {
+          case DATE -> 1;
+          case TIMESTAMP -> MICROS_IN_MILLI;
+          case TIMESTAMP_NANOS -> MICROS_IN_MILLI * NANOS_IN_MICRO;
+          default -> 0;
+        };
+    return switch (kind) {
+      case DATE -> inMilli * MILLIS_IN_DAY;
+      case TIMESTAMP -> inMilli / MICROS_IN_MILLI;
+      case TIMESTAMP_NTZ ->
+          ZoneId.of(options.get(SfOption.NTZ_ZONE)).normalized().equals(ZoneOffset.UTC)
+              ? inMilli / MICROS_IN_MILLI
+              : 0;
+      default -> 0;
     };
   }
 

@@ -41,7 +41,7 @@ public final class TaskMetrics {
 
   /**
    * Sets the final values, because Spark last polls them before the commit. Never throws. On an
-   * unknown Spark version, the tab misses the counts of the commit.
+   * unknown Spark version, the tab misses the last counts.
    */
   public static void show(TaskContext context, CustomTaskMetric[] values) {
     Map<String, Long> byType = new HashMap<>();

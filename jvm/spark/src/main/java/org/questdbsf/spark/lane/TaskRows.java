@@ -15,14 +15,15 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.FieldWriters;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.encode.RowFault;
+import org.questdbsf.spark.encode.StagedRows;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
 import org.questdbsf.spark.report.TaskRef;
 
 /**
- * Writes one task's rows to its lane: encodes them, splits them into frames and records which rows
- * each frame holds. Not thread-safe.
+ * Writes one task's rows to its lane: encodes them, publishes them when they fill a frame and
+ * records which rows each frame holds. Not thread-safe.
  */
 public final class TaskRows {
   /** The maximum number of rows between checks of a block's size. */
@@ -118,11 +119,37 @@ public final class TaskRows {
     buffer.block.endRow();
     buffer.bufferedBytes += bytes;
     bufferedBytes += bytes;
-    if (buffer.block.rows() == 1) {
+    added(buffer, number, 1);
+  }
+
+  /** The most rows that {@link #appendRun} takes now: those before a frame could be due. */
+  public int runLimit() {
+    return only == null
+        ? 0
+        : (int) Math.min(frameRows - unpublished, only.nextCheckRow - only.block.rows());
+  }
+
+  /**
+   * Adds the leading rows of a run, as far as they need no decision. Call {@link #publishDue}
+   * afterwards, and {@link #append} for the others.
+   *
+   * @param number the first row's number in its task
+   * @return the number of rows added
+   */
+  public int appendRun(StagedRows run, long number) {
+    int count = only.binding.encoder().fillRun(run, only.binding, sender.frameBytes());
+    if (count > 0) {
+      added(only, number, count);
+    }
+    return count;
+  }
+
+  private void added(TableBuffer buffer, long number, int count) {
+    if (buffer.block.rows() == count) {
       buffer.firstRow = number;
     }
-    buffer.lastRow = number;
-    unpublished++;
+    buffer.lastRow = number + count - 1;
+    unpublished += count;
     lastBuffer = buffer;
   }
 
@@ -159,7 +186,6 @@ public final class TaskRows {
 
   /** Publishes a full block; otherwise estimates when to check again. */
   private void publishIfFull(TableBuffer buffer, int rows) throws InterruptedException {
-    long bytes = buffer.block.encodedBytes();
     long symbolsNow = dictionaryBytes();
     long newSymbols = symbolsNow - symbolBytes;
     symbolBytes = symbolsNow;
@@ -167,12 +193,11 @@ public final class TaskRows {
       publishAll();
       return;
     }
-    if (bytes >= frameBytes) {
+    long more = Math.min(MAX_UNCHECKED_ROWS, sender.rowsToSpare(buffer.block));
+    if (more == 0) {
       publish(buffer);
       return;
     }
-    long perRow = Math.max(1, bytes / rows);
-    long more = Math.min(MAX_UNCHECKED_ROWS, (frameBytes - bytes) / perRow / 2);
     long symbolsPerRow = newSymbols / Math.max(1, rows - buffer.lastCheckRow);
     if (symbolsPerRow > 0) {
       more = Math.min(more, MAX_UNCHECKED_SYMBOL_BYTES / symbolsPerRow);

@@ -1,0 +1,301 @@
+package org.questdbsf.spark.encode;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Function;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
+import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
+import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
+import org.apache.spark.sql.types.Decimal;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.unsafe.Platform;
+import org.apache.spark.unsafe.types.UTF8String;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan;
+import org.questdbsf.spark.plan.SchemaCheck;
+import org.questdbsf.table.RetentionFloor;
+
+/** Runs of UnsafeRows give exactly the bytes and the errors of generic rows, taken one by one. */
+class RunsTest {
+  private static final int ROWS = 1500;
+  private static final int OFF_HEAP_BYTES = 1 << 16;
+  private static final long OFF_HEAP = Platform.allocateMemory(OFF_HEAP_BYTES);
+  private static final long TTL_FLOOR = 1000;
+
+  private static final Object[] LONGS = {
+    Long.MIN_VALUE, Long.MIN_VALUE + 1, Long.MAX_VALUE, (long) Integer.MIN_VALUE, 1L << 31, 128L
+  };
+  private static final Object[] INTS = {Integer.MIN_VALUE, Integer.MAX_VALUE, -32_769, 106_752, -1};
+  private static final Object[] TIMES = {
+    Long.MIN_VALUE, Long.MAX_VALUE, Long.MAX_VALUE / 1000, Long.MAX_VALUE / 1000 + 1, -1L, 999L
+  };
+  private static final Object[] DOUBLES = {
+    Double.POSITIVE_INFINITY, Double.NEGATIVE_INFINITY, Double.NaN, -0.0, 0.1
+  };
+  private static final Object[] FLOATS = {
+    Float.POSITIVE_INFINITY, Float.NEGATIVE_INFINITY, Float.NaN, -0f
+  };
+
+  /** The halves of a character: invalid, although valid if two cells are read as one text. */
+  private static final Object[] TEXTS = {
+    UTF8String.fromBytes(new byte[] {'a', (byte) 0xC3}),
+    UTF8String.fromBytes(new byte[] {(byte) 0xA9}),
+    UTF8String.fromString("größer als sechzehn Bytes"),
+    UTF8String.fromString("\0"),
+    UTF8String.fromString("x".repeat(300))
+  };
+
+  /** A pair of types, with the common values and the rare ones. */
+  private record Kind(String source, String target, Function<Random, Object> usual, Object[] odd) {}
+
+  private static final List<Kind> PACKED =
+      List.of(
+          new Kind("boolean", null, Random::nextBoolean, new Object[] {null}),
+          new Kind("tinyint", "BYTE", r -> (byte) r.nextInt(), new Object[] {null}),
+          new Kind("smallint", null, r -> (short) r.nextInt(), new Object[] {Short.MIN_VALUE}),
+          new Kind("int", null, Random::nextInt, INTS),
+          new Kind("int", "LONG", Random::nextInt, INTS),
+          new Kind("int", "SHORT", r -> r.nextInt(200) - 100, INTS),
+          new Kind("bigint", null, Random::nextLong, LONGS),
+          new Kind("bigint", "INT", r -> (long) r.nextInt(), LONGS),
+          new Kind("float", null, r -> r.nextFloat() - 0.5f, FLOATS),
+          new Kind("double", null, Random::nextGaussian, DOUBLES),
+          new Kind("string", null, RunsTest::text, TEXTS),
+          new Kind("string", "SYMBOL", RunsTest::text, TEXTS),
+          new Kind("string", "SYMBOL", r -> UTF8String.fromString("s" + r.nextInt(9)), TEXTS),
+          new Kind("binary", null, r -> text(r).getBytes(), new Object[] {new byte[] {-1}}),
+          new Kind("date", "DATE", r -> r.nextInt(40_000), INTS));
+
+  private static final List<Kind> PACKED_TIMES =
+      List.of(
+          new Kind("timestamp", null, RunsTest::time, TIMES),
+          new Kind("timestamp", "TIMESTAMP_NS", RunsTest::time, TIMES),
+          new Kind("timestamp_ntz", null, RunsTest::time, TIMES),
+          new Kind("date", "TIMESTAMP_NS", r -> 1 + r.nextInt(40_000), INTS));
+
+  private static final Kind NUMBER_AS_TIME = new Kind("bigint", "TIMESTAMP", RunsTest::time, TIMES);
+
+  private static final List<Kind> OTHERS =
+      List.of(
+          NUMBER_AS_TIME,
+          new Kind("double", "FLOAT", r -> (double) r.nextFloat(), DOUBLES),
+          new Kind("timestamp", "DATE", r -> 1000L * r.nextInt(), TIMES),
+          new Kind("int", "SYMBOL", r -> r.nextInt(500), INTS),
+          new Kind(
+              "decimal(9,2)",
+              null,
+              r -> Decimal.apply(BigDecimal.valueOf(r.nextInt(99_999), 2), 9, 2),
+              new Object[] {null}));
+
+  private static UTF8String text(Random random) {
+    return UTF8String.fromString(
+        "abcdefghijklmnopqrs".substring(random.nextInt(20))
+            + "xy\0".substring(random.nextInt(4))
+            + (random.nextBoolean() ? "" : random.nextInt(30)));
+  }
+
+  private static long time(Random random) {
+    return 1_700_000_000_000_000L + random.nextInt();
+  }
+
+  @AfterAll
+  static void free() {
+    Platform.freeMemory(OFF_HEAP);
+  }
+
+  /** One way of encoding, and what came of it. */
+  private static final class Side {
+    final SymbolDictionary dictionary = new SymbolDictionary();
+    final TableBlock block = new TableBlock("t", dictionary, 127);
+    final List<String> errors = new ArrayList<>();
+    final RowEncoder.Binding binding;
+
+    Side(RowPlan plan, SfOptions options) {
+      DesignatedRange range =
+          plan.designated() == null
+              ? null
+              : new DesignatedRange(
+                  plan.designated().target().type(), new RetentionFloor(), TTL_FLOOR);
+      binding = new RowEncoder(plan, options).bind(block, range);
+    }
+
+    void add(InternalRow row) {
+      try {
+        binding.encoder().fill(row, binding);
+        block.endRow();
+      } catch (RowFault fault) {
+        errors.add(block.rows() + " " + fault.code() + " " + fault.getMessage());
+      }
+    }
+
+    int addRun(StagedRows run, long maxRowBytes) {
+      return binding.encoder().fillRun(run, binding, maxRowBytes);
+    }
+
+    byte[] message(int from) {
+      MessageEncoder out = new MessageEncoder();
+      int symbols = block.symbolLimit(from, block.rows());
+      out.encode(block, from, block.rows(), dictionary, 0, symbols);
+      long overhead = MessageEncoder.overheadBytes(dictionary, 0, symbols);
+      assertEquals(out.length(), overhead + block.encodedBytes(from, block.rows()));
+      return Arrays.copyOf(out.array(), out.length());
+    }
+  }
+
+  /** A random schema, options and rows. */
+  private static final class Table {
+    final Random random;
+    final List<Kind> kinds = new ArrayList<>();
+    final double[] nulls;
+    final double odd;
+    final StructType schema;
+    final SfOptions options;
+    final RowPlan plan;
+
+    Table(int seed) {
+      random = new Random(seed * 7919L);
+      List<Kind> choice = new ArrayList<>(PACKED);
+      choice.addAll(PACKED_TIMES);
+      if (seed % 3 == 0) {
+        choice.addAll(OTHERS);
+      }
+      kinds.add(seed % 9 == 0 ? NUMBER_AS_TIME : PACKED_TIMES.get(seed / 2 % PACKED_TIMES.size()));
+      for (int i = seed % 8 == 1 ? 140 : 3 + random.nextInt(20); i > 0; i--) {
+        kinds.add(choice.get(random.nextInt(choice.size())));
+      }
+      nulls = new double[kinds.size()];
+      List<String> fields = new ArrayList<>();
+      List<String> types = new ArrayList<>();
+      for (int i = 0; i < nulls.length; i++) {
+        Kind kind = kinds.get(i);
+        fields.add("c" + i + " " + kind.source);
+        if (kind.target != null) {
+          types.add("c" + i + " " + kind.target);
+        }
+        boolean nullable = !(kind.source + kind.target).matches("boolean.*|.*BYTE|.*SHORT|small.*");
+        nulls[i] = i > 0 && nullable ? new double[] {0, 0.02, 0.5, 1}[random.nextInt(4)] : 0;
+      }
+      odd = 0.03 / kinds.size();
+      schema = StructType.fromDDL(String.join(", ", fields));
+      Map<String, String> map = new HashMap<>(Map.of("addr", "h:1", "table", "t"));
+      if (!types.isEmpty()) {
+        map.put("column_types", String.join(", ", types));
+      }
+      if (seed % 5 > 0) {
+        map.put("timestamp", "c0");
+      }
+      if (random.nextBoolean()) {
+        map.putAll(Map.of("sentinel_values", "null", "nulls_boolean", "zero"));
+      }
+      map.put("ntz_zone", random.nextInt(4) == 0 ? "+02:00" : "UTC");
+      options = SfOptions.of(map);
+      RowPlan guessed = SchemaCheck.plan(options, schema, null);
+      plan = random.nextInt(3) == 0 ? guessed : guessed.fittedTo(null);
+    }
+
+    InternalRow row() {
+      Object[] values = new Object[kinds.size()];
+      for (int i = 0; i < values.length; i++) {
+        Kind kind = kinds.get(i);
+        if (random.nextDouble() < odd) {
+          int pick = random.nextInt(kind.odd.length + 1);
+          values[i] = pick == kind.odd.length ? null : kind.odd[pick];
+        } else if (random.nextDouble() >= nulls[i]) {
+          values[i] = kind.usual.apply(random);
+        }
+      }
+      return new GenericInternalRow(values);
+    }
+
+    /** Moves some rows off the heap, and leaves rubbish in the words of some null cells. */
+    UnsafeRow disguised(UnsafeRow row) {
+      for (int i = 0; i < row.numFields(); i++) {
+        if (row.isNullAt(i) && random.nextInt(4) == 0) {
+          long cell = UnsafeRow.calculateBitSetWidthInBytes(row.numFields()) + 8L * i;
+          long rubbish = random.nextBoolean() ? Long.MIN_VALUE : random.nextLong();
+          Platform.putLong(row.getBaseObject(), row.getBaseOffset() + cell, rubbish);
+        }
+      }
+      if (random.nextBoolean()) {
+        return row;
+      }
+      row.writeToMemory(null, OFF_HEAP);
+      UnsafeRow moved = new UnsafeRow(row.numFields());
+      moved.pointTo(null, OFF_HEAP, row.getSizeInBytes());
+      return moved;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 12, 24})
+  void runsEqualSingleRows(int firstSeed) {
+    long inRuns = 0;
+    int errors = 0;
+    for (int seed = firstSeed; seed < firstSeed + 12; seed++) {
+      Table table = new Table(seed);
+      UnsafeProjection unsafe = UnsafeProjection.create(table.schema);
+      Side single = new Side(table.plan, table.options);
+      Side runs = new Side(table.plan, table.options);
+      StagedRows run = new StagedRows(table.schema.size());
+      for (int rows = 0; rows < ROWS; rows += run.size()) {
+        run.restart(2 + table.random.nextInt(table.random.nextInt(4) == 0 ? 300 : 30));
+        while (!run.isFull()) {
+          InternalRow row = table.row();
+          single.add(row);
+          assertTrue(run.add(table.disguised(unsafe.apply(row))));
+        }
+        int taken = runs.addRun(run, Long.MAX_VALUE);
+        inRuns += taken;
+        for (int i = taken; i < run.size(); i++) {
+          runs.add(run.get(i));
+        }
+        String where = "seed " + seed + ", row " + rows;
+        assertEquals(single.errors, runs.errors, where);
+        assertEquals(single.dictionary.size(), runs.dictionary.size(), where);
+        assertArrayEquals(single.message(0), runs.message(0), where);
+        if (table.random.nextInt(8) == 0) {
+          int from = table.random.nextInt(single.block.rows() + 1);
+          assertArrayEquals(single.message(from), runs.message(from), where);
+          single.block.clear();
+          runs.block.clear();
+        }
+      }
+      errors += runs.errors.size();
+    }
+    assertTrue(inRuns > 12 * ROWS / 4, inRuns + " rows went in runs");
+    assertTrue(errors > 12, errors + " errors");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"string", "struct<text: string>"})
+  void aRunLeavesOutARowThatMayBeTooLarge(String type) {
+    SfOptions options = SfOptions.of(Map.of("addr", "h:1", "table", "t", "unsupported", "json"));
+    StructType schema = StructType.fromDDL("v " + type);
+    Side side = new Side(SchemaCheck.plan(options, schema, null), options);
+    // As JSON, each of these characters takes six bytes.
+    Object text = UTF8String.fromString("\1".repeat(type.equals("string") ? 1200 : 200));
+    Object value = type.equals("string") ? text : new GenericInternalRow(new Object[] {text});
+    StagedRows run = new StagedRows(1);
+    run.restart(2);
+    run.add(UnsafeProjection.create(schema).apply(new GenericInternalRow(new Object[] {value})));
+    assertEquals(0, side.addRun(run, 1200));
+    assertEquals(1, side.addRun(run, 2000));
+    assertEquals(1, side.block.rows());
+  }
+}
