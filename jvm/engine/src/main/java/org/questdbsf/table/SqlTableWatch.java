@@ -3,6 +3,7 @@ package org.questdbsf.table;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
@@ -31,6 +32,7 @@ final class SqlTableWatch implements TableWatch {
   private final KnownTables known;
   private final SuspendedTables suspended;
   private final Iterable<TableSpec> required;
+  private final IntSupplier requiredCount;
   private final Recheck recheck;
   private int unanswered; // lookups in a row, on the current connection
 
@@ -40,6 +42,7 @@ final class SqlTableWatch implements TableWatch {
       KnownTables known,
       SuspendedTables suspended,
       Iterable<TableSpec> required,
+      IntSupplier requiredCount,
       Recheck recheck) {
     this.sql = sql;
     this.clock = sql.context().clock();
@@ -47,6 +50,7 @@ final class SqlTableWatch implements TableWatch {
     this.known = known;
     this.suspended = suspended;
     this.required = required;
+    this.requiredCount = requiredCount;
     this.recheck = recheck;
   }
 
@@ -69,12 +73,8 @@ final class SqlTableWatch implements TableWatch {
 
   @Override
   public boolean identifiesTables(Endpoint endpoint) {
-    for (TableSpec spec : required) {
-      if (!changes.identifies(endpoint, spec.table())) {
-        return false;
-      }
-    }
-    return true;
+    // Asked for each OK. Only required tables are checked, and none stops being required.
+    return changes.identifiedCount(endpoint) == requiredCount.getAsInt();
   }
 
   @Override

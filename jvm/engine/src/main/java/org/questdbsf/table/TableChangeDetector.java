@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 
 /**
@@ -29,7 +29,10 @@ final class TableChangeDetector {
   private final long busyNanos;
   private final int costFactor;
   private final Map<TableKey, TableFacts> snapshots = new HashMap<>();
-  private final Set<TableKey> absent = new HashSet<>();
+
+  /** The tables with a snapshot and the absent ones, by lower-case name. */
+  private final Map<Endpoint, Set<String>> identified = new HashMap<>();
+
   private final Set<TableKey> auditFailures = new HashSet<>();
   private final Clock clock;
   private long checkedAt;
@@ -57,6 +60,7 @@ final class TableChangeDetector {
   void checked(Endpoint endpoint, String table, TableFacts found) {
     forget(endpoint, table);
     snapshots.put(new TableKey(endpoint, table), found);
+    identified(endpoint).add(Names.fold(table));
     checkedAt = clock.nanoTime();
   }
 
@@ -68,18 +72,22 @@ final class TableChangeDetector {
   /** Records that a table is missing and that the server may create it. */
   void absent(Endpoint endpoint, String table) {
     forget(endpoint, table);
-    absent.add(new TableKey(endpoint, table));
+    identified(endpoint).add(Names.fold(table));
     checkedAt = clock.nanoTime();
   }
 
   /** Whether the last check found no table. */
   boolean isAbsent(Endpoint endpoint, String table) {
-    return absent.contains(new TableKey(endpoint, table));
+    return identified(endpoint).contains(Names.fold(table)) && snapshot(endpoint, table) == null;
   }
 
-  /** Whether a lookup can detect that the table was replaced since its check. */
-  boolean identifies(Endpoint endpoint, String table) {
-    return snapshot(endpoint, table) != null || isAbsent(endpoint, table);
+  /** How many tables a lookup can tell to have been replaced since their check. */
+  int identifiedCount(Endpoint endpoint) {
+    return identified(endpoint).size();
+  }
+
+  private Set<String> identified(Endpoint endpoint) {
+    return identified.computeIfAbsent(endpoint, key -> new HashSet<>());
   }
 
   /** Returns the later of {@code since} and the last check, which supersedes older lookups. */
@@ -96,7 +104,7 @@ final class TableChangeDetector {
   void forget(Endpoint endpoint, String table) {
     TableKey key = new TableKey(endpoint, table);
     snapshots.remove(key);
-    absent.remove(key);
+    identified(endpoint).remove(key.table());
     auditFailures.remove(key);
   }
 
@@ -107,10 +115,7 @@ final class TableChangeDetector {
 
   /** Names of the tables that a lookup can identify on a server. */
   List<String> tables(Endpoint endpoint) {
-    return Stream.concat(snapshots.keySet().stream(), absent.stream())
-        .filter(key -> key.endpoint().equals(endpoint))
-        .map(TableKey::table)
-        .toList();
+    return List.copyOf(identified(endpoint));
   }
 
   /** Records that an acknowledgement did not account for a table's rows. */
@@ -140,11 +145,10 @@ final class TableChangeDetector {
    * @param quiet whether nothing is in flight
    */
   boolean isDue(boolean quiet, long now) {
-    if (snapshots.isEmpty() && absent.isEmpty()) {
-      return false;
-    }
     long age = now - lastLookupAt;
-    return age >= maxLookupAge(quiet) && age >= costFactor * cost;
+    return age >= maxLookupAge(quiet)
+        && age >= costFactor * cost
+        && !identified.values().stream().allMatch(Set::isEmpty);
   }
 
   /** The maximum age of a lookup reused from another loop. */

@@ -76,7 +76,8 @@ public final class TableCheck implements AdmissionCheck {
     this.repair = new DedupKeyRepair(sql);
     this.known = new KnownTables(sql);
     Iterable<TableSpec> specs = () -> required.values().stream().map(Required::spec).iterator();
-    this.watch = new SqlTableWatch(sql, changes, known, suspended, specs, this::check);
+    this.watch =
+        new SqlTableWatch(sql, changes, known, suspended, specs, required::size, this::check);
   }
 
   /**
