@@ -23,10 +23,10 @@ import org.questdbsf.sender.SenderBuilder;
  * case share an engine context, as those of an executor do. Prints a table, then one JSON line.
  */
 public final class ScaleBench {
-  private static final int BATCHES = 10;
+  private static final int BATCHES = 5;
   private static final int LANE_ROWS = 1000;
   private static final int TABLE_ROWS = 10;
-  private static final int SYMBOL_ROWS = 100_000;
+  private static final int SYMBOL_ROWS = 200_000;
   private static final long ACK_MILLIS = 120_000;
 
   @FunctionalInterface

@@ -25,6 +25,8 @@ final class ServerProcess implements AutoCloseable {
     ProcessBuilder command =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-Dquestdbsf.testserver.noConsole=true",
                 "-jar",
                 jar.toString(),
