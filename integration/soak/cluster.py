@@ -70,14 +70,22 @@ class Cluster:
         return sum(max(slot.waiting, 0) for slot in found if slot.countable)
 
     def wait(self, seconds: float, until: Callable[[], Any] = lambda: False) -> bool:
-        """Keeps the streams running for that long, or until something is true. Returns whether it is."""
+        """Waits for that long, or until something is true. Returns whether it is."""
         deadline = time.monotonic() + seconds
         while not until():
             if time.monotonic() >= deadline:
                 return False
-            self.streams.tend()
             time.sleep(0.5)
         return True
+
+    def _recover(self, until: Callable[[], Any]) -> bool:
+        """Waits, and restarts failed queries. Not for use in a fault: a start that blocks would keep it from ending."""
+
+        def look() -> Any:
+            self.streams.tend()
+            return until()
+
+        return self.wait(PATIENCE, look)
 
     def await_batches(self, count: int) -> None:
         """Waits until each stream has committed ``count`` more micro-batches."""
@@ -86,7 +94,7 @@ class Cluster:
         def behind() -> list[str]:
             return [table for table in TABLES if self.streams.batches(table) < wanted[table]]
 
-        if not self.wait(PATIENCE, lambda: not behind()):
+        if not self._recover(lambda: not behind()):
             raise TimeoutError(f"no {count} micro-batches in {PATIENCE} s: {behind()}")
 
     def await_slots(self) -> None:
@@ -108,7 +116,7 @@ class Cluster:
                 del left[path]
             return not left
 
-        if not self.wait(PATIENCE, all_sent):
+        if not self._recover(all_sent):
             raise TimeoutError(f"slots not sent in {PATIENCE} s: {', '.join(map(str, left))}")
 
     def measure(self) -> dict[str, Footprint]:
