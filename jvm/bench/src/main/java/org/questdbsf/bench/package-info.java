@@ -1,6 +1,7 @@
 /**
  * JMH benchmarks of the engine. Absolute numbers depend on the machine, so each benchmark also
- * measures the job's minimum possible cost (its floor), and {@code make bench ARGS=--jmh} prints the ratios.
+ * measures the job's minimum possible cost (its floor), and {@code make bench ARGS=--jmh} prints
+ * the ratios.
  *
  * <p>Start with {@link org.questdbsf.bench.AppendBench}, which appends to a {@link
  * org.questdbsf.bench.BusyRing}, and {@link org.questdbsf.bench.EncodeBench}. {@code LookupBench}

@@ -1,9 +1,7 @@
 package org.questdbsf.net.ws;
 
 import io.netty.buffer.ByteBuf;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import org.questdbsf.qwp.LittleEndian;
 
 /**
  * Turns a message into a masked binary WebSocket frame (RFC 6455, section 5.2) in place. The header
@@ -15,8 +13,6 @@ final class ClientFrame {
   /** The longest header: 2 fixed bytes, an 8-byte length and a 4-byte mask. */
   static final int HEADROOM = 14;
 
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
   private static final int FINAL_BINARY = 0x82;
   private static final int MASKED = 0x80;
   private static final int LENGTH_OF_TWO = 126;
@@ -48,14 +44,15 @@ final class ClientFrame {
   }
 
   private static void mask(byte[] bytes, int off, int length, int mask) {
-    long wide = (long) mask << 32 | mask & 0xFFFF_FFFFL;
-    int end = off + length;
-    int at = off;
-    for (; at <= end - Long.BYTES; at += Long.BYTES) {
-      LONG.set(bytes, at, (long) LONG.get(bytes, at) ^ wide);
+    // Swap the key once instead of each word.
+    long wide = Long.reverseBytes((long) mask << 32 | mask & 0xFFFF_FFFFL);
+    int words = length / Long.BYTES;
+    for (int word = 0; word < words; word++) {
+      int at = off + word * Long.BYTES;
+      LittleEndian.putLong(bytes, at, LittleEndian.getLong(bytes, at) ^ wide);
     }
-    for (int shift = 56; at < end; at++, shift -= 8) {
-      bytes[at] ^= (byte) (wide >>> shift);
+    for (int i = words * Long.BYTES; i < length; i++, wide >>>= 8) {
+      bytes[off + i] ^= (byte) wide;
     }
   }
 }

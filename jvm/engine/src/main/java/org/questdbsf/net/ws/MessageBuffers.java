@@ -1,6 +1,7 @@
 package org.questdbsf.net.ws;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -9,13 +10,14 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * Reusable heap buffers for messages, shared by all connections of a context. Netty's pool frees a
- * chunk as soon as it is empty, and a chunk holds only a few one-megabyte messages. At full speed
- * it would create twice as much garbage as data sent. Thread-safe.
+ * Reusable buffers for messages, shared by all connections of a context. Netty's pool frees a chunk
+ * as soon as it is empty, and a chunk holds only a few one-megabyte messages. At full speed it
+ * would create twice as much garbage as data sent, and fault in new pages for the socket's direct
+ * buffers. Thread-safe.
  */
-final class MessageBuffers {
+final class MessageBuffers implements AutoCloseable {
   /** Sizes are rounded up to this, so that frames of nearly equal size can use the same arrays. */
-  private static final int STEP = 64 * 1024;
+  static final int STEP = 64 * 1024;
 
   /** Larger messages are rare, so their arrays are not pooled. */
   private static final int MAX_POOLED_BYTES = 2 * 1024 * 1024;
@@ -25,6 +27,8 @@ final class MessageBuffers {
   private static final PerContext<MessageBuffers> SHARED = PerContext.of(MessageBuffers::new);
 
   private final BlockingQueue<byte[]> arrays = new ArrayBlockingQueue<>(MAX_POOLED_ARRAYS);
+  private final BlockingQueue<ByteBuf> directs = new ArrayBlockingQueue<>(MAX_POOLED_ARRAYS);
+  private volatile boolean closed;
 
   /** Returns the context's pool. */
   static MessageBuffers of(EngineContext context) {
@@ -42,7 +46,46 @@ final class MessageBuffers {
       return array;
     }
     // Drop an array that is too small, since messages are larger now.
-    return new byte[(int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP)];
+    return new byte[roundUp(bytes)];
+  }
+
+  private static int roundUp(int bytes) {
+    return (int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP);
+  }
+
+  /** Releases a message and returns its bytes in a direct buffer, for {@link #recycle}. */
+  ByteBuf moveOffHeap(ByteBuf message) {
+    try {
+      ByteBuf direct = directs.poll();
+      if (direct != null && direct.capacity() < message.readableBytes()) {
+        direct.release();
+        direct = null;
+      }
+      if (direct == null) {
+        direct = Unpooled.directBuffer(roundUp(message.readableBytes()));
+      }
+      return direct.clear().writeBytes(message);
+    } finally {
+      message.release();
+    }
+  }
+
+  /** Takes back a direct buffer. One that the channel still refers to is not used again. */
+  void recycle(ByteBuf direct) {
+    if (direct.refCnt() > 1 || direct.capacity() > MAX_POOLED_BYTES || !directs.offer(direct)) {
+      direct.release();
+    } else if (closed) {
+      close();
+    }
+  }
+
+  /** Frees the direct buffers, which the garbage collector may never do. */
+  @Override
+  public void close() {
+    closed = true;
+    for (ByteBuf direct; (direct = directs.poll()) != null; ) {
+      direct.release();
+    }
   }
 
   private final class PooledBuffer extends UnpooledHeapByteBuf {

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -135,7 +136,14 @@ public final class QwpConnection implements AutoCloseable {
       return;
     }
     ClientFrame.seal(message, ThreadLocalRandom.current().nextInt());
-    channel.writeAndFlush(message);
+    // TLS reads from the heap, and Netty's own caches serve small frames well.
+    if (message.readableBytes() < MessageBuffers.STEP
+        || channel.pipeline().get(SslHandler.class) != null) {
+      channel.writeAndFlush(message);
+      return;
+    }
+    ByteBuf direct = buffers.moveOffHeap(message);
+    channel.writeAndFlush(direct.retain()).addListener(written -> buffers.recycle(direct));
   }
 
   /**

@@ -52,10 +52,42 @@ final class SymbolStore extends FixedStore {
     highestBefore = most;
   }
 
+  /**
+   * The same for texts without nulls. The loop does nothing but look them up.
+   *
+   * @param starts where each text begins and the last ends; {@code texts} begins with the first
+   */
+  void put(
+      int slot,
+      SourceRows source,
+      byte[] texts,
+      int[] starts,
+      SymbolDictionary dictionary,
+      CellLocation cell) {
+    int count = source.rows();
+    ensureSlots(slot + (long) count);
+    byte[] target = data;
+    int first = starts[0];
+    for (int i = 0; i < count; i++) {
+      int at = starts[i] - first;
+      int length = starts[i + 1] - starts[i];
+      int id = dictionary.find(texts, at, length);
+      if (id < 0) {
+        id = dictionary.idOf(texts, at, length, cell.atSourceRow(source.number(i)));
+      }
+      LittleEndian.putInt(target, slot + i << 2, id);
+    }
+    count(slot, slot + count, count);
+  }
+
   /** The null slots must hold 0, so that the loops need no branch. */
   @Override
   void keep(NullMap nulls, int from, int to) {
-    int values = to - from - nulls.count(from, to);
+    count(from, to, to - from - nulls.count(from, to));
+  }
+
+  /** Adds new slots to the size and the highest id. */
+  private void count(int from, int to, int values) {
     if (values == 0) {
       return;
     }

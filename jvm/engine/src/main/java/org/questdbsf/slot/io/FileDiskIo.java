@@ -342,7 +342,9 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public long usableBytes(Path directory) throws IOException {
-    return Files.getFileStore(directory).getUsableSpace();
+    // A FileStore reads the mount table each time, but only it tells an error from a full disk.
+    long usable = directory.toFile().getUsableSpace();
+    return usable > 0 ? usable : Files.getFileStore(directory).getUsableSpace();
   }
 
   @Override

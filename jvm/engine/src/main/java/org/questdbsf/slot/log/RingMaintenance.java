@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.slf4j.Logger;
@@ -19,6 +20,10 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private static final long MARKS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long DISK_FULL_WARN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** A trim forces four files, however much it deletes. It pauses this many times as long. */
+  private static final int TRIM_PAUSE_FACTOR = 30;
+
+  private final Clock clock;
   private final RingState state;
   private final SegmentStorage storage;
   private final long syncNanos;
@@ -29,12 +34,15 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private Marks forced = Marks.EMPTY;
   private long lastMarks;
   private long lastSync;
+  private long nextTrimAt;
   private long retryTrimAt;
   private long trimPause;
   private boolean namesDirty;
   private long lastFullWarning;
 
-  RingMaintenance(RingState state, long now) {
+  RingMaintenance(RingState state, Clock clock) {
+    final long now = clock.nanoTime();
+    this.clock = clock;
     this.state = state;
     this.storage = state.storage;
     this.scheduled = !storage.durable();
@@ -46,6 +54,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
             : Long.MAX_VALUE;
     this.lastMarks = now - MARKS_PAUSE_NANOS;
     this.lastSync = now;
+    this.nextTrimAt = now;
     this.retryTrimAt = now;
     this.lastFullWarning = now - DISK_FULL_WARN_NANOS;
   }
@@ -66,7 +75,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
   @Override
   public long service(long now) {
     try {
-      long pause = trim(now);
+      long pause = trim(now, /* urgent= */ spaceIsNeeded());
       clear();
       pause = Math.min(pause, createSpare(now));
       pause = Math.min(pause, force(now));
@@ -79,7 +88,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
   }
 
   /** Forces the marks, then deletes fully acknowledged segments. */
-  private long trim(long now) {
+  private long trim(long now, boolean urgent) {
     long acked = state.ackedFsn;
     Segment oldest = state.head;
     if (oldest == null || !oldest.endsBy(acked) || state.diskFailed()) {
@@ -88,8 +97,15 @@ final class RingMaintenance implements SegmentKeeper.Task {
     if (retryTrimAt - now > 0) {
       return retryTrimAt - now;
     }
+    if (nextTrimAt - now > 0 && !urgent) {
+      return nextTrimAt - now;
+    }
     if (storage.durable() && !forceMarks(acked)) {
       return Long.MAX_VALUE;
+    }
+    if (storage.durable()) {
+      long done = clock.nanoTime();
+      nextTrimAt = done + Math.min(MARKS_PAUSE_NANOS, TRIM_PAUSE_FACTOR * (done - now));
     }
     try {
       // A segment that has got a successor since the marks were made is still their head.
@@ -111,6 +127,12 @@ final class RingMaintenance implements SegmentKeeper.Task {
     trimPause = 0;
     forceNames();
     return Long.MAX_VALUE;
+  }
+
+  private boolean spaceIsNeeded() {
+    return state.clearing
+        || state.shortage() != RingState.Shortage.NONE
+        || state.share.budgetIsHalfFull();
   }
 
   /** Forgets the symbols if the producer asks for it, once only an empty segment is left. */
@@ -219,7 +241,12 @@ final class RingMaintenance implements SegmentKeeper.Task {
     boolean due = syncNanos != Long.MAX_VALUE && now - lastSync >= syncNanos;
     long published = state.publishedFsn();
     if (state.forceTarget > state.forcedFsn || (due && published > state.forcedFsn)) {
-      forceUpTo(published);
+      if (nextTrimAt - now > 0) {
+        trim(now, /* urgent= */ true); // or acknowledged segments would be written to disk
+      }
+      if (!state.diskFailed()) {
+        forceUpTo(published);
+      }
       lastSync = now;
     } else if (due) {
       lastSync = now;
@@ -269,7 +296,9 @@ final class RingMaintenance implements SegmentKeeper.Task {
       return state.marks(state.ackedFsn).equals(marks) ? Long.MAX_VALUE : 0;
     }
     long since = now - lastMarks;
-    if (since < MARKS_PAUSE_NANOS) {
+    // A whole segment that waits for its trim must not be sent again after a crash.
+    boolean passedSegment = marks.head() > written.head() && nextTrimAt - now > 0 && since >= 0;
+    if (since < MARKS_PAUSE_NANOS && !passedSegment) {
       scheduled = true;
       return MARKS_PAUSE_NANOS - since;
     }

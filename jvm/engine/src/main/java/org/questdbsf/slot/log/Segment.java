@@ -5,14 +5,14 @@ import org.questdbsf.runtime.Clock;
 
 /**
  * One piece of a ring: bytes in the layout of {@link SegmentFormat}, and a link to the next
- * segment. All access uses bulk copies: a checksum or an atomic operation on a mapping that has
+ * segment. All access uses plain copies: a checksum or an atomic operation on a mapping that has
  * lost its backing file crashes the JVM.
  *
  * <p>The producer writes; the consumer reads what the ring has published. Neither the base nor the
  * link changes once the segment's first frame is published.
  */
 public class Segment {
-  private static final byte[] ZEROS = new byte[1 << 16];
+  private static final int SMALLEST_PAGE_BYTES = 4096;
 
   private final String label;
   private final ByteBuffer bytes;
@@ -65,10 +65,12 @@ public class Segment {
     bytes.put(0, SegmentFormat.header(firstFsn, flags, clock.epochMillis() * 1000));
   }
 
-  /** Fills a spare with zeros, so that page faults happen now and not on the producer thread. */
+  /**
+   * Writes to each page of a spare, so that page faults happen now and not on the producer thread.
+   */
   public final void prefault() {
-    for (int at = 0; at < capacity; at += ZEROS.length) {
-      bytes.put(at, ZEROS, 0, Math.min(ZEROS.length, capacity - at));
+    for (int at = 0; at < capacity; at += SMALLEST_PAGE_BYTES) {
+      bytes.put(at, (byte) 0);
     }
   }
 

@@ -183,6 +183,13 @@ public final class SegmentBudget {
       }
     }
 
+    /** Whether all shares together have reserved more than half of the budget. */
+    boolean budgetIsHalfFull() {
+      synchronized (SegmentBudget.this) {
+        return committed > totalBytes / 2;
+      }
+    }
+
     /** The size of the whole budget. */
     long totalBytes() {
       return totalBytes;

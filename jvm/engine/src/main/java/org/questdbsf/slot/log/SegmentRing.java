@@ -76,7 +76,7 @@ public final class SegmentRing implements AutoCloseable {
     this.maxFrameBytes = (int) state.settings.segmentBytes() - SegmentFormat.OVERHEAD_BYTES;
     this.reader = new RingReader(state, false);
     this.clock = keeper.context().clock();
-    this.maintenance = new RingMaintenance(state, clock.nanoTime());
+    this.maintenance = new RingMaintenance(state, clock);
     this.registration = keeper.add(maintenance);
   }
 

@@ -16,6 +16,32 @@ class MessageBuffersTest {
 
   private static final int MEGABYTE = 1 << 20;
 
+  private ByteBuf offHeap(int bytes, int last) {
+    ByteBuf message = buffers.allocate(bytes).writeZero(bytes - 1).writeByte(last);
+    ByteBuf direct = buffers.moveOffHeap(message);
+    assertEquals(0, message.refCnt());
+    assertEquals(bytes, direct.readableBytes());
+    assertEquals(last, direct.getByte(bytes - 1));
+    return direct;
+  }
+
+  @Test
+  void aDirectBufferIsUsedAgainUnlessItIsTooSmallOrStillInUse() {
+    ByteBuf first = offHeap(MEGABYTE, 1);
+    buffers.recycle(first);
+    assertSame(first, offHeap(MEGABYTE - 100, 2));
+    buffers.recycle(first.retain());
+    ByteBuf second = offHeap(MEGABYTE, 3);
+    assertNotSame(first, second);
+    assertTrue(first.release());
+    buffers.recycle(second);
+    ByteBuf larger = offHeap(MEGABYTE + 1, 4);
+    assertEquals(0, second.refCnt());
+    buffers.close();
+    buffers.recycle(larger);
+    assertEquals(0, larger.refCnt());
+  }
+
   @Test
   void framesOfNearlyEqualSizeUseTheSameArrays() {
     Set<byte[]> arrays = Collections.newSetFromMap(new IdentityHashMap<>());
