@@ -81,7 +81,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     this.lanes = new TaskLanes(pools, settings);
     FlatSchema flat = new FlatSchema(settings.options(), schema);
     this.flatten = flat.rows();
-    this.staged = new StagedRows(flat.schema().size());
+    this.staged = new StagedRows(flat.schema().fields().length);
     this.metricsDue = clock.nanoTime();
     this.deadLetters = deadLetters(flat.schema(), taskId);
     if (context != null) { // Spark calls this however the task ends

@@ -33,6 +33,8 @@ public final class PackedColumns {
   private final Cursor[] cursors;
   private final Cursor[] symbols;
   private final Cursor designated;
+  private final FixedStore times;
+  private final int[] hashes = new int[64];
 
   private byte[] data;
   private int[] starts;
@@ -94,6 +96,7 @@ public final class PackedColumns {
             .toArray(Cursor[]::new);
     designated =
         Arrays.stream(cursors).filter(cursor -> cursor.column.ordinal < 0).findAny().orElse(null);
+    times = designated == null ? null : (FixedStore) designated.rows.store();
   }
 
   /**
@@ -272,6 +275,9 @@ public final class PackedColumns {
     int all = 0;
     for (int first = 0; first < rows; first += 64) {
       long values = NullMap.lowest(~nulls(cursor, first), rows - first);
+      if (dictionary.isLarge()) {
+        prefetch(dictionary, offset, first, values);
+      }
       for (; values != 0; values &= values - 1) {
         int row = first + Long.numberOfTrailingZeros(values);
         long cell = LittleEndian.getLong(source, rowStarts[row] + offset);
@@ -281,6 +287,16 @@ public final class PackedColumns {
       }
     }
     newSymbols |= all < 0;
+  }
+
+  private void prefetch(SymbolDictionary dictionary, int offset, int first, long values) {
+    int count = 0;
+    for (long bits = values; bits != 0; bits &= bits - 1) {
+      int start = starts[first + Long.numberOfTrailingZeros(bits)];
+      long cell = LittleEndian.getLong(data, start + offset);
+      hashes[count++] = SymbolDictionary.hash(data, start + (int) (cell >>> 32), (int) cell);
+    }
+    dictionary.prefetch(hashes, count);
   }
 
   /**
@@ -305,8 +321,7 @@ public final class PackedColumns {
 
   /** A row's designated timestamp, if it is among the fields. The caller must check its range. */
   public long time(int row) {
-    return LittleEndian.getLong(
-        ((FixedStore) designated.rows.store()).data, designated.slot + row << 3);
+    return LittleEndian.getLong(times.data, designated.slot + row << 3);
   }
 
   /** Makes the values of the run's first rows count. The caller ends those rows in the block. */
@@ -317,5 +332,6 @@ public final class PackedColumns {
       }
       cursor.rows.keep(rows);
     }
+    data = null; // the block outlives the caller's buffer
   }
 }

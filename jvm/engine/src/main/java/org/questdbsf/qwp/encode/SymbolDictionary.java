@@ -46,6 +46,9 @@ public final class SymbolDictionary {
   /** Hash table of id + 1. It starts sparse, because each collision costs a mispredicted branch. */
   private int[] slots = new int[4096];
 
+  @SuppressWarnings("UnusedVariable")
+  private long prefetched; // keeps the compiler from dropping the loads
+
   private byte[] scratch = new byte[256];
 
   /** Creates a dictionary for up to {@link QwpLimits#MAX_SYMBOLS} entries. */
@@ -115,6 +118,25 @@ public final class SymbolDictionary {
       }
     }
     return -1;
+  }
+
+  /** Whether the tables are likely to be larger than the processor's nearest caches. */
+  boolean isLarge() {
+    return size > 1 << 13;
+  }
+
+  /**
+   * Loads what {@link #find} will read for texts with these hashes. In a loop this short the
+   * processor waits for many loads at once.
+   */
+  void prefetch(int[] hashes, int count) {
+    int mask = slots.length - 1;
+    long sum = 0;
+    for (int i = 0; i < count; i++) {
+      int entry = slots[hashes[i] & mask];
+      sum += keys[2 * entry - 1 & keys.length - 1];
+    }
+    prefetched += sum;
   }
 
   private int findLong(byte[] utf8, int off, int len) {
@@ -266,6 +288,12 @@ public final class SymbolDictionary {
     out.putVarint(toId - fromId);
     int start = known.starts[fromId];
     out.putBytes(known.encoded, start, known.starts[toId] - start);
+  }
+
+  static int hash(byte[] utf8, int off, int len) {
+    return len > SHORT_BYTES
+        ? hash(digest(utf8, off, len), LONG_TEXT)
+        : hash(low(utf8, off, len), high(utf8, off, len));
   }
 
   private int hashOf(int id) {

@@ -252,6 +252,10 @@ class RunsTest {
       UnsafeProjection unsafe = UnsafeProjection.create(table.schema);
       Side single = new Side(table.plan, table.options);
       Side runs = new Side(table.plan, table.options);
+      for (int i = seed % 12 == 2 ? 16_300 : 0; i > 0; i--) { // large, and with ids of three bytes
+        single.dictionary.idOf("old" + i);
+        runs.dictionary.idOf("old" + i);
+      }
       StagedRows run = new StagedRows(table.schema.size());
       for (int rows = 0; rows < ROWS; rows += run.size()) {
         run.restart(2 + table.random.nextInt(table.random.nextInt(4) == 0 ? 300 : 30));
