@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,6 +50,44 @@ class SymbolDictionaryTest {
     }
     assertEquals(20_000, dictionary.idOf(""));
     assertEquals(0, dictionary.utf8(20_000).length);
+  }
+
+  /** Short texts are compared as padded words, so their length and each byte must count. */
+  @Test
+  void textsThatDifferInLengthOrOneByteAreToldApart() {
+    SymbolDictionary dictionary = new SymbolDictionary();
+    for (int len = 0; len <= 18; len++) {
+      for (int set = -1; set < len; set++) {
+        byte[] text = new byte[len];
+        if (set >= 0) {
+          text[set] = 1;
+        }
+        int id = dictionary.size();
+        assertEquals(id, dictionary.idOf(text, 0, len));
+        byte[] amid = utf8("#".repeat(40));
+        System.arraycopy(text, 0, amid, 3, len);
+        assertEquals(id, dictionary.idOf(amid, 3, len));
+      }
+    }
+  }
+
+  @Test
+  void idsOfEachSizeAreWrittenAsVarints() {
+    SymbolStore store = new SymbolStore();
+    WireBuffer expected = new WireBuffer(1);
+    int slots = 0;
+    for (int bits = 0; bits < 31; bits++) {
+      for (int id : new int[] {(1 << bits) - 1, 1 << bits}) {
+        store.put(slots++, id);
+        expected.putVarint(id);
+        WireBuffer out = new WireBuffer(1);
+        store.write(out, new NullMap(), 0, slots, slots);
+        assertEquals(expected.length(), store.bytes());
+        assertArrayEquals(
+            Arrays.copyOf(expected.array(), expected.length()),
+            Arrays.copyOf(out.array(), out.length()));
+      }
+    }
   }
 
   /** So many texts that hashes of 32 bits collide: then only the bytes tell them apart. */

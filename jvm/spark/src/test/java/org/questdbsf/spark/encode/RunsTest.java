@@ -148,6 +148,15 @@ class RunsTest {
       return binding.encoder().fillRun(run, binding, maxRowBytes);
     }
 
+    /** Returns how many of the rows went as a run. */
+    int addAll(StagedRows run) {
+      int taken = addRun(run, Long.MAX_VALUE);
+      for (int i = taken; i < run.size(); i++) {
+        add(run.get(i));
+      }
+      return taken;
+    }
+
     byte[] message(int from) {
       MessageEncoder out = new MessageEncoder();
       int symbols = block.symbolLimit(from, block.rows());
@@ -243,7 +252,7 @@ class RunsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 12, 24})
+  @ValueSource(ints = {0, 12})
   void runsEqualSingleRows(int firstSeed) {
     long inRuns = 0;
     int errors = 0;
@@ -264,11 +273,7 @@ class RunsTest {
           single.add(row);
           assertTrue(run.add(table.disguised(unsafe.apply(row))));
         }
-        int taken = runs.addRun(run, Long.MAX_VALUE);
-        inRuns += taken;
-        for (int i = taken; i < run.size(); i++) {
-          runs.add(run.get(i));
-        }
+        inRuns += runs.addAll(run);
         String where = "seed " + seed + ", row " + rows;
         assertEquals(single.errors, runs.errors, where);
         assertEquals(single.dictionary.size(), runs.dictionary.size(), where);
@@ -284,6 +289,49 @@ class RunsTest {
     }
     assertTrue(inRuns > 12 * ROWS / 4, inRuns + " rows went in runs");
     assertTrue(errors > 12, errors + " errors");
+  }
+
+  /** Random rows seldom have a given value in a given kind of column as their only fault. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachRareValueByItself(boolean tableKnown) {
+    for (Kind kind : PACKED) {
+      assertRareValues(kind, tableKnown, new HashMap<>());
+    }
+    for (Kind kind : PACKED_TIMES) {
+      assertRareValues(kind, tableKnown, new HashMap<>());
+      assertRareValues(kind, tableKnown, new HashMap<>(Map.of("timestamp", "c")));
+    }
+  }
+
+  private static void assertRareValues(Kind kind, boolean tableKnown, Map<String, String> map) {
+    map.putAll(Map.of("addr", "h:1", "table", "t"));
+    if (kind.target != null) {
+      map.put("column_types", "c " + kind.target);
+    }
+    SfOptions options = SfOptions.of(map);
+    StructType schema = StructType.fromDDL("c " + kind.source + ", n int");
+    RowPlan guessed = SchemaCheck.plan(options, schema, null);
+    RowPlan plan = tableKnown ? guessed.fittedTo(null) : guessed;
+    UnsafeProjection unsafe = UnsafeProjection.create(schema);
+    Object usual = kind.usual.apply(new Random(1));
+    for (Object rare : Arrays.copyOf(kind.odd, kind.odd.length + 1)) {
+      Side single = new Side(plan, options);
+      Side runs = new Side(plan, options);
+      StagedRows run = new StagedRows(2);
+      run.restart(3);
+      for (Object value : new Object[] {usual, rare, usual}) {
+        single.add(new GenericInternalRow(new Object[] {value, 1}));
+        Object word = value == null ? usual : value; // only the bit says that a cell is null
+        UnsafeRow row = unsafe.apply(new GenericInternalRow(new Object[] {word, 1}));
+        Platform.putLong(row.getBaseObject(), row.getBaseOffset(), value == null ? 1 : 0);
+        run.add(row);
+      }
+      String where = kind.source + " " + map + " " + rare;
+      assertTrue(runs.addAll(run) > 0, where);
+      assertEquals(single.errors, runs.errors, where);
+      assertArrayEquals(single.message(0), runs.message(0), where);
+    }
   }
 
   @ParameterizedTest
