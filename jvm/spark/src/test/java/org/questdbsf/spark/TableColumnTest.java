@@ -18,7 +18,7 @@ class TableColumnTest {
   private final String table = TestSpark.uniqueTable();
 
   /**
-   * Two rows a table, of 0.4 MB each: no block fills a frame, and all of them together are 32 MB.
+   * Two rows a table, of 0.3 MB each: no block fills a frame, and all of them together are 24 MB.
    * Published at the end only, they would be one frame a table.
    */
   @Test
@@ -29,7 +29,7 @@ class TableColumnTest {
                 "id",
                 "ts",
                 "concat('" + table + "', id % " + TABLES + ") target",
-                "repeat('x', 400000) big");
+                "repeat('x', 300000) big");
     StreamingQuery query =
         rows.writeStream()
             .format("questdb-sf")
