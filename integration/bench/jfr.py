@@ -18,8 +18,10 @@ _EVENTS = {
     "jdk.ExecutionSample": "in Java",
     "jdk.NativeMethodSample": "in system calls, waits included",
 }
-_SECONDS = 5
+_SECONDS = 8
 _OURS = "org.questdbsf."
+_ACCESSORS = ".LittleEndian."
+"""Their samples count for their callers."""
 _LINES = 14
 
 
@@ -64,12 +66,12 @@ def summary(where: str, samples: list[tuple[str, list[str]]]) -> list[str]:
     """Counts this project's samples by their innermost method of it, and by what that one was calling."""
     places: Counter[str] = Counter()
     for thread, methods in samples:
-        ours = next((method for method in methods if method.startswith(_OURS)), None)
+        ours = next((m for m in methods if m.startswith(_OURS) and _ACCESSORS not in m), None)
         # An idle I/O thread waits in epoll.
         if not methods or "EPoll.wait" in methods[0] or not (ours or "questdb" in thread):
             continue
         place = ".".join(ours.split(".")[-2:]) if ours else "I/O thread"
-        if ours != methods[0]:
+        if ours != methods[0] and not any(_ACCESSORS in method for method in methods):
             place += " > " + ".".join(methods[0].split(".")[-2:])
         places[place] += 1
     total = max(1, len(samples))

@@ -34,7 +34,7 @@ class Effort:
 
 
 QUICK = Effort(rows=600_000, warm_up=2, rounds=3, samples=10)
-USUAL = Effort(rows=4_000_000, warm_up=2, rounds=5, samples=40)
+USUAL = Effort(rows=4_000_000, warm_up=3, rounds=5, samples=40)
 LONG = Effort(rows=4_000_000, warm_up=4, rounds=21, samples=200)
 
 

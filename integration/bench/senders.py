@@ -65,7 +65,7 @@ def arrow(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
             "released": partial(turn, "released", theirs),
         }
         # This JVM is new, and its turns are short.
-        samples = interleave(contenders, 2 * rig.effort.warm_up, rig.effort.rounds)
+        samples = interleave(contenders, 3 * rig.effort.warm_up, 2 * rig.effort.rounds)
         if rig.profile:
             jfr.profile(_Jvm(), "arrow_vs_released", contenders["sender"])
     return {"arrow_vs_released": Comparison.of_rates(samples["sender"], samples["released"])}

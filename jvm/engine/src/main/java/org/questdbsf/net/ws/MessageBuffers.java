@@ -12,8 +12,7 @@ import org.questdbsf.runtime.PerContext;
 /**
  * Reusable buffers for messages, shared by all connections of a context. Netty's pool frees a chunk
  * as soon as it is empty, and a chunk holds only a few one-megabyte messages. At full speed it
- * would create twice as much garbage as data sent, and fault in new pages for the socket's direct
- * buffers. Thread-safe.
+ * would create twice as much garbage as data sent. Thread-safe.
  */
 final class MessageBuffers implements AutoCloseable {
   /** Sizes are rounded up to this, so that frames of nearly equal size can use the same arrays. */
@@ -53,7 +52,10 @@ final class MessageBuffers implements AutoCloseable {
     return (int) Math.min(Integer.MAX_VALUE - 8L, (bytes + STEP - 1L) / STEP * STEP);
   }
 
-  /** Releases a message and returns its bytes in a direct buffer, for {@link #recycle}. */
+  /**
+   * Releases a message and returns its bytes in a direct buffer, for {@link #recycle}. The event
+   * loop would copy them too, but only when they have left the cache.
+   */
   ByteBuf moveOffHeap(ByteBuf message) {
     try {
       ByteBuf direct = directs.poll();

@@ -116,6 +116,9 @@ final class RingMaintenance implements SegmentKeeper.Task {
         state.head = next;
         state.share.release(oldest.capacity());
         oldest = next;
+        if (!urgent && storage.durable() && oldest.endsBy(acked)) {
+          createSpare(now); // the producer must not wait for the rest of a long trim
+        }
       }
     } catch (IOException e) {
       trimPause = Math.min(FULL_RETRY_NANOS, Math.max(FIRST_RETRY_NANOS, trimPause * 2));
