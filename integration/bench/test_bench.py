@@ -59,6 +59,7 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
         "database_vs_jdbc",
         "small_batch_vs_noop",
     ]
+    assert report.headlines(results).count("2.0 times") == 2
     picture.draw(results, tmp_path / "bench.svg")
     assert (tmp_path / "bench.svg").read_text().count("missed") == 4
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from integration.bench.bars import BARS
 from questdb_sf import cli
 
 REPO = Path(__file__).resolve().parents[2]
@@ -32,6 +33,7 @@ OTHERS = {
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("assert_count", "await_count", "start_server"),  # fixtures
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
+    *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
     *("posix_fallocate", "batch_cap", "written_on", "noted_at", "waiting_since", "row_number"),
