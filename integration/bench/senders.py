@@ -15,6 +15,8 @@ from integration.bench.rig import Rig
 from integration.bench.rounds import Comparison, Sample, check_rows, interleave, timed
 from questdb_sf import Sender
 
+_WARMING_TABLES = 10
+"""Java compiles a method after some hundred calls, and only a young table needs a lookup after each flush."""
 _FLUSH_ROWS = 50
 _FLUSH_SECONDS = 0.2
 _TIMEOUT_SECONDS = 120
@@ -102,7 +104,7 @@ def acknowledgement(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
         clients = ((sender, _drain), (released, _drain_released))
         # Warm the clients and the server on other tables: the measured ones must be new.
-        for client in clients:
+        for client in clients * _WARMING_TABLES:
             warming = _Flusher(rig, *client)
             for _ in range(rig.effort.samples):
                 warming.turn()

@@ -33,6 +33,7 @@ OTHERS = {
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("assert_count", "await_count", "start_server"),  # fixtures
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
+    *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
     *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),

@@ -124,6 +124,7 @@ final class SharedTableLookup {
       PerContext.of(ConcurrentHashMap::new);
 
   private final SqlOverHttp.Session sql; // used by the thread that runs the lookup
+  private final TableLookup.Summaries summaries; // likewise
   private final Clock clock;
   private int nextDescribed; // used by the thread that runs the lookup
 
@@ -138,6 +139,7 @@ final class SharedTableLookup {
 
   private SharedTableLookup(SqlOverHttp.Session sql, Clock clock) {
     this.sql = sql;
+    this.summaries = new TableLookup.Summaries(sql);
     this.clock = clock;
     this.lastRequestAt = clock.nanoTime();
     this.nextStartAt = lastRequestAt - BURST_NANOS;
@@ -232,7 +234,7 @@ final class SharedTableLookup {
     Map<String, TableLookup.Columns> columns = Map.of();
     SqlFailure failure = null;
     try {
-      var listed = new HashMap<>(TableLookup.summaries(sql, batch.names, batch.dialedSince));
+      var listed = summaries.read(batch.names, batch.dialedSince);
       columns = describe(listed, batch);
       existing = Map.copyOf(listed);
     } catch (SqlFailure e) {

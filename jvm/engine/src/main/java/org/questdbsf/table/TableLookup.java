@@ -77,25 +77,52 @@ final class TableLookup {
   }
 
   /**
-   * Returns the current identity and status of the named tables.
-   *
-   * @return the existing tables by lower-case name
+   * Reads the identity and status of tables. {@code tables()} has dozens of columns, so after the
+   * first answer it asks only for those that it needs and the server has. One thread at a time.
    */
-  static Map<String, TableSummary> summaries(
-      SqlOverHttp.Session sql, Collection<String> tables, long dialedSince)
-      throws SqlFailure, InterruptedException {
-    Map<String, TableSummary> summaries = new HashMap<>();
-    StringJoiner names = new StringJoiner(", ", "(", ")");
-    Iterator<String> remaining = tables.iterator();
-    while (remaining.hasNext()) {
-      names.add(TableDdl.literal(remaining.next()));
-      if (names.length() > MAX_NAME_CHARACTERS || !remaining.hasNext()) {
-        String statement = "SELECT * FROM tables() WHERE lower(table_name) IN " + names;
-        addSummaries(sql.query(statement, dialedSince), summaries);
-        names = new StringJoiner(", ", "(", ")");
-      }
+  static final class Summaries {
+    private static final List<String> NEEDED =
+        List.of("table_name", "id", "directoryName", SUSPENDED);
+
+    private final SqlOverHttp.Session sql;
+    private String selected = "*";
+
+    Summaries(SqlOverHttp.Session sql) {
+      this.sql = sql;
     }
-    return summaries;
+
+    /** Returns those of the named tables that exist, by lower-case name. */
+    Map<String, TableSummary> read(Collection<String> tables, long dialedSince)
+        throws SqlFailure, InterruptedException {
+      Map<String, TableSummary> summaries = new HashMap<>();
+      StringJoiner names = new StringJoiner(", ", "(", ")");
+      Iterator<String> remaining = tables.iterator();
+      while (remaining.hasNext()) {
+        names.add(TableDdl.literal(remaining.next()));
+        if (names.length() > MAX_NAME_CHARACTERS || !remaining.hasNext()) {
+          addSummaries(query(names.toString(), dialedSince), summaries);
+          names = new StringJoiner(", ", "(", ")");
+        }
+      }
+      return summaries;
+    }
+
+    private SqlResult query(String names, long dialedSince)
+        throws SqlFailure, InterruptedException {
+      // After a failure or a new check, another version may be behind the address.
+      String columns = sql.dialed() - dialedSince < 0 ? "*" : selected;
+      selected = "*";
+      SqlResult found =
+          sql.query(
+              "SELECT " + columns + " FROM tables() WHERE lower(table_name) IN " + names,
+              dialedSince);
+      if (!columns.equals("*")) {
+        selected = columns;
+      } else if (found.columns().contains(NEEDED.get(0))) {
+        selected = String.join(", ", NEEDED.stream().filter(found.columns()::contains).toList());
+      }
+      return found;
+    }
   }
 
   private static void addSummaries(SqlResult found, Map<String, TableSummary> summaries) {

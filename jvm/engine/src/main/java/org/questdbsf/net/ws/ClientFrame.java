@@ -1,7 +1,9 @@
 package org.questdbsf.net.ws;
 
 import io.netty.buffer.ByteBuf;
-import org.questdbsf.qwp.LittleEndian;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 
 /**
  * Turns a message into a masked binary WebSocket frame (RFC 6455, section 5.2) in place. The header
@@ -13,6 +15,8 @@ final class ClientFrame {
   /** The longest header: 2 fixed bytes, an 8-byte length and a 4-byte mask. */
   static final int HEADROOM = 14;
 
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final int FINAL_BINARY = 0x82;
   private static final int MASKED = 0x80;
   private static final int LENGTH_OF_TWO = 126;
@@ -49,7 +53,7 @@ final class ClientFrame {
     int words = length / Long.BYTES;
     for (int word = 0; word < words; word++) {
       int at = off + word * Long.BYTES;
-      LittleEndian.putLong(bytes, at, LittleEndian.getLong(bytes, at) ^ wide);
+      LONG.set(bytes, at, (long) LONG.get(bytes, at) ^ wide);
     }
     for (int i = words * Long.BYTES; i < length; i++, wide >>>= 8) {
       bytes[off + i] ^= (byte) wide;
