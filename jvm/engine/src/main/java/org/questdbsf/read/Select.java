@@ -1,0 +1,100 @@
+package org.questdbsf.read;
+
+import java.io.Serializable;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One SELECT, in parts, so that a cursor can continue it from a designated time.
+ *
+ * @param table the plain name of the table; null for a query
+ * @param columns SQL expressions; none if only the number of rows matters
+ * @param from a quoted name or a parenthesized query
+ * @param where an SQL condition, or null
+ * @param designated the plain name of the designated timestamp; null if the rows have no order
+ * @param lower the first time, in the unit of the designated timestamp; null for no bound
+ * @param upper the first time that is left out; null for no bound
+ * @param descending whether the newest row comes first
+ * @param limit the most rows; -1 for all
+ */
+public record Select(
+    String table,
+    List<String> columns,
+    String from,
+    String where,
+    String designated,
+    Long lower,
+    Long upper,
+    boolean descending,
+    long limit)
+    implements Serializable {
+
+  /**
+   * Copies the columns.
+   *
+   * @throws IllegalArgumentException if bounds or an order are given without their column
+   */
+  public Select {
+    columns = List.copyOf(columns);
+    if (designated == null && (lower != null || upper != null || descending)) {
+      throw new IllegalArgumentException("bounds and order need a designated timestamp");
+    }
+  }
+
+  /** The statement. Without columns it counts the rows, and the cursor applies the limit. */
+  public String sql() {
+    return sql(0);
+  }
+
+  /** The statement without its first rows; the limit counts from there. */
+  String sql(long skipped) {
+    if (columns.isEmpty()) {
+      return "SELECT count() FROM " + from + conditions();
+    }
+    String sql = "SELECT " + String.join(", ", columns) + " FROM " + from + conditions();
+    if (designated != null) {
+      sql += " ORDER BY " + ("\"" + designated + "\"") + (descending ? " DESC" : "");
+    }
+    if (skipped > 0) {
+      return sql + " LIMIT " + skipped + ", " + (limit < 0 ? Long.MAX_VALUE / 2 : skipped + limit);
+    }
+    return limit < 0 ? sql : sql + " LIMIT " + limit;
+  }
+
+  private String conditions() {
+    List<String> all = new ArrayList<>();
+    if (lower != null) {
+      all.add(("\"" + designated + "\"") + " >= " + lower);
+    }
+    if (upper != null) {
+      all.add(("\"" + designated + "\"") + " < " + upper);
+    }
+    if (where != null) {
+      all.add(all.isEmpty() ? where : "(" + where + ")");
+    }
+    return all.isEmpty() ? "" : " WHERE " + String.join(" AND ", all);
+  }
+
+  /** The same rows with the designated timestamp among the columns. */
+  Select withDesignated() {
+    if (designated == null || columns.isEmpty() || designatedIndex() >= 0) {
+      return this;
+    }
+    List<String> all = new ArrayList<>(columns);
+    all.add(("\"" + designated + "\""));
+    return new Select(table, all, from, where, designated, lower, upper, descending, limit);
+  }
+
+  /** The position of the designated timestamp among the columns, or -1. */
+  int designatedIndex() {
+    return designated == null ? -1 : columns.indexOf(("\"" + designated + "\""));
+  }
+
+  /** The rows from a time on, in this order, after some have counted against the limit. */
+  Select continuedAt(long time, long rowsRead) {
+    Long first = descending ? lower : Long.valueOf(time);
+    Long end = descending ? Long.valueOf(time + 1) : upper;
+    long rest = limit < 0 ? limit : limit - rowsRead;
+    return new Select(table, columns, from, where, designated, first, end, descending, rest);
+  }
+}
