@@ -39,7 +39,8 @@ class PackagesTest {
       net.sql        net runtime
       net.ws         net runtime
       config         error net qwp runtime slot.log
-      table          error fit net net.sql qwp qwp.encode qwp.frame runtime
+      metadata       error net net.sql runtime
+      table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime
       check          config error net net.sql net.ws runtime table
       target         config error fit net qwp slot.dir slot.io table
       reject         config error net net.ws runtime slot.io

@@ -121,6 +121,10 @@ public enum ErrorCode {
       "The table is incompatible with the rows, or lacks the required keys or designated"
           + " timestamp.",
       "Change the table or the option that the message names."),
+  TABLE_SUSPENDED(
+      "A table has acknowledged changes that the server does not apply, so a read would miss them.",
+      "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`. To read the"
+          + " rows that are visible now, set `wait_for_wal=off`."),
 
   // Lifecycle
   SENDER_CLOSED("The sender is closed.", "Open a new one."),

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -130,7 +131,7 @@ final class DedupKeyRepair {
 
   private static String statement(String table, Set<String> keys) {
     return "ALTER TABLE "
-        + TableDdl.identifier(table)
+        + Sql.identifier(table)
         + " DEDUP ENABLE "
         + TableDdl.upsertKeys(keys);
   }

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -44,7 +45,7 @@ final class SharedTableLookup {
       long nanos,
       Set<String> names,
       Map<String, TableLookup.TableSummary> existing,
-      Map<String, TableLookup.Columns> columns,
+      Map<String, TableColumns> columns,
       Query query,
       SqlFailure failure) {
     private boolean serves(Request request) {
@@ -231,7 +232,7 @@ final class SharedTableLookup {
 
   private Result query(Batch batch) throws InterruptedException {
     Map<String, TableLookup.TableSummary> existing = null;
-    Map<String, TableLookup.Columns> columns = Map.of();
+    Map<String, TableColumns> columns = Map.of();
     SqlFailure failure = null;
     try {
       var listed = summaries.read(batch.names, batch.dialedSince);
@@ -253,7 +254,7 @@ final class SharedTableLookup {
   }
 
   /** Removes tables that turn out to be gone: servers list a dropped table for a moment. */
-  private Map<String, TableLookup.Columns> describe(
+  private Map<String, TableColumns> describe(
       Map<String, TableLookup.TableSummary> existing, Batch batch)
       throws SqlFailure, InterruptedException {
     Set<String> chosen = new TreeSet<>(batch.suspects);
@@ -265,12 +266,12 @@ final class SharedTableLookup {
         chosen.add(names.get(nextDescribed));
       }
     }
-    Map<String, TableLookup.Columns> columns = new HashMap<>();
+    Map<String, TableColumns> columns = new HashMap<>();
     for (String name : chosen) {
       try {
         SqlResult found =
-            sql.query(TableLookup.columnsQuery(existing.get(name).table()), batch.dialedSince);
-        columns.put(name, TableLookup.columns(found));
+            sql.query(TableColumns.query(existing.get(name).table()), batch.dialedSince);
+        columns.put(name, TableColumns.of(found));
       } catch (SqlFailure e) {
         if (e.isTableMissing()) {
           existing.remove(name);

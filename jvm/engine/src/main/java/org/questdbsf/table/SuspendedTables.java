@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.slf4j.Logger;
@@ -65,7 +66,7 @@ public final class SuspendedTables {
     if (suspended) {
       text +=
           "is suspended: rows are acknowledged but stay invisible until ALTER TABLE %s RESUME WAL."
-              .formatted(TableDdl.identifier(table));
+              .formatted(Sql.identifier(table));
       LOG.warn("{}", text);
     } else {
       text += "is no longer suspended: its rows become visible as the server applies them.";

@@ -2,6 +2,7 @@ package org.questdbsf.table;
 
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toSet;
+import static org.questdbsf.metadata.Sql.identifier;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
@@ -233,25 +235,7 @@ final class TableDdl {
   }
 
   static String upsertKeys(Collection<String> keys) {
-    return keys.stream().map(TableDdl::identifier).collect(joining(", ", "UPSERT KEYS(", ")"));
-  }
-
-  /** Quotes a name as an SQL identifier. */
-  static String identifier(String name) {
-    boolean control = name.chars().anyMatch(Character::isISOControl);
-    if (name.isEmpty() || control || name.indexOf('"') >= 0) {
-      throw new SfException(
-          ErrorCode.NAME_INVALID,
-          ("name '%s' is empty or has a double quote or control character; rename the column"
-                  + " or table.")
-              .formatted(name.replaceAll("\\p{Cntrl}", "?")));
-    }
-    return '"' + name + '"';
-  }
-
-  /** Quotes a string as an SQL literal. */
-  static String literal(String value) {
-    return "'" + value.replace("'", "''") + "'";
+    return keys.stream().map(Sql::identifier).collect(joining(", ", "UPSERT KEYS(", ")"));
   }
 
   private static String partition(String unit) {

@@ -1,5 +1,6 @@
 package org.questdbsf.table;
 
+import org.questdbsf.metadata.TableColumns;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,7 @@ public record TableFacts(
   public record Ttl(int value, String unit, long newestMicros) {}
 
   /** Returns a copy with the columns of a later lookup. */
-  TableFacts with(TableLookup.Columns later) {
+  TableFacts with(TableColumns later) {
     return new TableFacts(
         table,
         identity,
@@ -46,7 +47,7 @@ public record TableFacts(
   }
 
   /** Whether a later lookup shows the same columns and keys. */
-  boolean has(TableLookup.Columns later) {
+  boolean has(TableColumns later) {
     return columns.equals(later.types()) && dedupKeys.equals(later.keys());
   }
 

@@ -1,16 +1,16 @@
 package org.questdbsf.table;
 
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableColumns;
+import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -33,9 +33,6 @@ final class TableLookup {
    */
   record TableSummary(String table, String identity, Boolean suspended) {}
 
-  /** A table's entries in {@code table_columns()}. */
-  record Columns(Map<String, String> types, Optional<String> designated, List<String> keys) {}
-
   private static final Logger LOG = ShownLog.of(TableLookup.class);
 
   /** The start of {@code build()} on the open-source server, which has no storage policies. */
@@ -44,7 +41,6 @@ final class TableLookup {
 
   private static final long NANOS_IN_MICRO = 1000;
   private static final String SUSPENDED = "table_suspended";
-  private static final int BAD_REQUEST = 400;
 
   /**
    * Characters of table names per query. Even at nine URL-encoded bytes each, the statement stays
@@ -57,23 +53,7 @@ final class TableLookup {
   /** Returns the table's metadata, or empty if the table does not exist. */
   static Optional<TableFacts> find(SqlOverHttp sql, Endpoint endpoint, String table)
       throws SqlFailure, InterruptedException {
-    SqlResult row = entry(sql, endpoint, table);
-    while (!row.rows().isEmpty()) {
-      try {
-        return Optional.of(details(sql, endpoint, row));
-      } catch (SqlFailure e) {
-        // The table may have been dropped and recreated between two queries.
-        SqlResult now = e.httpStatus() == BAD_REQUEST ? entry(sql, endpoint, table) : row;
-        if (!now.rows().isEmpty() && identity(now, 0).equals(identity(row, 0))) {
-          if (e.isTableMissing()) {
-            return Optional.empty(); // servers list a table for a moment after it was dropped
-          }
-          throw e;
-        }
-        row = now;
-      }
-    }
-    return Optional.empty();
+    return TableEntry.find(sql, endpoint, table, entry -> details(sql, endpoint, entry));
   }
 
   /**
@@ -98,7 +78,7 @@ final class TableLookup {
       StringJoiner names = new StringJoiner(", ", "(", ")");
       Iterator<String> remaining = tables.iterator();
       while (remaining.hasNext()) {
-        names.add(TableDdl.literal(remaining.next()));
+        names.add(Sql.literal(remaining.next()));
         if (names.length() > MAX_NAME_CHARACTERS || !remaining.hasNext()) {
           addSummaries(query(names.toString(), dialedSince), summaries);
           names = new StringJoiner(", ", "(", ")");
@@ -126,43 +106,35 @@ final class TableLookup {
   }
 
   private static void addSummaries(SqlResult found, Map<String, TableSummary> summaries) {
-    for (int i = 0; i < found.rows().size(); i++) {
-      String name = (String) found.value(i, "table_name");
-      Boolean suspended = (Boolean) valueOrNull(found, i, SUSPENDED);
-      summaries.put(Names.fold(name), new TableSummary(name, identity(found, i), suspended));
+    for (TableEntry entry : TableEntry.all(found)) {
+      Boolean suspended = (Boolean) entry.value(SUSPENDED);
+      summaries.put(
+          Names.fold(entry.name()), new TableSummary(entry.name(), entry.identity(), suspended));
     }
   }
 
-  private static SqlResult entry(SqlOverHttp sql, Endpoint endpoint, String table)
+  private static TableFacts details(SqlOverHttp sql, Endpoint endpoint, TableEntry entry)
       throws SqlFailure, InterruptedException {
-    return sql.query(
-        endpoint,
-        "SELECT * FROM tables() WHERE lower(table_name) = lower(" + TableDdl.literal(table) + ")");
-  }
-
-  private static TableFacts details(SqlOverHttp sql, Endpoint endpoint, SqlResult row)
-      throws SqlFailure, InterruptedException {
-    String name = (String) row.value(0, "table_name");
-    Columns columns = columns(sql.query(endpoint, columnsQuery(name)));
+    String name = entry.name();
+    TableColumns columns = TableColumns.of(sql.query(endpoint, TableColumns.query(name)));
     String designated = columns.designated().orElse(null);
-    boolean wal = !Boolean.FALSE.equals(valueOrNull(row, 0, "walEnabled"));
-    int ttl = valueOrNull(row, 0, "ttlValue") instanceof Long value ? value.intValue() : 0;
-    boolean suspended = wal && suspended(sql, endpoint, row, name);
-    String unit = valueOrNull(row, 0, "ttlUnit") instanceof String text ? text : "HOUR";
+    boolean wal = entry.walEnabled();
+    int ttl = entry.ttlValue();
+    boolean suspended = wal && suspended(sql, endpoint, entry);
     long newest =
         ttl > 0
             ? newest(sql, endpoint, name, designated, columns.types().get(designated))
             : RetentionFloor.NONE;
     return new TableFacts(
         name,
-        identity(row, 0),
-        view(row),
+        entry.identity(),
+        view(entry.type()),
         columns.types(),
         columns.designated(),
         columns.keys(),
         wal,
         suspended,
-        new TableFacts.Ttl(ttl, unit, newest));
+        new TableFacts.Ttl(ttl, entry.ttlUnit(), newest));
   }
 
   /**
@@ -187,32 +159,7 @@ final class TableLookup {
     return TableDdl.parseTtl(requested, newest);
   }
 
-  static String columnsQuery(String table) {
-    return "SELECT * FROM table_columns(" + TableDdl.literal(table) + ")";
-  }
-
-  static Columns columns(SqlResult columns) {
-    Map<String, String> types = new LinkedHashMap<>();
-    List<String> keys = new ArrayList<>();
-    String designated = null;
-    for (int i = 0; i < columns.rows().size(); i++) {
-      String column = (String) columns.value(i, "column");
-      types.put(column, (String) columns.value(i, "type"));
-      if (Boolean.TRUE.equals(columns.value(i, "upsertKey"))) {
-        keys.add(column);
-      }
-      if (Boolean.TRUE.equals(columns.value(i, "designated"))) {
-        designated = column;
-      }
-    }
-    return new Columns(
-        Collections.unmodifiableMap(types), Optional.ofNullable(designated), List.copyOf(keys));
-  }
-
-  /** Older servers have {@code matView} instead of {@code table_type}, or neither. */
-  private static String view(SqlResult row) {
-    String byFlag = Boolean.TRUE.equals(valueOrNull(row, 0, "matView")) ? "M" : "T";
-    String type = valueOrNull(row, 0, "table_type") instanceof String given ? given : byFlag;
+  private static String view(String type) {
     return switch (type) {
       case "T" -> null;
       case "V" -> "a view";
@@ -222,15 +169,15 @@ final class TableLookup {
     };
   }
 
-  private static boolean suspended(SqlOverHttp sql, Endpoint endpoint, SqlResult row, String name)
+  private static boolean suspended(SqlOverHttp sql, Endpoint endpoint, TableEntry entry)
       throws SqlFailure, InterruptedException {
-    Object reported = valueOrNull(row, 0, SUSPENDED);
+    Object reported = entry.value(SUSPENDED);
     if (reported != null) {
       return Boolean.TRUE.equals(reported);
     }
     SqlResult wal =
         sql.query(
-            endpoint, "SELECT suspended FROM wal_tables() WHERE name = " + TableDdl.literal(name));
+            endpoint, "SELECT suspended FROM wal_tables() WHERE name = " + Sql.literal(entry.name()));
     return !wal.rows().isEmpty() && Boolean.TRUE.equals(wal.value(0, "suspended"));
   }
 
@@ -239,7 +186,7 @@ final class TableLookup {
       throws SqlFailure, InterruptedException {
     String query =
         "SELECT cast(max(%s) AS long) newest FROM %s"
-            .formatted(TableDdl.identifier(designated), TableDdl.identifier(name));
+            .formatted(Sql.identifier(designated), Sql.identifier(name));
     SqlResult max;
     try {
       max = sql.query(endpoint, query);
@@ -262,13 +209,5 @@ final class TableLookup {
       return RetentionFloor.NONE;
     }
     return type.equals("TIMESTAMP_NS") ? Math.floorDiv(newest, NANOS_IN_MICRO) : newest;
-  }
-
-  private static String identity(SqlResult rows, int row) {
-    return String.valueOf(valueOrNull(rows, row, "directoryName")) + valueOrNull(rows, row, "id");
-  }
-
-  private static Object valueOrNull(SqlResult rows, int row, String column) {
-    return rows.columns().contains(column) ? rows.value(row, column) : null;
   }
 }

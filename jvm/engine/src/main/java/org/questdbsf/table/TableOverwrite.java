@@ -1,20 +1,19 @@
 package org.questdbsf.table;
 
-import static org.questdbsf.table.TableDdl.literal;
+import static org.questdbsf.metadata.Sql.literal;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.net.sql.SqlResult;
-import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
@@ -34,7 +33,7 @@ public final class TableOverwrite {
 
   private final SqlOverHttp sql;
   private final String staging;
-  private final long patienceNanos;
+  private final long patienceMillis;
   private Endpoint host;
   private TableFacts original;
   private String stagingIdentity;
@@ -49,8 +48,7 @@ public final class TableOverwrite {
   public TableOverwrite(SqlOverHttp sql, String staging, long patienceMillis) {
     this.sql = sql;
     this.staging = staging;
-    this.patienceNanos =
-        patienceMillis > 0 ? TimeUnit.MILLISECONDS.toNanos(patienceMillis) : Long.MAX_VALUE;
+    this.patienceMillis = patienceMillis;
   }
 
   /** The staging table of the write with this id. */
@@ -267,37 +265,7 @@ public final class TableOverwrite {
 
   /** Waits for what a table's log holds now. Returns false if it is suspended, or is stuck. */
   private boolean awaitApplied(String table) throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
-            + literal(table);
-    Clock clock = sql.context().clock();
-    long progressAt = clock.nanoTime();
-    long applied = -1;
-    long target = Long.MAX_VALUE;
-    while (true) {
-      boolean late = clock.nanoTime() - progressAt > patienceNanos;
-      try {
-        SqlResult wal = sql.query(host, query);
-        if (wal.rows().isEmpty()) {
-          return true; // it has no log
-        }
-        long now = (Long) wal.value(0, "writerTxn");
-        target = Math.min(target, (Long) wal.value(0, "sequencerTxn"));
-        if (now >= target) {
-          return true;
-        }
-        if ((late && now == applied) || Boolean.TRUE.equals(wal.value(0, "suspended"))) {
-          return false;
-        }
-        progressAt = now == applied ? progressAt : clock.nanoTime();
-        applied = now;
-      } catch (SqlFailure e) {
-        if (late || e.isPermanent()) {
-          throw e;
-        }
-      }
-      Thread.sleep(PAUSE_MILLIS);
-    }
+    return WalProgress.await(sql, host, table, patienceMillis) == WalProgress.APPLIED;
   }
 
   private Optional<TableFacts> find(String table) throws SqlFailure, InterruptedException {
@@ -309,7 +277,7 @@ public final class TableOverwrite {
   }
 
   private static String statement(String template, String... names) {
-    return template.formatted(Stream.of(names).map(TableDdl::identifier).toArray());
+    return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
   }
 
   private static ErrorCode code(SqlFailure e) {

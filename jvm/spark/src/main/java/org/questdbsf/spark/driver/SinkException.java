@@ -91,6 +91,7 @@ public interface SinkException extends SparkThrowable {
       case PROTOCOL_VIOLATION -> "08P01";
       case SERVER_REJECTED, POISON_FRAME -> "58000";
       case TABLE_MISSING -> "42P01";
+      case TABLE_SUSPENDED -> "55000";
       case INTERNAL_FAULT -> "XX000";
     };
   }

@@ -1,0 +1,12 @@
+/**
+ * What servers say about their tables, for reading and writing alike.
+ *
+ * <p>{@link org.questdbsf.metadata.Sql} quotes names and text. {@link
+ * org.questdbsf.metadata.TableEntry} and {@link org.questdbsf.metadata.TableColumns} ask one
+ * server. {@link org.questdbsf.metadata.ServerTables} asks the first server that answers, and
+ * returns a {@link org.questdbsf.metadata.TableDescription}.
+ *
+ * <p>May depend on: {@code error}, {@code net}, {@code net.sql}, {@code runtime}.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.metadata;
