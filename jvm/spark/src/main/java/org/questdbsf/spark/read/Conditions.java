@@ -1,0 +1,462 @@
+package org.questdbsf.spark.read;
+
+import static org.questdbsf.spark.read.Translation.ALL;
+import static org.questdbsf.spark.read.Translation.DECLINED;
+import static org.questdbsf.spark.read.Translation.NONE;
+import static org.questdbsf.spark.read.Translation.exactly;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.apache.spark.sql.types.Decimal;
+import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.qwp.QwpType;
+
+/**
+ * The conditions on one column that a server evaluates as Spark does. A kind of column declines all
+ * that it does not override. Values are Spark's own, of the column's type, and never null. Only
+ * {@link #isNull} holds for a null.
+ */
+class Conditions {
+  /** The most values in an IN list. */
+  static final int MAX_LISTED = 1_000;
+
+  /** The most values that are compared one by one, where a type has no IN. */
+  static final int MAX_COMPARED = 32;
+
+  /** A server reads a dot as the end of a table's name, also between quotes. */
+  private static final Pattern PLAIN_NAME = Pattern.compile("[^.'\"`\\p{Cc}]+");
+
+  final String name;
+  final ColumnType type;
+
+  private Conditions(ReadColumn column) {
+    this.name = Sql.identifier(column.name());
+    this.type = column.requireReadable();
+  }
+
+  /** The conditions on a column; empty if it has none. */
+  static Optional<Conditions> of(ReadColumn column, boolean designated) {
+    if (!PLAIN_NAME.matcher(column.name()).matches()) {
+      return Optional.empty();
+    }
+    return column
+        .type()
+        .map(
+            type ->
+                switch (type.type()) {
+                  case BYTE, SHORT, INT, LONG, DATE, DECIMAL64, DECIMAL128 ->
+                      new Integral(column, false);
+                  case TIMESTAMP, TIMESTAMP_NANOS -> new Integral(column, designated);
+                  case FLOAT, DOUBLE -> new Floating(column);
+                  case BOOLEAN -> new Truth(column);
+                  case SYMBOL, VARCHAR -> new Text(column);
+                  case UUID, IPV4, CHAR -> new Formatted(column);
+                  case GEOHASH -> new Conditions(column);
+                  default -> null;
+                });
+  }
+
+  Translation isNull() {
+    return type.hasNull() ? exactly(name + " IS NULL") : NONE;
+  }
+
+  Translation isNotNull() {
+    return type.hasNull() ? exactly(name + " IS NOT NULL") : ALL;
+  }
+
+  Translation in(List<Object> values) {
+    return DECLINED;
+  }
+
+  Translation notIn(List<Object> values) {
+    return DECLINED;
+  }
+
+  Translation below(Object value, boolean orEqual) {
+    return DECLINED;
+  }
+
+  Translation above(Object value, boolean orEqual) {
+    return DECLINED;
+  }
+
+  /** The rows that match a text between wildcards, or with {@code truth} false those that don't. */
+  Translation like(String before, Object text, String after, boolean truth) {
+    return DECLINED;
+  }
+
+  final Translation compared(String operator, String literal) {
+    return exactly(name + " " + operator + " " + literal);
+  }
+
+  final String list(List<String> literals) {
+    return name + " IN (" + String.join(", ", literals) + ")";
+  }
+
+  /** To a server null is a value that differs from all others, so it has to be left out. */
+  final Translation not(String condition) {
+    return exactly("NOT (" + condition + ")").and(isNotNull());
+  }
+
+  static <T> Translation anyOf(List<T> values, Function<T, Translation> condition) {
+    return values.size() > MAX_COMPARED
+        ? DECLINED
+        : Translation.anyOf(values.stream().map(condition).toList());
+  }
+
+  final <T> Translation noneOf(List<T> values, Function<T, Translation> differs) {
+    return values.size() > MAX_COMPARED
+        ? DECLINED
+        : Translation.allOf(values.stream().map(differs).toList()).and(isNotNull());
+  }
+
+  /** BOOLEAN. */
+  private static final class Truth extends Conditions {
+    Truth(ReadColumn column) {
+      super(column);
+    }
+
+    @Override
+    Translation in(List<Object> values) {
+      return anyOf(values, value -> compared("=", String.valueOf((boolean) value)));
+    }
+
+    @Override
+    Translation notIn(List<Object> values) {
+      return noneOf(values, value -> compared("=", String.valueOf(!(boolean) value)));
+    }
+  }
+
+  /**
+   * FLOAT and DOUBLE. A server compares them with a tolerance and takes an infinity for null, so no
+   * condition is exact.
+   */
+  private static final class Floating extends Conditions {
+    Floating(ReadColumn column) {
+      super(column);
+    }
+
+    @Override
+    Translation isNull() {
+      return super.isNull().widened();
+    }
+
+    @Override
+    Translation isNotNull() {
+      return DECLINED;
+    }
+
+    @Override
+    Translation in(List<Object> values) {
+      return anyOf(values, value -> near("=", value));
+    }
+
+    @Override
+    Translation below(Object value, boolean orEqual) {
+      return near("<=", value).or(isNull());
+    }
+
+    @Override
+    Translation above(Object value, boolean orEqual) {
+      return near(">=", value).or(isNull());
+    }
+
+    private Translation near(String operator, Object value) {
+      double number = ((Number) value).doubleValue();
+      return Double.isFinite(number)
+          ? compared(operator, Double.toString(number)).widened()
+          : DECLINED;
+    }
+  }
+
+  /**
+   * Types that are stored as integers: also times, and decimals without their point. A value of
+   * Spark is a span of stored values, which may be empty. Spans are cut to the column's range, so
+   * no literal is a server's null.
+   */
+  private static final class Integral extends Conditions {
+    private static final BigDecimal THOUSAND = BigDecimal.valueOf(1_000);
+
+    private final boolean designated;
+    private final boolean nanosAsMicros;
+    private final BigInteger max;
+    private final BigInteger min;
+
+    /** The stored values from {@code first} to {@code last}. */
+    private record Span(BigInteger first, BigInteger last) {
+      boolean isEmpty() {
+        return first.compareTo(last) > 0;
+      }
+    }
+
+    Integral(ReadColumn column, boolean designated) {
+      super(column);
+      this.designated = designated;
+      nanosAsMicros =
+          type.type() == QwpType.TIMESTAMP_NANOS && column.nanos() != ReadColumn.Nanos.LONG;
+      max =
+          switch (type.type()) {
+            case BYTE -> BigInteger.valueOf(Byte.MAX_VALUE);
+            case SHORT -> BigInteger.valueOf(Short.MAX_VALUE);
+            case INT -> BigInteger.valueOf(Integer.MAX_VALUE);
+            case DECIMAL64, DECIMAL128 ->
+                BigInteger.TEN.pow(type.precision()).subtract(BigInteger.ONE);
+            default -> BigInteger.valueOf(Long.MAX_VALUE);
+          };
+      min = type.hasNull() ? max.negate() : max.negate().subtract(BigInteger.ONE);
+    }
+
+    /** The condition would take a scan of a time range off the server's fast path. */
+    @Override
+    Translation isNotNull() {
+      return designated ? ALL : super.isNotNull();
+    }
+
+    @Override
+    Translation isNull() {
+      return designated ? NONE : super.isNull();
+    }
+
+    @Override
+    Translation below(Object value, boolean orEqual) {
+      Span span = span(value);
+      return within(cut(min, orEqual ? span.last : span.first.subtract(BigInteger.ONE)));
+    }
+
+    @Override
+    Translation above(Object value, boolean orEqual) {
+      Span span = span(value);
+      return within(cut(orEqual ? span.first : span.last.add(BigInteger.ONE), max));
+    }
+
+    @Override
+    Translation in(List<Object> values) {
+      List<Span> spans = spans(values);
+      if (spans.isEmpty()) {
+        return NONE;
+      }
+      Translation hull = within(new Span(spans.get(0).first, spans.get(spans.size() - 1).last));
+      if (canList(spans)) {
+        return new Translation(list(literals(spans)), true, hull.lower(), hull.upper());
+      }
+      return spans.size() > MAX_COMPARED ? hull.widened() : anyOf(spans, this::within);
+    }
+
+    @Override
+    Translation notIn(List<Object> values) {
+      List<Span> spans = spans(values);
+      return canList(spans) ? not(list(literals(spans))) : noneOf(spans, this::outside);
+    }
+
+    private Span span(Object value) {
+      BigDecimal number =
+          value instanceof Decimal decimal
+              ? decimal.toJavaBigDecimal().movePointRight(type.scale())
+              : BigDecimal.valueOf(((Number) value).longValue());
+      if (nanosAsMicros) {
+        BigInteger first = number.multiply(THOUSAND).toBigInteger();
+        return new Span(first, first.add(BigInteger.valueOf(999)));
+      }
+      BigDecimal stored = type.type() == QwpType.DATE ? number.divide(THOUSAND) : number;
+      return new Span(
+          stored.setScale(0, RoundingMode.CEILING).toBigInteger(),
+          stored.setScale(0, RoundingMode.FLOOR).toBigInteger());
+    }
+
+    private Span cut(BigInteger first, BigInteger last) {
+      return new Span(first.max(min), last.min(max));
+    }
+
+    /** The spans that are not empty, in ascending order. */
+    private List<Span> spans(List<Object> values) {
+      return values.stream()
+          .map(this::span)
+          .map(span -> cut(span.first, span.last))
+          .filter(span -> !span.isEmpty())
+          .sorted(Comparator.comparing(Span::first))
+          .toList();
+    }
+
+    private boolean canList(List<Span> spans) {
+      return spans.size() > 1
+          && spans.size() <= MAX_LISTED
+          && !isDecimal()
+          && !nanosAsMicros
+          && type.type() != QwpType.DATE
+          && canWrite(spans.get(0).first);
+    }
+
+    private List<String> literals(List<Span> spans) {
+      return spans.stream().map(span -> literal(span.first)).toList();
+    }
+
+    private Translation within(Span span) {
+      if (span.isEmpty()) {
+        return NONE;
+      }
+      boolean openBelow = span.first.equals(min);
+      boolean openAbove = span.last.equals(max);
+      Translation made;
+      if (span.first.equals(span.last)) {
+        made = compared("=", span.first);
+      } else if (openBelow) {
+        // Some servers take a null decimal for the smallest.
+        Translation known = isDecimal() || openAbove ? isNotNull() : ALL;
+        made = openAbove ? known : compared("<=", span.last).and(known);
+      } else {
+        made = compared(">=", span.first).and(openAbove ? ALL : compared("<=", span.last));
+      }
+      if (!designated || !made.exact()) {
+        return made;
+      }
+      Long lower = openBelow ? null : span.first.longValueExact();
+      Long upper = openAbove ? null : span.last.longValueExact() + 1;
+      return new Translation(made.sql(), true, lower, upper);
+    }
+
+    private Translation outside(Span span) {
+      return span.first.equals(span.last)
+          ? compared("!=", span.first)
+          : within(cut(min, span.first.subtract(BigInteger.ONE)))
+              .or(within(cut(span.last.add(BigInteger.ONE), max)));
+    }
+
+    private Translation compared(String operator, BigInteger stored) {
+      return canWrite(stored) ? compared(operator, literal(stored)) : DECLINED;
+    }
+
+    /**
+     * A server refuses a negative number for a designated time, and the JIT of some misreads the
+     * smallest BYTE and SHORT.
+     */
+    private boolean canWrite(BigInteger stored) {
+      return designated ? stored.signum() >= 0 : type.hasNull() || !stored.equals(min);
+    }
+
+    private String literal(BigInteger stored) {
+      return isDecimal()
+          ? new BigDecimal(stored, type.scale()).toPlainString() + "m"
+          : stored.toString();
+    }
+
+    private boolean isDecimal() {
+      return ColumnType.digits(type.type()) > 0;
+    }
+  }
+
+  /** SYMBOL, VARCHAR and STRING. They have no order here, because a server's is not Spark's. */
+  private static final class Text extends Conditions {
+    /** Text that a server holds as UTF-16 is read with a question mark for a lone surrogate. */
+    private final String unsafe;
+
+    Text(ReadColumn column) {
+      super(column);
+      if (type.type() == QwpType.SYMBOL) {
+        // A lookup in a symbol's index leaves a doubled quote as it is.
+        unsafe = "\0?'";
+      } else {
+        unsafe = column.serverType().equalsIgnoreCase("STRING") ? "\0?" : "\0";
+      }
+    }
+
+    @Override
+    Translation in(List<Object> values) {
+      return equality(values).map(Translation::exactly).orElse(DECLINED);
+    }
+
+    @Override
+    Translation notIn(List<Object> values) {
+      return equality(values).map(this::not).orElse(DECLINED);
+    }
+
+    @Override
+    Translation like(String before, Object text, String after, boolean truth) {
+      String plain = safe(text);
+      if (plain == null) {
+        return DECLINED;
+      }
+      if (plain.isEmpty()) {
+        return truth ? isNotNull() : NONE;
+      }
+      String pattern = before + plain.replaceAll("[%_\\\\]", "\\\\$0") + after;
+      Translation matches = compared("LIKE", Sql.literal(pattern));
+      return truth ? matches : not(matches.sql());
+    }
+
+    private Optional<String> equality(List<Object> values) {
+      List<String> literals = new ArrayList<>();
+      for (Object value : values) {
+        String text = safe(value);
+        if (text == null || literals.size() == MAX_LISTED) {
+          return Optional.empty();
+        }
+        literals.add(Sql.literal(text));
+      }
+      return Optional.of(
+          literals.size() == 1 ? compared("=", literals.get(0)).sql() : list(literals));
+    }
+
+    /** The text, or null if a server might not compare it as Spark does. */
+    private String safe(Object value) {
+      String text = value.toString();
+      boolean valid = UTF8String.fromString(text).equals(value);
+      return valid && text.chars().noneMatch(c -> unsafe.indexOf(c) >= 0) ? text : null;
+    }
+  }
+
+  /**
+   * UUID, IPv4 and CHAR, which Spark reads as text in one form. They must never get an order: a
+   * comparison of UUIDs by order crashes a server.
+   */
+  private static final class Formatted extends Conditions {
+    private static final String OCTET = "(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
+    private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
+    private static final Pattern UUID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){4}[0-9a-f]{8}");
+    private static final Pattern CHAR = Pattern.compile("[0-9A-Za-z]");
+    private static final List<String> NULLS =
+        List.of("0.0.0.0", "80000000-0000-0000-8000-000000000000");
+
+    Formatted(ReadColumn column) {
+      super(column);
+    }
+
+    @Override
+    Translation isNull() {
+      return exactly(name + " IS NULL");
+    }
+
+    @Override
+    Translation isNotNull() {
+      return exactly(name + " IS NOT NULL");
+    }
+
+    @Override
+    Translation in(List<Object> values) {
+      return anyOf(values, value -> compared("=", value, NONE));
+    }
+
+    @Override
+    Translation notIn(List<Object> values) {
+      return noneOf(values, value -> compared("!=", value, ALL));
+    }
+
+    private Translation compared(String operator, Object value, Translation ifNoRowHasIt) {
+      String text = value.toString();
+      Pattern form = type.type() == QwpType.CHAR ? CHAR : type.type() == QwpType.UUID ? UUID : IPV4;
+      if (form.matcher(text).matches() && !NULLS.contains(text)) {
+        return compared(operator, Sql.literal(text));
+      }
+      // The JIT compares some other characters wrongly.
+      return type.type() == QwpType.CHAR ? DECLINED : ifNoRowHasIt;
+    }
+  }
+}

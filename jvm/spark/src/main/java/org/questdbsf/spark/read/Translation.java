@@ -1,0 +1,94 @@
+package org.questdbsf.spark.read;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * A predicate in QuestDB's SQL. It keeps every row that Spark's predicate keeps.
+ *
+ * @param sql a condition that can be joined to others without parentheses
+ * @param exact whether it keeps no other row; if not, Spark must filter again
+ * @param lower no row has an earlier designated time, in the column's unit; null for no bound
+ * @param upper all rows have an earlier designated time; null for no bound
+ */
+public record Translation(String sql, boolean exact, Long lower, Long upper) {
+  static final Translation ALL = exactly("true");
+  static final Translation NONE = exactly("false");
+
+  /** What stands for a predicate that is left to Spark. */
+  static final Translation DECLINED = ALL.widened();
+
+  static Translation exactly(String sql) {
+    return new Translation(sql, true, null, null);
+  }
+
+  /** The same condition, for a predicate that may keep fewer rows. */
+  Translation widened() {
+    return new Translation(sql, false, lower, upper);
+  }
+
+  /** Whether the condition keeps every row, so that a statement need not have it. */
+  public boolean keepsAll() {
+    return sql.equals(ALL.sql);
+  }
+
+  private boolean keepsNone() {
+    return sql.equals(NONE.sql);
+  }
+
+  Translation and(Translation other) {
+    return allOf(List.of(this, other));
+  }
+
+  Translation or(Translation other) {
+    return anyOf(List.of(this, other));
+  }
+
+  static Translation allOf(List<Translation> parts) {
+    Long lower = bound(parts, Translation::lower, Math::max).orElse(null);
+    Long upper = bound(parts, Translation::upper, Math::min).orElse(null);
+    boolean noTime = lower != null && upper != null && lower >= upper;
+    if (noTime || parts.stream().anyMatch(Translation::keepsNone)) {
+      return NONE;
+    }
+    List<Translation> filters = parts.stream().filter(part -> !part.keepsAll()).toList();
+    String sql = filters.isEmpty() ? ALL.sql : join(filters, " AND ");
+    return new Translation(sql, parts.stream().allMatch(Translation::exact), lower, upper);
+  }
+
+  static Translation anyOf(List<Translation> parts) {
+    List<Translation> some = parts.stream().filter(part -> !part.keepsNone()).toList();
+    if (some.isEmpty()) {
+      return NONE;
+    }
+    if (some.stream().anyMatch(Translation::keepsAll)) {
+      return some.contains(ALL) ? ALL : DECLINED;
+    }
+    return new Translation(
+        join(some, " OR "),
+        some.stream().allMatch(Translation::exact),
+        sharedBound(some, Translation::lower, Math::min),
+        sharedBound(some, Translation::upper, Math::max));
+  }
+
+  private static Optional<Long> bound(
+      List<Translation> parts, Function<Translation, Long> side, BinaryOperator<Long> choose) {
+    return parts.stream().map(side).filter(Objects::nonNull).reduce(choose);
+  }
+
+  private static Long sharedBound(
+      List<Translation> parts, Function<Translation, Long> side, BinaryOperator<Long> choose) {
+    boolean open = parts.stream().map(side).anyMatch(Objects::isNull);
+    return open ? null : bound(parts, side, choose).orElseThrow();
+  }
+
+  private static String join(List<Translation> parts, String operator) {
+    return parts.size() == 1
+        ? parts.get(0).sql
+        : parts.stream().map(Translation::sql).collect(Collectors.joining(operator, "(", ")"));
+  }
+}
