@@ -12,6 +12,11 @@ final class PortCounters {
   final AtomicLong upgradesRefused = new AtomicLong();
   final AtomicLong httpConnections = new AtomicLong();
   final AtomicLong httpRequests = new AtomicLong();
+  final AtomicLong readConnections = new AtomicLong();
+  final AtomicLong readConnectionsTotal = new AtomicLong();
+  final AtomicLong readQueries = new AtomicLong();
+  final AtomicLong readBatches = new AtomicLong();
+  final AtomicLong readBytesSent = new AtomicLong();
 
   private final AtomicLong messagesReceived = new AtomicLong();
   private final AtomicLong rowsReceived = new AtomicLong();

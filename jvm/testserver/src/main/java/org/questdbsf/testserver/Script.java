@@ -18,6 +18,7 @@ public final class Script {
   public static final int DEFAULT_MAX_BATCH_BYTES = 2 * 1024 * 1024 - 14;
 
   private static final long DEFAULT_IDLE_TIMEOUT_MILLIS = 300_000;
+  private static final long DEFAULT_QUERY_TIMEOUT_MILLIS = 60_000;
   private static final String DEFAULT_ROLE = "STANDALONE";
 
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -45,6 +46,10 @@ public final class Script {
   private int maxUncommittedRows = OpenTable.MAX_UNCOMMITTED_ROWS;
   private boolean denySuspendedWrites;
   private Release like;
+  private Cut readDrop;
+  private long readDelayMillis;
+  private int readBatchRows = ResultBatches.MAX_ROWS;
+  private long queryTimeoutMillis = DEFAULT_QUERY_TIMEOUT_MILLIS;
 
   Script(Release likeAtStart) {
     this.likeAtStart = likeAtStart;
@@ -99,7 +104,7 @@ public final class Script {
         });
   }
 
-  /** Sets X-QuestDB-Role on 101 and 421 responses. Null omits the header. */
+  /** Sets X-QuestDB-Role on 101 and 421 responses, and the role in SERVER_INFO. Null omits the header. */
   public Script role(String newRole) {
     return change(() -> role = newRole);
   }
@@ -175,6 +180,32 @@ public final class Script {
     return change(() -> like = release);
   }
 
+  /**
+   * Cuts a read connection, without a close frame, when a query has sent this many batches. The
+   * client receives those batches and nothing more.
+   *
+   * @param times how many connections to cut: null for all, 0 for none
+   */
+  public Script readDrop(long afterBatches, Integer times) {
+    return change(() -> readDrop = new Cut(new CutRule(0, null, afterBatches, times)));
+  }
+
+  /** Waits before each result batch. */
+  public Script readDelayMillis(long millis) {
+    return change(() -> readDelayMillis = millis);
+  }
+
+  /** Lowers the rows of a result batch. 0 restores the default of 16,384. */
+  public Script readBatchRows(int rows) {
+    int most = ResultBatches.MAX_ROWS;
+    return change(() -> readBatchRows = rows > 0 ? Math.min(rows, most) : most);
+  }
+
+  /** Imitates {@code query.timeout} for new queries on {@code /read/v1} (default: 60 s). */
+  public Script queryTimeoutMillis(long millis) {
+    return change(() -> queryTimeoutMillis = millis);
+  }
+
   /** Restores the behaviour of a healthy server. */
   public Script reset() {
     return change(this::resetAll);
@@ -194,7 +225,9 @@ public final class Script {
    *  "durable_acks": {"grant": true, "hold": true},
    *  "silent": true, "upgrade_delay_millis": 100, "http_status": 405,
    *  "idle_timeout_millis": 1000, "max_tables": 3,
-   *  "max_uncommitted_rows": 50000, "deny_suspended_writes": true, "like": "10.1"}
+   *  "max_uncommitted_rows": 50000, "deny_suspended_writes": true, "like": "10.1",
+   *  "read_drop_after_batches": 2, "read_drop_times": 1, "read_delay_millis": 100,
+   *  "read_batch_rows": 100, "query_timeout_millis": 500}
    * }</pre>
    *
    * <p>A rule without {@code times} always applies. {@code "times": 0} removes the rule.
@@ -307,6 +340,22 @@ public final class Script {
     return like;
   }
 
+  synchronized Cut readDrop() {
+    return readDrop;
+  }
+
+  synchronized long readDelayMillis() {
+    return readDelayMillis;
+  }
+
+  synchronized int readBatchRows() {
+    return readBatchRows;
+  }
+
+  synchronized long queryTimeoutMillis() {
+    return queryTimeoutMillis;
+  }
+
   private void resetAll() {
     ackDelayMillis = 0;
     ackEvery = 0;
@@ -330,6 +379,10 @@ public final class Script {
     maxUncommittedRows = OpenTable.MAX_UNCOMMITTED_ROWS;
     denySuspendedWrites = false;
     like = likeAtStart;
+    readDrop = null;
+    readDelayMillis = 0;
+    readBatchRows = ResultBatches.MAX_ROWS;
+    queryTimeoutMillis = DEFAULT_QUERY_TIMEOUT_MILLIS;
   }
 
   private Script change(Runnable assignment) {

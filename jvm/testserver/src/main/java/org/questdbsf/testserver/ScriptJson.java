@@ -32,6 +32,14 @@ final class ScriptJson {
     set(keys.integer("max_tables"), script::maxTables);
     set(keys.integer("max_uncommitted_rows"), script::maxUncommittedRows);
     set(keys.bool("deny_suspended_writes"), script::denySuspendedWrites);
+    set(keys.number("read_delay_millis"), script::readDelayMillis);
+    set(keys.integer("read_batch_rows"), script::readBatchRows);
+    set(keys.number("query_timeout_millis"), script::queryTimeoutMillis);
+    Long readDropAfter = keys.number("read_drop_after_batches");
+    Integer readDropTimes = keys.integer("read_drop_times");
+    if (readDropAfter != null || readDropTimes != null) {
+      assignments.add(() -> script.readDrop(orElse(readDropAfter, 0L), readDropTimes));
+    }
     String like = keys.text("like");
     set(like == null ? null : Release.parse("script.like", like), script::like);
     readNack(keys.object("nack"));

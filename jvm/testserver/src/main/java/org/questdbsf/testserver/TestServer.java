@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /**
  * A test fixture: a QWP endpoint in front of a real, embedded QuestDB.
  *
- * <p>Each port serves QWP at {@code /write/v4} and {@code /api/v4/write}, and control requests at
+ * <p>Each port serves QWP at {@code /write/v4} and {@code /read/v1}, and control requests at
  * {@code /qwp/counters} and {@code /qwp/script}. It forwards everything else to the real server.
  * All ports share one database. Thread-safe.
  */
@@ -132,7 +132,10 @@ public final class TestServer implements AutoCloseable {
     Map<String, Object> json = counters().toJson();
     json.put("http_connections", httpConnections());
     json.put("http_requests", httpRequests());
-    json.put("this_port", port.snapshot().toJson());
+    json.putAll(readCounters().toJson());
+    Map<String, Object> thisPort = port.snapshot().toJson();
+    thisPort.putAll(ReadCounters.total(List.of(port)).toJson());
+    json.put("this_port", thisPort);
     Map<String, Object> tables = new LinkedHashMap<>();
     counterFile
         .tables()
@@ -187,6 +190,11 @@ public final class TestServer implements AutoCloseable {
   /** The n-th port's counters since process start. None of them is durable. */
   public Counters counters(int n) {
     return portCounters.get(n).snapshot();
+  }
+
+  /** What all ports did on {@code /read/v1}. {@link #counters()} has only writing connections. */
+  public ReadCounters readCounters() {
+    return ReadCounters.total(portCounters);
   }
 
   /** The requests, such as SQL, that the ports have forwarded to the real server. */

@@ -1,5 +1,6 @@
 package org.questdbsf.testserver;
 
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
@@ -20,11 +21,13 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Refuses a WebSocket upgrade or starts a {@link Session} (docs/internals/protocol.md, "Upgrade").
+ * Refuses a WebSocket upgrade (docs/internals/protocol.md, "Upgrade"), or starts a {@link Session}
+ * for writing or a {@link ReadHandler}.
  */
 final class Upgrade {
   private static final int KEY_CHARS = 24;
   private static final Pattern PATH = Pattern.compile("/+(write/v4|api/v4/write)");
+  private static final Pattern READ_PATH = Pattern.compile("/+(read/v1|api/v1/read)([?#].*)?");
 
   private final PortContext port;
   private final ChannelHandlerContext ctx;
@@ -37,7 +40,7 @@ final class Upgrade {
   }
 
   static boolean isPath(String path) {
-    return PATH.matcher(path).matches();
+    return PATH.matcher(path).matches() || READ_PATH.matcher(path).matches();
   }
 
   /** Upgrades the connection, or passes the error response to {@code refuse}. */
@@ -105,12 +108,14 @@ final class Upgrade {
 
   private void accept() {
     Script script = port.script();
+    boolean reads = READ_PATH.matcher(request.uri()).matches();
     boolean durable =
-        script.durableAcksGranted()
+        !reads
+            && script.durableAcksGranted()
             && "true".equalsIgnoreCase(request.headers().get("X-QWP-Request-Durable-Ack"));
     HttpHeaders answer = new DefaultHttpHeaders();
     answer.set("X-QWP-Version", "1");
-    if (script.maxBatchAdvertised()) {
+    if (!reads && script.maxBatchAdvertised()) {
       answer.set("X-QWP-Max-Batch-Size", Integer.toString(script.maxBatchBytes()));
     }
     if (script.role() != null) {
@@ -135,16 +140,35 @@ final class Upgrade {
         .addListener(
             done -> {
               full.release();
-              if (done.isSuccess()) {
-                speakQwp(durable);
-              } else {
+              if (!done.isSuccess()) {
                 ctx.close();
+              } else if (reads) {
+                serveReads();
+              } else {
+                speakQwp(durable);
               }
             });
   }
 
-  private void speakQwp(boolean durable) {
+  private void serveReads() {
+    if (ctx.channel().isActive()) {
+      long idleMillis = port.script().idleTimeoutMillis();
+      String rows = request.headers().get("X-QWP-Max-Batch-Rows", "");
+      handOver(
+          new IdleStateHandler(0, 0, idleMillis, TimeUnit.MILLISECONDS),
+          new ReadHandler(port, rows.matches("[0-9]{1,9}") ? Integer.parseInt(rows) : 0));
+    }
+  }
+
+  private void handOver(IdleStateHandler idle, ChannelHandler handler) {
     ChannelPipeline pipeline = ctx.pipeline();
+    pipeline.addFirst(idle);
+    pipeline.addLast(handler);
+    pipeline.remove(HttpGate.class);
+    pipeline.remove(FlowControlHandler.class);
+  }
+
+  private void speakQwp(boolean durable) {
     QwpHandler handler =
         new QwpHandler(
             port.script(),
@@ -158,12 +182,9 @@ final class Upgrade {
                     new ConnectionTables(port.engine(), port.script()),
                     durable));
     long idleMillis = port.script().idleTimeoutMillis();
-    pipeline.addFirst(new IdleStateHandler(idleMillis, 0, 0, TimeUnit.MILLISECONDS));
-    pipeline.addLast(handler);
-    pipeline.remove(HttpGate.class);
-    pipeline.remove(FlowControlHandler.class);
+    handOver(new IdleStateHandler(idleMillis, 0, 0, TimeUnit.MILLISECONDS), handler);
     if (!ctx.channel().isActive()) {
-      handler.channelInactive(pipeline.context(handler));
+      handler.channelInactive(ctx.pipeline().context(handler));
     }
   }
 }
