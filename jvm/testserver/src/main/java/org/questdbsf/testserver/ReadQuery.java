@@ -20,6 +20,7 @@ import io.questdb.griffin.SqlExecutionContextImpl;
 import io.questdb.griffin.engine.functions.bind.BindVariableServiceImpl;
 import io.questdb.griffin.engine.ops.Operation;
 import io.questdb.mp.SCSequence;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
 final class ReadQuery {
   private static final Logger LOG = LoggerFactory.getLogger(ReadQuery.class);
   private static final int MAX_COMPILATIONS = 10;
+  private static final Set<Short> WITH_ROWS = Set.of(CompiledQuery.SELECT, CompiledQuery.EXPLAIN, CompiledQuery.PSEUDO_SELECT);
 
   final long id;
 
@@ -124,7 +126,7 @@ final class ReadQuery {
       RecordCursorFactory compiledRows;
       try (SqlCompiler compiler = engine.getSqlCompiler()) {
         CompiledQuery compiled = compiler.compile(sql, context);
-        compiledRows = compiled.getRecordCursorFactory();
+        compiledRows = WITH_ROWS.contains(compiled.getType()) ? compiled.getRecordCursorFactory() : null;
         if (compiledRows == null) {
           return ReadFrames.done(id, compiled.getType(), change(compiled, context));
         }
@@ -136,7 +138,7 @@ final class ReadQuery {
     }
   }
 
-  /** Runs a statement without a result. Returns the number of rows that it changed. */
+  /** Runs a statement without a result. Returns the rows that it changed, or -1. */
   private static long change(CompiledQuery compiled, SqlExecutionContext context)
       throws SqlException {
     if (compiled.getType() == CompiledQuery.INSERT
@@ -157,7 +159,7 @@ final class ReadQuery {
   private static long rowsOf(OperationFuture running) throws SqlException {
     try (running) {
       running.await();
-      return Math.max(0, running.getAffectedRowsCount());
+      return running.getAffectedRowsCount();
     }
   }
 

@@ -104,7 +104,7 @@ public final class Script {
         });
   }
 
-  /** Sets X-QuestDB-Role on 101 and 421 responses, and the role in SERVER_INFO. Null omits the header. */
+  /** Sets the role in X-QuestDB-Role and in SERVER_INFO. Null omits the header. */
   public Script role(String newRole) {
     return change(() -> role = newRole);
   }

@@ -118,7 +118,7 @@ final class Upgrade {
     if (!reads && script.maxBatchAdvertised()) {
       answer.set("X-QWP-Max-Batch-Size", Integer.toString(script.maxBatchBytes()));
     }
-    if (script.role() != null) {
+    if (!reads && script.role() != null) {
       answer.set("X-QuestDB-Role", script.role());
     }
     if (durable) {
