@@ -225,8 +225,6 @@ def test_no_table_of_sparks_catalog_and_no_read(spark: Any, server: ServerProces
         with pytest.raises(Exception, match="SPARK_UNSUPPORTED"):
             spark.sql(statement)
     assert not spark.catalog.tableExists("zombie")
-    with pytest.raises(Exception, match="SPARK_UNSUPPORTED"):
-        spark.read.schema("id LONG").format("questdb-sf").options(**base(server, "x")).load()
 
 
 def test_continuous_trigger(spark: Any, server: ServerProcess, tmp_path: Path) -> None:

@@ -1,6 +1,7 @@
 package org.questdbsf.spark;
 
 import java.util.Map;
+import org.questdbsf.spark.read.ReadTable;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableProvider;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -12,12 +13,14 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 
-/** The write-only data source behind {@code format("questdb-sf")}. */
+/** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
 @Stable
 public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
 
   /** The name for {@code format(..)}. */
   public static final String SHORT_NAME = "questdb-sf";
+
+  private ReadTable loaded;
 
   /**
    * Also refuses catalog tables. Spark 3.5 asks the provider only for its name before it creates
@@ -29,10 +32,11 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
     return SHORT_NAME;
   }
 
-  /** Always throws: Spark infers a schema only for reads. */
+  /** Asks a server. Spark calls it only for reads, and then asks for the table. */
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
-    throw SinkException.of(SparkRules.read());
+    loaded = SinkException.raised(() -> ReadTable.of(options));
+    return loaded.schema();
   }
 
   /** Returns true, so that {@link #getTable} gets the writer's schema and checks it at start. */
@@ -42,17 +46,15 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   }
 
   /**
-   * Called for writes, and for reads with a user-supplied schema.
+   * Returns the table whose schema was just inferred, or else the target of a write.
    *
-   * @throws SfException SPARK_UNSUPPORTED for a read; other codes for invalid options or schema
+   * @throws SfException for invalid options or an invalid schema of a write
    */
   @Override
   public Table getTable(
       StructType schema, Transform[] partitioning, Map<String, String> properties) {
-    return SinkException.raised(
-        () -> {
-          SparkRules.refuseRead();
-          return new SfTable(schema, properties);
-        });
+    Table read = loaded;
+    loaded = null;
+    return read != null ? read : SinkException.raised(() -> new SfTable(schema, properties));
   }
 }

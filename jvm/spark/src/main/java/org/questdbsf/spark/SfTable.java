@@ -2,6 +2,11 @@ package org.questdbsf.spark;
 
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.driver.SinkException;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.apache.spark.sql.connector.read.ScanBuilder;
+import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
@@ -26,9 +31,10 @@ import org.questdbsf.spark.report.Health;
  * reports their errors. Checks that need a server or the output mode run when a {@link WriteRun}
  * begins. Immutable: Spark may use a table for several writes.
  */
-public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
+public final class SfTable implements Table, SupportsRead, SupportsWrite, ReportsSinkMetrics {
   private static final Set<TableCapability> CAPABILITIES =
       Set.of(
+          TableCapability.BATCH_READ, // only to refuse it in clear words
           TableCapability.BATCH_WRITE,
           TableCapability.STREAMING_WRITE,
           TableCapability.TRUNCATE,
@@ -67,6 +73,15 @@ public final class SfTable implements Table, SupportsWrite, ReportsSinkMetrics {
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
     return new SfWriteBuilder(this, info, false);
+  }
+
+  /** A read gets this table only if it has a schema of its own, which makes it look like a write. */
+  @Override
+  public ScanBuilder newScanBuilder(CaseInsensitiveStringMap ignored) {
+    throw SinkException.of(
+        OptionRules.unsupported(
+            "Cannot read with schema(...): the server knows the types. Remove it, and use select()"
+                + " and cast() instead."));
   }
 
   SfOptions options() {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.questdbsf.config.ValueType;
+import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.SfMetric;
@@ -47,6 +48,17 @@ final class PythonTables {
               .put("doc", option.doc())
               .toString());
     }
+    List<String> readOptions = new ArrayList<>();
+    for (ReadOption option : ReadOption.values()) {
+      readOptions.add(
+          Json.object()
+              .put("key", option.key())
+              .put("kind", option.type().kind().name())
+              .put("takes", option.type().describe())
+              .put("default", option.defaultValue())
+              .put("doc", option.doc())
+              .toString());
+    }
     List<String> metrics = new ArrayList<>();
     for (SfMetric metric : SfMetric.values()) {
       metrics.add(
@@ -59,6 +71,8 @@ final class PythonTables {
     }
     return "{\"options\": [\n"
         + String.join(",\n", options)
+        + "\n],\n\"read_options\": [\n"
+        + String.join(",\n", readOptions)
         + "\n],\n\"metrics\": [\n"
         + String.join(",\n", metrics)
         + "\n]}\n";

@@ -12,6 +12,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.ValueType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfMetric;
 
@@ -109,6 +110,20 @@ public final class ReferencePages {
       if (!FIRST.contains(option)) {
         row(page, option);
       }
+    }
+    page.append(
+        """
+
+        ## Reading
+
+        A read takes `table` or `query`, and the options for addresses, TLS, credentials, connect
+        timeouts, `sql_path` and `reconnect_*`. It ignores the other options of writes. The options
+        below are for reads only, and cannot be keys of `connect_string`.
+
+        """);
+    page.append(OPTIONS_HEAD);
+    for (ReadOption option : ReadOption.values()) {
+      row(page, code(option.key()), value(option.type()), code(option.defaultValue()), option.doc());
     }
     page.append(
         """

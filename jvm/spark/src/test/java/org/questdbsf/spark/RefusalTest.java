@@ -138,6 +138,6 @@ class RefusalTest {
                         .mode("overwrite")
                         .save()));
     assertEquals(ErrorCode.SPARK_UNSUPPORTED, overwrite.code());
-    Errors.of(ErrorCode.SPARK_UNSUPPORTED, () -> SPARK.read().format("questdb-sf").load());
+    Errors.of(ErrorCode.CONFIG_MISSING, () -> SPARK.read().format("questdb-sf").load());
   }
 }

@@ -33,6 +33,7 @@ import org.questdbsf.net.sql.SqlFailure.Source;
 /** One request of {@link SqlOverHttp}, and the parsing of its response. */
 final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> {
   /** Ample for the expected responses: lists of tables and columns. */
+  private static final int MAX_DIMENSIONS = 32;
   private static final int MAX_BODY_BYTES = 16 << 20;
 
   /** The statuses from 300 to 499 that may pass by themselves. */
@@ -229,7 +230,8 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
         throw new MalformedJsonException("a column lacks its name or type");
       }
       names.add(name);
-      types.add(type);
+      boolean array = c.get("dim") instanceof Long n && n > 0 && n <= MAX_DIMENSIONS;
+      types.add(array ? c.get("elemType") + "[]".repeat(((Long) c.get("dim")).intValue()) : type);
     }
     List<List<Object>> rows = new ArrayList<>();
     for (Object row : list(body, "dataset")) {

@@ -165,20 +165,6 @@ public final class SparkRules {
     }
   }
 
-  /** Returns the error for an attempt to read. */
-  public static SfException read() {
-    return OptionRules.unsupported(
-        "Cannot read with format(\"questdb-sf\"): it is write-only. Read from QuestDB with"
-            + " format(\"jdbc\") over its PostgreSQL port.");
-  }
-
-  /** Refuses a read with an explicit schema, for which Spark requests a table as for a write. */
-  public static void refuseRead() {
-    if (onStack(name -> name.endsWith(".DataFrameReader"))) {
-      throw read();
-    }
-  }
-
   /** Refuses CREATE TABLE and similar statements when Spark 3.5 asks for the provider's name. */
   public static void refuseCatalog() {
     if (onStack(name -> name.endsWith(".ResolveSessionCatalog")) && isOwnName()) {

@@ -12,13 +12,17 @@ import org.questdbsf.error.SfException;
 public final class OptionRules {
   private OptionRules() {}
 
-  /** Checks the rules common to streams and batch writes. */
-  static void check(SfOptions options) {
+  static void requireAddr(SfOptions options) {
     if (!options.isSet(SfOption.ADDR)) {
       throw missing(
           "addr is not set; set it to the server, for example addr=host:9000, or put a connect"
               + " string in QDB_CLIENT_CONF before the driver starts.");
     }
+  }
+
+  /** Checks the rules common to streams and batch writes. */
+  static void check(SfOptions options) {
+    requireAddr(options);
     table(options);
     durable(options);
     slots(options);

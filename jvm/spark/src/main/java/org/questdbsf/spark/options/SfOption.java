@@ -50,8 +50,8 @@ public enum SfOption {
   TABLE(
       of(STRING),
       null,
-      "Table to write to; save(name) and start(name) also set it. Either this or table_column is"
-          + " required."),
+      "Table to write to or read; save(name), start(name) and load(name) also set it. A write needs"
+          + " either this or table_column."),
   TABLE_COLUMN(of(STRING), null, "String column that names each row's table. It is not written."),
   TIMESTAMP(
       of(STRING),

@@ -4,6 +4,7 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -76,6 +77,22 @@ public final class SfOptions implements Serializable {
    * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING
    */
   public static SfOptions of(Map<String, String> given) {
+    SfOptions options = parse(given, Set.of());
+    if (options.on(SfOption.REQUEST_DURABLE_ACK) && !options.isSet(SfOption.COMMIT_ON)) {
+      options.put(SfOption.COMMIT_ON, CommitOn.DURABLE.text());
+    }
+    options.dropIdleSlotKeys();
+    options.keepOwnSlots();
+    OptionRules.check(options);
+    return options;
+  }
+
+  /**
+   * Parses each value, without the rules of a write.
+   *
+   * @param otherKeys more names to suggest for an unknown one
+   */
+  static SfOptions parse(Map<String, String> given, Set<String> otherKeys) {
     SfOptions options = new SfOptions();
     Map<String, String> aside = new TreeMap<>();
     given.forEach(
@@ -87,7 +104,7 @@ public final class SfOptions implements Serializable {
           if (OTHER_FORMS.contains(lower)) {
             aside.put(lower, value);
           } else {
-            readOne(name, value, options.values);
+            readOne(name, value, options.values, otherKeys);
           }
         });
     Setting connectString = options.values.remove(SfOption.CONNECT_STRING);
@@ -99,12 +116,6 @@ public final class SfOptions implements Serializable {
       options.readEnvironment();
     }
     options.readPath(aside.get("path"));
-    if (options.on(SfOption.REQUEST_DURABLE_ACK) && !options.isSet(SfOption.COMMIT_ON)) {
-      options.put(SfOption.COMMIT_ON, CommitOn.DURABLE.text());
-    }
-    options.dropIdleSlotKeys();
-    options.keepOwnSlots();
-    OptionRules.check(options);
     return options;
   }
 
@@ -192,7 +203,7 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  private static void readOne(String name, String value, Map<SfOption, Setting> direct) {
+  private static void readOne(String name, String value, Map<SfOption, Setting> direct, Set<String> otherKeys) {
     String lower = name.toLowerCase(Locale.ROOT);
     SfOption option = SfOption.named(lower).orElse(null);
     if (option == null) {
@@ -207,7 +218,15 @@ public final class SfOptions implements Serializable {
       if (CATALOG_KEYS.contains(lower)) {
         throw OptionRules.catalog();
       }
-      throw ConnectString.unknown(lower, extraKeys());
+      if (ReadOption.named(lower).isPresent()) { // Spark loads a read with a schema like a write
+        throw new SfException(
+            ErrorCode.CONFIG_UNKNOWN_KEY,
+            "option '%s' applies only to reads without schema(...); remove it, or the schema."
+                .formatted(lower));
+      }
+      Set<String> known = new HashSet<>(extraKeys());
+      known.addAll(otherKeys);
+      throw ConnectString.unknown(lower, known);
     }
     Setting setting = option.parse(value);
     if (differs(direct.put(option, setting), setting)) {

@@ -1,0 +1,130 @@
+package org.questdbsf.read;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlResult;
+
+/**
+ * Cuts a read into ranges of the designated timestamp. The first range is open below and the last
+ * one above, so the ranges hold each row once however the table changes after they were planned.
+ *
+ * @param cuts the ascending times at which one range ends and the next begins
+ * @param rows how many rows the ranges had when they were planned, before any filter
+ */
+public record ReadPlan(List<Long> cuts, OptionalLong rows) {
+  /** The plan for rows that a server computes, as for a view. */
+  public static final ReadPlan UNCUT = new ReadPlan(List.of(), OptionalLong.empty());
+
+  /** A cut moves to the edge of a partition that is at most this part of a range away. */
+  private static final int NEAR = 8;
+
+  /** Runs a statement on the server that will be read. */
+  public interface Server {
+    /** Returns its result. */
+    SqlResult query(String statement) throws SqlFailure, InterruptedException;
+  }
+
+  /** Rows of one partition, none before {@code first}, which is null if it is not known. */
+  private record Piece(Long first, long rows) {}
+
+  /**
+   * Plans ranges with about the same number of rows each. Rows of one time stay together.
+   *
+   * @param wanted the table, and the times outside which no row is wanted
+   * @param ranges the number of ranges for a number of rows
+   */
+  public static ReadPlan of(Server server, Select wanted, LongUnaryOperator ranges)
+      throws SqlFailure, InterruptedException {
+    List<Piece> pieces = pieces(server, wanted);
+    long rows = pieces.stream().mapToLong(Piece::rows).sum();
+    long count = wanted.designated() == null ? 1 : Math.min(rows, ranges.applyAsLong(rows));
+    SortedSet<Long> cuts = new TreeSet<>();
+    int index = 0;
+    long before = 0;
+    for (long k = 1; k < count; k++) {
+      long position = rows / count * k + rows % count * k / count;
+      while (position >= before + pieces.get(index).rows()) {
+        before += pieces.get(index++).rows();
+      }
+      Piece piece = pieces.get(index);
+      long offset = position - before;
+      long near = rows / count / NEAR;
+      if (index > 0 && offset <= near) {
+        cuts.add(piece.first());
+      } else if (index + 1 < pieces.size() && piece.rows() - offset <= near) {
+        cuts.add(pieces.get(index + 1).first());
+      } else {
+        timeAt(server, wanted, piece.first(), offset).ifPresent(cuts::add);
+      }
+    }
+    return new ReadPlan(List.copyOf(cuts), OptionalLong.of(rows));
+  }
+
+  private static List<Piece> pieces(Server server, Select wanted)
+      throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT cast(minTimestamp AS long) oldest, cast(maxTimestamp AS long) newest, numRows"
+            + " FROM table_partitions(%s) WHERE attached AND numRows > 0 ORDER BY oldest";
+    long lower = wanted.lower() == null ? Long.MIN_VALUE : wanted.lower();
+    long upper = wanted.upper() == null ? Long.MAX_VALUE : wanted.upper();
+    List<Piece> pieces = new ArrayList<>();
+    for (List<Object> row : server.query(query.formatted(Sql.literal(wanted.table()))).rows()) {
+      if (!(row.get(0) instanceof Long oldest && row.get(1) instanceof Long newest)) {
+        // A table without partitions lists no times.
+        return List.of(new Piece(wanted.lower(), count(server, wanted)));
+      }
+      if (oldest >= lower && newest < upper) {
+        pieces.add(new Piece(oldest, (Long) row.get(2)));
+      } else if (newest >= lower && oldest < upper) {
+        long first = Math.max(oldest, lower);
+        long end = Math.min(newest + 1, upper);
+        pieces.add(new Piece(first, count(server, between(wanted, first, end))));
+      }
+    }
+    return pieces;
+  }
+
+  private static long count(Server server, Select range) throws SqlFailure, InterruptedException {
+    return (Long) server.query(range.sql()).rows().get(0).get(0);
+  }
+
+  /** The server skips rows by the page, without reading them. Empty if the rows are gone. */
+  private static OptionalLong timeAt(Server server, Select wanted, Long first, long offset)
+      throws SqlFailure, InterruptedException {
+    String time = Sql.identifier(wanted.designated());
+    String where = first == null ? "" : " WHERE " + time + " >= " + first;
+    String query =
+        "SELECT cast(%s AS long) FROM (SELECT %s FROM %s%s LIMIT %s, %s)"
+            .formatted(time, time, wanted.from(), where, offset, offset + 1);
+    return server.query(query).rows().stream().mapToLong(row -> (Long) row.get(0)).findAny();
+  }
+
+  /** One select for each range. Together they have the rows of {@code whole}, which is unbounded. */
+  public List<Select> selects(Select whole) {
+    List<Select> selects = new ArrayList<>();
+    for (int i = 0; i <= cuts.size(); i++) {
+      Long lower = i == 0 ? null : cuts.get(i - 1);
+      selects.add(between(whole, lower, i == cuts.size() ? null : cuts.get(i)));
+    }
+    return selects;
+  }
+
+  private static Select between(Select all, Long lower, Long upper) {
+    return new Select(
+        all.table(),
+        all.columns(),
+        all.from(),
+        all.where(),
+        all.designated(),
+        lower,
+        upper,
+        all.descending(),
+        all.limit());
+  }
+}

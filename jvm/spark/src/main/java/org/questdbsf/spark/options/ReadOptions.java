@@ -1,0 +1,131 @@
+package org.questdbsf.spark.options;
+
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.config.ConfigPreset;
+import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.config.Setting;
+import org.questdbsf.error.SfException;
+import org.questdbsf.error.Shown;
+
+/**
+ * The parsed options of one read. Options that only writes use are ignored, so that one set of
+ * options, or one connect string, serves both. Immutable.
+ */
+public final class ReadOptions {
+  static final int MAX_TASKS = 10_000;
+
+  private static final long MIN_TASK_ROWS = 500_000;
+  private static final long MAX_TASK_ROWS = 4_000_000;
+
+  private static final Set<ConnectKey> CONNECTION =
+      EnumSet.of(
+          ConnectKey.ADDR,
+          ConnectKey.TLS,
+          ConnectKey.TLS_VERIFY,
+          ConnectKey.TLS_CA,
+          ConnectKey.TLS_ROOTS,
+          ConnectKey.TLS_ROOTS_PASSWORD,
+          ConnectKey.USERNAME,
+          ConnectKey.PASSWORD,
+          ConnectKey.TOKEN,
+          ConnectKey.CLIENT_ID,
+          ConnectKey.CONNECT_TIMEOUT,
+          ConnectKey.AUTH_TIMEOUT_MS,
+          ConnectKey.SQL_PATH,
+          ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS,
+          ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS,
+          ConnectKey.RECONNECT_MAX_DURATION_MILLIS);
+
+  private final Map<ReadOption, Object> values = new EnumMap<>(ReadOption.class);
+  private final SenderConfig connection;
+  private final String table;
+
+  private ReadOptions(Map<String, String> given) {
+    Map<String, String> shared = new HashMap<>();
+    String path = null;
+    for (Map.Entry<String, String> entry : given.entrySet()) {
+      ReadOption option = ReadOption.named(entry.getKey()).orElse(null);
+      if (entry.getKey().equalsIgnoreCase("path")) {
+        path = entry.getValue(); // the argument of load()
+      } else if (option == null) {
+        shared.put(entry.getKey(), entry.getValue());
+      } else if (entry.getValue() != null) {
+        values.put(option, option.type().parse(option.key(), entry.getValue()));
+      }
+    }
+    Set<String> own =
+        Stream.of(ReadOption.values()).map(ReadOption::key).collect(Collectors.toSet());
+    SfOptions options = SfOptions.parse(shared, own);
+    OptionRules.requireAddr(options);
+    Map<ConnectKey, Setting> keys = options.connectKeys();
+    keys.keySet().retainAll(CONNECTION);
+    connection = SenderConfig.ofParsed(keys, ConfigPreset.ENGINE);
+    table = options.text(SfOption.TABLE).orElse(path);
+    if (path != null && !path.equalsIgnoreCase(table)) {
+      throw OptionRules.conflict(
+          "load() names table '%s', but the options name %s; keep one."
+              .formatted(Shown.value(path), options.target()));
+    }
+  }
+
+  /**
+   * Parses the options of a read.
+   *
+   * @param given options by case-insensitive name
+   * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING
+   */
+  public static ReadOptions of(Map<String, String> given) {
+    ReadOptions options = new ReadOptions(given);
+    if (options.table == null && options.query().isEmpty()) {
+      throw OptionRules.missing("table is not set; set either table or query.");
+    }
+    if (options.table != null && options.query().isPresent()) {
+      throw OptionRules.conflict("table and query are both set; keep one.");
+    }
+    return options;
+  }
+
+  /** The servers, TLS, credentials and time-outs. */
+  public SenderConfig connection() {
+    return connection;
+  }
+
+  /** The table or view; empty if there is a {@link #query}. */
+  public Optional<String> table() {
+    return Optional.ofNullable(table);
+  }
+
+  public Optional<String> query() {
+    return Optional.ofNullable((String) values.get(ReadOption.QUERY));
+  }
+
+  public String nanos() {
+    return (String) value(ReadOption.NANOS);
+  }
+
+  public boolean on(ReadOption option) {
+    return (Boolean) value(option);
+  }
+
+  /** The number of tasks for so many rows. */
+  public long tasks(long rows, int cores) {
+    if (values.get(ReadOption.TASKS) instanceof Integer tasks) {
+      return tasks;
+    }
+    long fewest = (rows + MAX_TASK_ROWS - 1) / MAX_TASK_ROWS;
+    long worthwhile = Math.min(cores, rows / MIN_TASK_ROWS);
+    return Math.min(MAX_TASKS, Math.max(1, Math.max(fewest, worthwhile)));
+  }
+
+  private Object value(ReadOption option) {
+    return values.getOrDefault(option, option.type().parse(option.key(), option.defaultValue()));
+  }
+}
