@@ -1,7 +1,8 @@
 /**
  * The WebSocket that carries messages: {@link org.questdbsf.net.ws.QwpConnection} and what it
  * reports ({@link org.questdbsf.net.ws.ConnectionEvents}, {@link
- * org.questdbsf.net.ws.ServerReply}).
+ * org.questdbsf.net.ws.ServerReply}). Queries share its {@link
+ * org.questdbsf.net.ws.WebSocketUpgrade}.
  *
  * <p>Internals, in order of use: {@code UpgradeHandler}, {@code FrameHandler}, {@code ClientFrame}
  * (a message framed in place, in {@code MessageBuffers}), {@code ReplyDecoder}. {@link

@@ -1,0 +1,167 @@
+package org.questdbsf.net.query;
+
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import java.io.IOException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.questdbsf.net.Channels;
+import org.questdbsf.net.ConnectFailure;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Dialer;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ResponseSanitizer;
+import org.questdbsf.net.ws.WebSocketUpgrade;
+import org.questdbsf.runtime.EngineContext;
+
+/**
+ * A WebSocket to {@code /read/v1} on one server. The event loop queues the server's messages while
+ * one other thread takes them.
+ */
+public final class QueryConnection {
+  /** A message is at most the server's send buffer, by default 2 MiB. */
+  private static final int MAX_MESSAGE_BYTES = 64 << 20;
+
+  /** Follows the last message in the queue. */
+  private static final byte[] END = new byte[0];
+
+  private final Channel channel;
+  private final ResponseSanitizer sanitizer;
+  private final long maxQueuedBytes;
+  private final BlockingQueue<byte[]> queue = new LinkedBlockingQueue<>();
+  private final AtomicLong queuedBytes = new AtomicLong();
+  private volatile String endReason;
+
+  private QueryConnection(Channel channel, ResponseSanitizer sanitizer, long maxQueuedBytes) {
+    this.channel = channel;
+    this.sanitizer = sanitizer;
+    this.maxQueuedBytes = maxQueuedBytes;
+  }
+
+  /**
+   * Connects, blocking, within the connect and auth timeouts.
+   *
+   * @param maxQueuedBytes reading pauses above this many bytes, whatever the server sends
+   * @throws ConnectFailure if the attempt fails
+   */
+  public static QueryConnection open(
+      Endpoint endpoint, ConnectSettings settings, long maxQueuedBytes, EngineContext context)
+      throws ConnectFailure, InterruptedException {
+    String authorization = settings.credentials().resolve(endpoint);
+    return Dialer.of(context)
+        .dial(
+            endpoint,
+            settings,
+            () -> new Upgrade(endpoint, settings, authorization, maxQueuedBytes))
+        .await();
+  }
+
+  /** Queues a message without blocking. A failure shows in {@link #poll}. */
+  public void send(byte[] message) {
+    channel.writeAndFlush(new BinaryWebSocketFrame(Unpooled.wrappedBuffer(message)));
+  }
+
+  /**
+   * Takes the next message; null if none arrives in time.
+   *
+   * @throws IOException if the connection has ended and all its messages were taken
+   */
+  public byte[] poll(long millis) throws IOException, InterruptedException {
+    byte[] message = queue.poll(millis, TimeUnit.MILLISECONDS);
+    if (message == END) {
+      queue.add(END);
+      throw new IOException(endReason);
+    }
+    if (message != null && queuedBytes.getAndAdd(-message.length) > maxQueuedBytes) {
+      channel.eventLoop().execute(this::updateAutoRead);
+    }
+    return message;
+  }
+
+  /** Runs on the event loop only, so that the latest check wins. */
+  private void updateAutoRead() {
+    channel.config().setAutoRead(queuedBytes.get() <= maxQueuedBytes);
+  }
+
+  /** Returns a server's text without secrets and control characters. */
+  public String clean(String text) {
+    return sanitizer.clean(text);
+  }
+
+  /** Closes a connection on which no query runs. Does not wait. */
+  public void close() {
+    channel.writeAndFlush(new CloseWebSocketFrame(1000, ""));
+    channel.close();
+  }
+
+  /** Resets the connection, which is the only sure way to stop a query. Does not wait. */
+  public void abort() {
+    Channels.reset(channel);
+  }
+
+  private static final class Upgrade extends WebSocketUpgrade<QueryConnection> {
+    private final long maxQueuedBytes;
+
+    Upgrade(Endpoint endpoint, ConnectSettings settings, String authorization, long maxQueued) {
+      super(endpoint, settings, authorization, "/read/v1", MAX_MESSAGE_BYTES);
+      this.maxQueuedBytes = maxQueued;
+    }
+
+    @Override
+    protected void onUpgraded(ChannelHandlerContext ctx, HttpHeaders headers) {
+      QueryConnection connection = new QueryConnection(ctx.channel(), sanitizer, maxQueuedBytes);
+      handOver(ctx, connection, connection.new Frames());
+    }
+  }
+
+  private final class Frames extends SimpleChannelInboundHandler<WebSocketFrame> {
+    @Override
+    protected void channelRead0(ChannelHandlerContext ctx, WebSocketFrame frame) {
+      if (endReason != null) {
+        return;
+      }
+      if (frame instanceof BinaryWebSocketFrame) {
+        byte[] message = ByteBufUtil.getBytes(frame.content());
+        queuedBytes.addAndGet(message.length);
+        queue.add(message);
+        updateAutoRead();
+      } else if (frame instanceof PingWebSocketFrame && channel.isWritable()) {
+        ctx.writeAndFlush(new PongWebSocketFrame(frame.content().retain()));
+      } else if (frame instanceof CloseWebSocketFrame close) {
+        end("the server sent close code " + close.statusCode() + " " + close.reasonText());
+      } else if (frame instanceof TextWebSocketFrame) {
+        end("the server sent a text frame");
+      }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+      end(Channels.describe(cause));
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+      end("the server closed the connection");
+    }
+
+    private void end(String reason) {
+      if (endReason == null) {
+        endReason = clean(reason).strip();
+        queue.add(END);
+        abort();
+      }
+    }
+  }
+}

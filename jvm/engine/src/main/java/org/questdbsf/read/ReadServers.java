@@ -1,0 +1,142 @@
+package org.questdbsf.read;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.Backoff;
+import org.questdbsf.net.ConnectFailure;
+import org.questdbsf.net.ConnectFailure.Kind;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.query.QueryConnection;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.EngineContext;
+
+/** The servers of one cursor: connects with failover, and waits in a way that can be cancelled. */
+final class ReadServers {
+  /** How often a wait looks for cancellation. */
+  static final long POLL_MILLIS = 100;
+
+  /** Spark retries a failed task, so this only has to bridge a restart. */
+  private static final long OUTAGE_MILLIS = 30_000;
+
+  /** A server is silent until a query has its first rows, so this is far above its own limit. */
+  private static final long SILENCE_MILLIS = 600_000;
+
+  /** The sequencer counts a transaction before it is visible. A view has no rows of its own. */
+  private static final String VERSION =
+      "SELECT t.id, w.sequencerTxn FROM wal_tables() w JOIN tables() t ON t.table_name = w.name"
+          + " WHERE w.name = %s AND w.writerTxn = w.sequencerTxn AND t.table_type <> 'V'";
+
+  private final SenderConfig config;
+  private final ConnectSettings settings;
+  private final EngineContext context;
+  private final Runnable cancellation;
+  private Endpoint endpoint;
+
+  ReadServers(SenderConfig config, EngineContext context, Runnable cancellation) {
+    this.config = config;
+    this.settings = config.connectSettings();
+    this.context = context;
+    this.cancellation = cancellation;
+  }
+
+  /** The server of the last connection. */
+  Endpoint endpoint() {
+    return endpoint;
+  }
+
+  /**
+   * Connects to the first server that accepts, and retries during an outage.
+   *
+   * @param same whether only the last server will do, because another may hold other rows
+   */
+  QueryConnection connect(boolean same, long maxQueuedBytes) throws InterruptedException {
+    long budget =
+        config.isSet(ConnectKey.RECONNECT_MAX_DURATION_MILLIS)
+            ? config.reconnectMaxDurationMillis()
+            : OUTAGE_MILLIS;
+    Backoff backoff = backoff();
+    long start = now();
+    while (true) {
+      List<ConnectFailure> failures = new ArrayList<>();
+      for (Endpoint candidate : same ? List.of(endpoint) : settings.endpoints()) {
+        checkCancelled();
+        try {
+          QueryConnection connection =
+              QueryConnection.open(candidate, settings, maxQueuedBytes, context);
+          endpoint = candidate;
+          return connection;
+        } catch (ConnectFailure e) {
+          failures.add(e);
+        }
+      }
+      long left = budget == 0 ? Long.MAX_VALUE : budget - millisSince(start);
+      if (left <= 0 || failures.stream().noneMatch(ReadServers::mayPass)) {
+        boolean auth = failures.stream().allMatch(failure -> failure.kind() == Kind.AUTH);
+        throw new SfException(
+            auth ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
+            failures.stream().map(Exception::getMessage).collect(Collectors.joining("; ")),
+            failures.get(0));
+      }
+      pause(Math.min(left, backoff.nextSleepMillis()));
+    }
+  }
+
+  private static boolean mayPass(ConnectFailure failure) {
+    return failure.kind() == Kind.TRANSPORT || failure.kind() == Kind.ROLE_TRANSIENT;
+  }
+
+  /**
+   * Returns a value that is equal at two times only if the table's rows did not change between
+   * them; empty if the server of the last connection cannot tell.
+   */
+  Optional<List<Object>> version(String table) throws InterruptedException {
+    try {
+      String sql = VERSION.formatted(Sql.literal(table));
+      return new SqlOverHttp(settings, context).query(endpoint, sql).rows().stream().findFirst();
+    } catch (SqlFailure e) {
+      return Optional.empty();
+    }
+  }
+
+  Backoff backoff() {
+    return new Backoff(
+        config.reconnectInitialBackoffMillis(),
+        config.reconnectMaxBackoffMillis(),
+        ThreadLocalRandom.current());
+  }
+
+  /** How long a server may send nothing before its connection counts as lost. */
+  long silenceMillis() {
+    return config.isSet(ConnectKey.ACK_TIMEOUT_MILLIS) ? config.ackTimeoutMillis() : SILENCE_MILLIS;
+  }
+
+  void pause(long millis) throws InterruptedException {
+    for (long left = millis; left > 0; left -= POLL_MILLIS) {
+      checkCancelled();
+      Thread.sleep(Math.min(left, POLL_MILLIS));
+    }
+  }
+
+  void checkCancelled() {
+    cancellation.run();
+  }
+
+  long now() {
+    return context.clock().nanoTime();
+  }
+
+  long millisSince(long start) {
+    return TimeUnit.NANOSECONDS.toMillis(now() - start);
+  }
+}

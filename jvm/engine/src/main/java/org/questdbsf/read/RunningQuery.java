@@ -1,0 +1,88 @@
+package org.questdbsf.read;
+
+import java.io.IOException;
+import java.util.function.LongConsumer;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.query.QueryConnection;
+import org.questdbsf.qwp.result.QueryMessages;
+import org.questdbsf.qwp.result.ResultBatch;
+import org.questdbsf.qwp.result.ResultDecoder;
+import org.questdbsf.qwp.result.ResultDecoder.Kind;
+
+/** One statement on a connection of its own. */
+final class RunningQuery implements AutoCloseable {
+  private final ReadServers servers;
+  private final QueryConnection connection;
+  private final LongConsumer bytesRead;
+  private final ResultDecoder decoder = new ResultDecoder();
+  private boolean ended;
+
+  RunningQuery(ReadServers servers, QueryConnection connection, LongConsumer bytesRead) {
+    this.servers = servers;
+    this.connection = connection;
+    this.bytesRead = bytesRead;
+  }
+
+  /** Sends the statement. The server stays about {@code window} bytes ahead of {@link #next}. */
+  void start(String sql, long window) {
+    connection.send(QueryMessages.request(sql, window));
+  }
+
+  /** Reads the next batch that has rows; false after the last row of a whole result. */
+  boolean next(ResultBatch into) throws QueryInterrupted, InterruptedException {
+    while (true) {
+      byte[] message = receive();
+      bytesRead.accept(message.length);
+      Kind kind = decoder.decode(message, into);
+      if (kind == Kind.BATCH) {
+        connection.send(QueryMessages.credit(message.length));
+        if (into.rows() > 0) {
+          return true;
+        }
+      } else if (kind != Kind.OTHER) {
+        ended = true;
+        if (kind == Kind.END) {
+          return false;
+        }
+        String reason = "the server ended the query: " + connection.clean(decoder.error());
+        if (decoder.status() == ResultDecoder.STATUS_LIMIT) {
+          throw new QueryInterrupted(reason, true);
+        }
+        throw new SfException(ErrorCode.QUERY_FAILED, reason);
+      }
+    }
+  }
+
+  private byte[] receive() throws QueryInterrupted, InterruptedException {
+    long start = servers.now();
+    try {
+      do {
+        servers.checkCancelled();
+        byte[] message = connection.poll(ReadServers.POLL_MILLIS);
+        if (message != null) {
+          return message;
+        }
+      } while (servers.millisSince(start) < servers.silenceMillis());
+    } catch (IOException e) {
+      throw new QueryInterrupted("the connection was lost: " + e.getMessage(), false);
+    }
+    throw new QueryInterrupted(
+        "the server sent nothing for " + servers.silenceMillis() + " ms (ack_timeout_millis)",
+        false);
+  }
+
+  /** The memory of the symbol dictionary, which a server never resets within a query. */
+  long symbolBytes() {
+    return decoder.symbols().sizeInBytes();
+  }
+
+  @Override
+  public void close() {
+    if (ended) {
+      connection.close();
+    } else {
+      connection.abort();
+    }
+  }
+}

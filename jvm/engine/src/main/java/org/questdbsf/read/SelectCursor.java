@@ -1,0 +1,272 @@
+package org.questdbsf.read;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.net.Backoff;
+import org.questdbsf.qwp.LittleEndian;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.result.ResultBatch;
+import org.questdbsf.qwp.result.ResultColumn;
+import org.questdbsf.qwp.result.ResultType;
+import org.questdbsf.runtime.EngineContext;
+
+/**
+ * Runs one {@link Select} and hands out each of its rows once, or fails. For one thread.
+ *
+ * <p>It holds one batch back. When a query is interrupted, it hands out that batch up to its last
+ * designated time, and continues from this time with a new query; see {@link ReadPosition}. If the
+ * whole batch has the time of rows already handed out, it skips those by their number, which is
+ * exact only if the table has not changed.
+ */
+public final class SelectCursor implements AutoCloseable {
+  /** Bytes that the server may send ahead: a few batches. */
+  private static final long WINDOW = 4 << 20;
+
+  /** Larger, so that more results that cannot be continued arrive within the server's limit. */
+  private static final long UNORDERED_WINDOW = 32 << 20;
+
+  /** Above this size of the symbol dictionary, a new query starts a new one if that is safe. */
+  private static final long SYMBOL_BYTES = 8 << 20;
+
+  private static final long MAX_SYMBOL_BYTES = 128 << 20;
+  private static final int BATCH_ROWS = 16_384;
+  private static final int MAX_ATTEMPTS_WITHOUT_ROWS = 5;
+
+  private final Select select;
+  private final ReadServers servers;
+  private final ReadPosition position;
+  private final Backoff backoff;
+
+  /** The batch that was handed out last, and that is filled next. */
+  private ResultBatch spare;
+
+  /** The batch that is held back, if it has rows. */
+  private ResultBatch held;
+
+  private RunningQuery query;
+  private Optional<List<Object>> version = Optional.empty();
+  private String interruption;
+  private boolean skipping;
+  private long rowsAtStart;
+  private int attemptsWithoutRows;
+  private long uncounted = -1;
+  private long rowsRead;
+  private long bytesRead;
+  private long resumes;
+  private boolean complete;
+  private boolean closed;
+
+  /**
+   * Prepares a cursor; {@link #next} connects.
+   *
+   * @param types the types of the select's columns
+   * @param cancellation is run often during a wait, and ends the read by throwing
+   */
+  public SelectCursor(
+      SenderConfig config,
+      Select select,
+      List<ColumnType> types,
+      Runnable cancellation,
+      EngineContext context) {
+    this.select = select.table() == null ? select : select.withDesignated();
+    this.servers = new ReadServers(config, context, cancellation);
+    this.position = new ReadPosition(select.table() == null ? -1 : this.select.designatedIndex());
+    this.backoff = servers.backoff();
+    List<ResultType> expected = new ArrayList<>();
+    types.forEach(type -> expected.add(resultType(type)));
+    if (types.isEmpty()) {
+      expected.add(new ResultType(QwpType.LONG, 0));
+    } else if (this.select.columns().size() > types.size()) {
+      expected.add(ResultType.ANY_TIMESTAMP);
+    }
+    this.spare = new ResultBatch(expected);
+    this.held = new ResultBatch(expected);
+  }
+
+  private static ResultType resultType(ColumnType type) {
+    boolean decimal = ColumnType.digits(type.type()) > 0;
+    return new ResultType(type.type(), decimal ? type.scale() : type.precision());
+  }
+
+  /**
+   * Returns the next rows, which stay valid until the next call; null after the last row. The batch
+   * may have more columns than the select. Any failure closes the cursor.
+   *
+   * @throws SfException READ_INTERRUPTED, QUERY_FAILED, CONNECT_FAILED, AUTH_FAILED, TABLE_MISMATCH
+   *     or PROTOCOL_VIOLATION
+   */
+  public ResultBatch next() throws InterruptedException {
+    if (closed) {
+      throw new IllegalStateException("the cursor is closed");
+    }
+    boolean failed = true;
+    try {
+      ResultBatch batch = select.columns().isEmpty() ? nextCounted() : nextBatch();
+      rowsRead += batch == null ? 0 : batch.rows();
+      failed = false;
+      return batch;
+    } catch (SfException e) {
+      String source = select.table() == null ? "the query" : "table '" + select.table() + "'";
+      String server = servers.endpoint() == null ? "" : " from " + servers.endpoint();
+      throw new SfException(
+          e.code(), "cannot read " + source + server + ": " + e.detail(), e.getCause());
+    } finally {
+      if (failed) {
+        close();
+      }
+    }
+  }
+
+  /** Hands out as many rows without columns as the server has counted. */
+  private ResultBatch nextCounted() throws InterruptedException {
+    if (uncounted < 0) {
+      ResultBatch result = nextBatch();
+      ResultColumn count = result == null ? null : result.columns().get(0);
+      if (count == null || !complete || result.rows() != 1 || count.hasNull()) {
+        throw new SfException(ErrorCode.PROTOCOL_VIOLATION, "a count is not one number.");
+      }
+      long all = LittleEndian.getLong(count.bytes(), count.at(0));
+      uncounted = select.limit() < 0 ? all : Math.min(all, select.limit());
+      spare = new ResultBatch(List.of());
+    }
+    spare.setRows((int) Math.min(uncounted, BATCH_ROWS));
+    uncounted -= spare.rows();
+    return spare.rows() > 0 ? spare : null;
+  }
+
+  private ResultBatch nextBatch() throws InterruptedException {
+    while (!complete) {
+      try {
+        if (query == null) {
+          start();
+        }
+        receive();
+      } catch (QueryInterrupted e) {
+        recover(e);
+      }
+      if (spare.rows() > 0) {
+        return spare;
+      }
+    }
+    return null;
+  }
+
+  private void start() throws InterruptedException {
+    if (attemptsWithoutRows > 0) {
+      servers.pause(backoff.nextSleepMillis());
+    }
+    long window = position.isOrdered() ? WINDOW : UNORDERED_WINDOW;
+    rowsAtStart = position.rows();
+    skipping = position.rowsAtTime() > 0;
+    query =
+        new RunningQuery(
+            servers, servers.connect(rowsAtStart > 0, 2 * window), bytes -> bytesRead += bytes);
+    boolean oneBatch = select.limit() >= 0 && select.limit() <= BATCH_ROWS;
+    if (position.isOrdered() && !skipping && !oneBatch) {
+      version = servers.version(select.table());
+    }
+    Select rest = rowsAtStart == 0 ? select : select.continuedAt(position.time(), rowsAtStart);
+    query.start(rest.sql(position.rowsAtTime()), window);
+  }
+
+  /** Holds the next batch back, and leaves the one before it in {@link #spare}. */
+  private void receive() throws QueryInterrupted, InterruptedException {
+    if (position.rows() > rowsAtStart
+        && query.symbolBytes() > (position.canStopWithin(held) ? SYMBOL_BYTES : MAX_SYMBOL_BYTES)) {
+      throw new QueryInterrupted(
+          "its symbols take " + query.symbolBytes() + " bytes (cast the column to VARCHAR)", true);
+    }
+    boolean more = query.next(spare);
+    // The new query has its snapshot by now, so equal versions enclose both snapshots.
+    if (skipping && !version.equals(servers.version(select.table()))) {
+      throw cannotContinue("the table has changed, and many rows share one designated time");
+    }
+    skipping = false;
+    if (more) {
+      position.inspect(spare);
+    } else {
+      spare.setRows(0);
+      complete = true;
+      endQuery();
+    }
+    swap();
+    if (spare.rows() > 0) {
+      position.advance(spare);
+    }
+  }
+
+  /** Leaves the rows that can still be handed out in {@link #spare}, or fails. */
+  private void recover(QueryInterrupted cause) {
+    endQuery();
+    interruption = cause.getMessage();
+    if (held.rows() > 0 && position.canStopWithin(held)) {
+      position.stopWithin(held);
+    } else {
+      held.setRows(0);
+    }
+    swap();
+    held.setRows(0);
+    if (position.rows() > 0 && !position.isOrdered()) {
+      throw cannotContinue("only a table with a designated timestamp can be continued");
+    }
+    if (position.rowsAtTime() > 0 && version.isEmpty()) {
+      throw cannotContinue("the table may have changed, and many rows share one designated time");
+    }
+    if (position.rows() > rowsAtStart) {
+      attemptsWithoutRows = 0;
+      backoff.reset();
+    } else if (cause.byLimit()) {
+      throw new SfException(ErrorCode.QUERY_FAILED, interruption);
+    } else if (++attemptsWithoutRows == MAX_ATTEMPTS_WITHOUT_ROWS) {
+      throw cannotContinue(attemptsWithoutRows + " attempts in a row brought no rows");
+    }
+    resumes++;
+  }
+
+  private SfException cannotContinue(String why) {
+    return new SfException(
+        ErrorCode.READ_INTERRUPTED,
+        "after %s rows, %s. The read stops, because %s. Run it again; see `questdb-sf manual reading`."
+            .formatted(position.rows(), interruption, why));
+  }
+
+  private void swap() {
+    ResultBatch other = held;
+    held = spare;
+    spare = other;
+  }
+
+  private void endQuery() {
+    if (query != null) {
+      query.close();
+      query = null;
+    }
+  }
+
+  /** The rows handed out so far. */
+  public long rowsRead() {
+    return rowsRead;
+  }
+
+  /** The bytes of the server's messages so far. */
+  public long bytesRead() {
+    return bytesRead;
+  }
+
+  /** How often a query was repeated or continued. */
+  public long resumes() {
+    return resumes;
+  }
+
+  /** Stops the query, if it still runs, and closes its connection. */
+  @Override
+  public void close() {
+    closed = true;
+    endQuery();
+  }
+}
