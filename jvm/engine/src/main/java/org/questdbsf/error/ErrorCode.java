@@ -126,6 +126,16 @@ public enum ErrorCode {
       "Fix the cause that `wal_tables()` shows, then run `ALTER TABLE ... RESUME WAL`. To read the"
           + " rows that are visible now, set `wait_for_wal=off`."),
 
+  // Reads
+  QUERY_FAILED(
+      "The server refused a query, or ended it with an error.",
+      "Read the server's error in the message. If the query needs longer than `query.timeout`, raise"
+          + " that setting of the server."),
+  READ_INTERRUPTED(
+      "A query ended early, and could not be continued without losing or repeating rows.",
+      "Run the job again. If it consumes rows too slowly for the server's `query.timeout`, raise"
+          + " that setting, or call `localCheckpoint()` on the DataFrame before the slow step."),
+
   // Lifecycle
   SENDER_CLOSED("The sender is closed.", "Open a new one."),
   INTERNAL_FAULT("A bug in this library.", "Please report it with the full message."),

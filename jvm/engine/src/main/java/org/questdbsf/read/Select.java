@@ -3,6 +3,7 @@ package org.questdbsf.read;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
+import org.questdbsf.metadata.Sql;
 
 /**
  * One SELECT, in parts, so that a cursor can continue it from a designated time.
@@ -53,7 +54,7 @@ public record Select(
     }
     String sql = "SELECT " + String.join(", ", columns) + " FROM " + from + conditions();
     if (designated != null) {
-      sql += " ORDER BY " + ("\"" + designated + "\"") + (descending ? " DESC" : "");
+      sql += " ORDER BY " + Sql.identifier(designated) + (descending ? " DESC" : "");
     }
     if (skipped > 0) {
       return sql + " LIMIT " + skipped + ", " + (limit < 0 ? Long.MAX_VALUE / 2 : skipped + limit);
@@ -64,10 +65,10 @@ public record Select(
   private String conditions() {
     List<String> all = new ArrayList<>();
     if (lower != null) {
-      all.add(("\"" + designated + "\"") + " >= " + lower);
+      all.add(Sql.identifier(designated) + " >= " + lower);
     }
     if (upper != null) {
-      all.add(("\"" + designated + "\"") + " < " + upper);
+      all.add(Sql.identifier(designated) + " < " + upper);
     }
     if (where != null) {
       all.add(all.isEmpty() ? where : "(" + where + ")");
@@ -81,13 +82,13 @@ public record Select(
       return this;
     }
     List<String> all = new ArrayList<>(columns);
-    all.add(("\"" + designated + "\""));
+    all.add(Sql.identifier(designated));
     return new Select(table, all, from, where, designated, lower, upper, descending, limit);
   }
 
   /** The position of the designated timestamp among the columns, or -1. */
   int designatedIndex() {
-    return designated == null ? -1 : columns.indexOf(("\"" + designated + "\""));
+    return designated == null ? -1 : columns.indexOf(Sql.identifier(designated));
   }
 
   /** The rows from a time on, in this order, after some have counted against the limit. */

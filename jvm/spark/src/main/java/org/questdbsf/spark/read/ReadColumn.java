@@ -10,6 +10,7 @@ import org.apache.spark.sql.types.StructField;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
 
 /**
@@ -21,6 +22,7 @@ import org.questdbsf.qwp.QwpType;
  */
 public record ReadColumn(String name, String serverType, Nanos nanos) implements Serializable {
   private static final String TYPE_METADATA = "questdb.type";
+  private static final String UNIT_METADATA = "questdb.unit";
 
   /** A server cannot send decimals of up to this many digits. */
   private static final int MAX_SMALL_DIGITS = 9;
@@ -72,6 +74,9 @@ public record ReadColumn(String name, String serverType, Nanos nanos) implements
   /** The Spark column, with {@code questdb.type} so that the sink writes the same type. */
   public StructField field() {
     MetadataBuilder metadata = new MetadataBuilder().putString(TYPE_METADATA, serverType);
+    if (nanos == Nanos.LONG && type().equals(Optional.of(ColumnType.of(QwpType.TIMESTAMP_NANOS)))) {
+      metadata.putString(UNIT_METADATA, "ns");
+    }
     return DataTypes.createStructField(name, dataType(), true, metadata.build());
   }
 
@@ -106,7 +111,7 @@ public record ReadColumn(String name, String serverType, Nanos nanos) implements
 
   /** The column in a select list. */
   public String expression() {
-    return expression(("\"" + name + "\""));
+    return expression(Sql.identifier(name));
   }
 
   /** An SQL expression of this column's type, in a form that a server can send. */

@@ -5,6 +5,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
+import org.apache.spark.sql.vectorized.ColumnarBatch;
 import org.questdbsf.config.SenderConfig;
 
 /**
@@ -25,6 +26,11 @@ public record ReaderFactory(SenderConfig config, List<ReadColumn> columns)
   @Override
   public boolean supportColumnarReads(InputPartition partition) {
     return true;
+  }
+
+  @Override
+  public PartitionReader<ColumnarBatch> createColumnarReader(InputPartition partition) {
+    return new BatchReader(config, ((ReadPartition) partition).select(), columns);
   }
 
   @Override
