@@ -86,10 +86,10 @@ public interface SinkException extends SparkThrowable {
       case DISK_FULL -> "53100";
       case BACKPRESSURE_TIMEOUT -> "53000";
       case CONNECT_FAILED -> "08001";
-      case OUTAGE_BUDGET_EXHAUSTED -> "08006";
+      case OUTAGE_BUDGET_EXHAUSTED, READ_INTERRUPTED -> "08006";
       case ROWS_ABANDONED -> "08007";
       case PROTOCOL_VIOLATION -> "08P01";
-      case SERVER_REJECTED, POISON_FRAME -> "58000";
+      case SERVER_REJECTED, POISON_FRAME, QUERY_FAILED -> "58000";
       case TABLE_MISSING -> "42P01";
       case TABLE_SUSPENDED -> "55000";
       case INTERNAL_FAULT -> "XX000";

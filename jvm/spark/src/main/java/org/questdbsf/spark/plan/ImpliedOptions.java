@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
@@ -12,11 +13,14 @@ import org.questdbsf.table.TableFacts;
 
 /** Fills in the options whose defaults depend on the rows, the table or the output mode. */
 public final class ImpliedOptions {
+  /** Key in the metadata of a Long column that names its unit. A read sets it for nanoseconds. */
+  private static final String UNIT_METADATA = "questdb.unit";
+
   private ImpliedOptions() {}
 
   /**
-   * Returns the options with {@code timestamp}, {@code update_keys} and {@code dedup_keys}
-   * completed.
+   * Returns the options with {@code timestamp}, {@code timestamp_units}, {@code update_keys} and
+   * {@code dedup_keys} completed.
    *
    * @param live the table as the server has it, or null if that is not known
    * @param updates whether the output mode is update
@@ -31,6 +35,7 @@ public final class ImpliedOptions {
               .map(name -> given.with(SfOption.TIMESTAMP, name))
               .orElse(given);
     }
+    options = withUnits(options, schema);
     if (updates && !options.isSet(SfOption.UPDATE_KEYS) && options.isSet(SfOption.DEDUP_KEYS)) {
       options = options.with(SfOption.UPDATE_KEYS, options.get(SfOption.DEDUP_KEYS));
     }
@@ -46,6 +51,21 @@ public final class ImpliedOptions {
     keys.removeIf(key -> Names.fold(key).equals(Names.fold(time)));
     keys.add(0, designated.orElse(time));
     return options.with(SfOption.UPDATE_KEYS, String.join(",", keys));
+  }
+
+  private static SfOptions withUnits(SfOptions options, StructType schema) {
+    List<String> named = SenderSettings.units(options).keySet().stream().map(Names::fold).toList();
+    List<String> entries = new ArrayList<>();
+    for (StructField field : schema.fields()) {
+      if (field.metadata().contains(UNIT_METADATA) && !named.contains(Names.fold(field.name()))) {
+        entries.add("`" + field.name() + "` " + field.metadata().getString(UNIT_METADATA));
+      }
+    }
+    if (entries.isEmpty()) {
+      return options;
+    }
+    options.text(SfOption.TIMESTAMP_UNITS).ifPresent(entries::add);
+    return options.with(SfOption.TIMESTAMP_UNITS, String.join(",", entries));
   }
 
   private static Optional<String> column(StructType schema, String name) {
