@@ -1,0 +1,134 @@
+package org.questdbsf.spark;
+
+import java.util.Map;
+import java.util.Set;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.SupportsRead;
+import org.apache.spark.sql.connector.catalog.SupportsWrite;
+import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.connector.read.ScanBuilder;
+import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
+import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.catalog.CatalogOptions;
+import org.questdbsf.spark.catalog.Insertion;
+import org.questdbsf.spark.catalog.TableProperties;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.read.ReadTable;
+
+/** A table of the catalog, as it was when a statement looked it up. */
+final class CatalogTable implements SupportsRead, SupportsWrite, ReportsSinkMetrics {
+  /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
+  private static final Set<TableCapability> CAPABILITIES =
+      Set.of(
+          TableCapability.BATCH_READ,
+          TableCapability.BATCH_WRITE,
+          TableCapability.STREAMING_WRITE,
+          TableCapability.TRUNCATE,
+          TableCapability.ACCEPT_ANY_SCHEMA);
+
+  private final String catalog;
+  private final CatalogOptions options;
+  private final TableDescription table;
+  private final ReadTable read;
+
+  /** The user's session. A stream's thread has a copy, which does not know the stream. */
+  private final SparkSession session = SparkSession.active();
+
+  private String streamId;
+  private volatile SfTable stream; // the micro-batches find their run by it
+
+  CatalogTable(String catalog, CatalogOptions options, TableDescription table) {
+    this.catalog = catalog;
+    this.options = options;
+    this.table = table;
+    this.read = ReadTable.of(options.forRead(table.name(), Map.of()));
+  }
+
+  @Override
+  public String name() {
+    return catalog + "." + table.name();
+  }
+
+  @Override
+  @SuppressWarnings("deprecation")
+  public StructType schema() {
+    return read.schema();
+  }
+
+  @Override
+  public Transform[] partitioning() {
+    return TableProperties.partitioning(table);
+  }
+
+  @Override
+  public Map<String, String> properties() {
+    return TableProperties.of(table);
+  }
+
+  @Override
+  public Set<TableCapability> capabilities() {
+    return CAPABILITIES;
+  }
+
+  @Override
+  public ScanBuilder newScanBuilder(CaseInsensitiveStringMap ofRead) {
+    return SinkException.raised(
+        () ->
+            read.newScanBuilder(
+                new CaseInsensitiveStringMap(options.forRead(table.name(), ofRead))));
+  }
+
+  @Override
+  public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
+    return new CatalogWrite(table.name(), this::open, info, false);
+  }
+
+  private synchronized SfWrite open(LogicalWriteInfo info, boolean overwrite, boolean streaming) {
+    if (!streaming) {
+      StructType rows = insertion().matched(info.schema(), session);
+      return new SfWrite(sink(rows, info.options(), false), info.queryId(), rows, overwrite);
+    }
+    StructType rows = insertion().byName(info.schema());
+    if (!info.queryId().equals(streamId)) {
+      stream = sink(rows, info.options(), true);
+      streamId = info.queryId();
+    }
+    return new SfWrite(stream, streamId, rows, overwrite);
+  }
+
+  private Insertion insertion() {
+    return new Insertion(options, table, schema());
+  }
+
+  /** The sink for rows whose columns have their final names. */
+  SfTable sink(StructType rows, Map<String, String> ofWrite, boolean streaming) {
+    return new SfTable(session, rows, insertion().options(rows, ofWrite, streaming));
+  }
+
+  @Override
+  public Map<String, String> metrics() {
+    return stream == null ? Map.of() : stream.metrics();
+  }
+
+  /** Spark finds a cached table by this. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof CatalogTable that && options == that.options && table.equals(that.table);
+  }
+
+  @Override
+  public int hashCode() {
+    return table.hashCode();
+  }
+
+  /** Shown as the sink's description in a query's progress. */
+  @Override
+  public String toString() {
+    return stream == null ? "questdb-sf[table '" + table.name() + "']" : stream.toString();
+  }
+}

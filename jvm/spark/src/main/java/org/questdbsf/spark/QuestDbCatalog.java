@@ -1,0 +1,254 @@
+package org.questdbsf.spark;
+
+import static org.questdbsf.spark.driver.SinkException.raised;
+
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
+import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
+import org.apache.spark.sql.catalyst.analysis.TableAlreadyExistsException;
+import org.apache.spark.sql.connector.catalog.Identifier;
+import org.apache.spark.sql.connector.catalog.NamespaceChange;
+import org.apache.spark.sql.connector.catalog.StagedTable;
+import org.apache.spark.sql.connector.catalog.StagingTableCatalog;
+import org.apache.spark.sql.connector.catalog.SupportsNamespaces;
+import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableChange;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.Stable;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.catalog.CatalogOptions;
+import org.questdbsf.spark.catalog.ColumnChanges;
+import org.questdbsf.spark.catalog.TableProperties;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.options.OptionRules;
+
+/**
+ * The tables of a QuestDB in Spark SQL: {@code
+ * spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog}, with options such as {@code
+ * spark.sql.catalog.questdb.addr}. Nothing is cached: each statement asks the server. QuestDB has no
+ * namespaces, so {@code questdb.t} and {@code questdb.public.t} are the same table.
+ */
+@Stable
+@SuppressWarnings("deprecation") // every Spark falls back to the methods that take a StructType
+public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamespaces {
+  private static final String PUBLIC = "public";
+
+  private String name;
+  private CatalogOptions options;
+  private ServerTables server;
+
+  @Override
+  public void initialize(String name, CaseInsensitiveStringMap given) {
+    this.name = name;
+    this.options = raised(() -> new CatalogOptions(given));
+    this.server = raised(options::server);
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public Identifier[] listTables(String[] namespace) throws NoSuchNamespaceException {
+    requireNamespace(namespace);
+    return raised(server::list).stream()
+        .map(table -> Identifier.of(namespace, table))
+        .toArray(Identifier[]::new);
+  }
+
+  @Override
+  public boolean tableExists(Identifier table) {
+    return find(table).isPresent();
+  }
+
+  @Override
+  public Table loadTable(Identifier table) throws NoSuchTableException {
+    TableDescription found = existing(table);
+    return raised(() -> new CatalogTable(name, options, found));
+  }
+
+  @Override
+  public Table createTable(
+      Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
+      throws TableAlreadyExistsException, NoSuchNamespaceException {
+    stageCreate(table, schema, partitioning, properties).commitStagedChanges();
+    return raised(() -> new CatalogTable(name, options, require(server, table.name())));
+  }
+
+  @Override
+  public StagedTable stageCreate(
+      Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
+      throws TableAlreadyExistsException, NoSuchNamespaceException {
+    requireNamespace(table.namespace());
+    if (tableExists(table)) {
+      throw new TableAlreadyExistsException(table);
+    }
+    return pending(table, schema, partitioning, properties, null);
+  }
+
+  @Override
+  public StagedTable stageReplace(
+      Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
+      throws NoSuchTableException {
+    return pending(table, schema, partitioning, properties, existing(table));
+  }
+
+  @Override
+  public StagedTable stageCreateOrReplace(
+      Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
+      throws NoSuchNamespaceException {
+    requireNamespace(table.namespace());
+    return pending(table, schema, partitioning, properties, find(table).orElse(null));
+  }
+
+  private StagedTable pending(
+      Identifier table,
+      StructType schema,
+      Transform[] partitioning,
+      Map<String, String> properties,
+      TableDescription replaced) {
+    Map<String, String> definition = raised(() -> TableProperties.options(partitioning, properties));
+    return new PendingTable(options, table.name(), schema, definition, replaced);
+  }
+
+  /** Returns when the server has applied the changes, so that the next statement sees them. */
+  @Override
+  public Table alterTable(Identifier table, TableChange... changes) throws NoSuchTableException {
+    TableDescription found = changeable(existing(table));
+    return raised(
+        () -> {
+          for (String statement : ColumnChanges.statements(options, found, changes)) {
+            server.execute(statement);
+            server.awaitApplied(found.name());
+          }
+          return new CatalogTable(name, options, require(server, found.name()));
+        });
+  }
+
+  @Override
+  public boolean dropTable(Identifier table) {
+    Optional<TableDescription> found = find(table);
+    found.ifPresent(it -> execute("DROP TABLE %s", changeable(it).name()));
+    return found.isPresent();
+  }
+
+  /** QuestDB has no trash, so this is {@link #dropTable}. */
+  @Override
+  public boolean purgeTable(Identifier table) {
+    return dropTable(table);
+  }
+
+  @Override
+  public void renameTable(Identifier from, Identifier to)
+      throws NoSuchTableException, TableAlreadyExistsException {
+    TableDescription found = changeable(existing(from));
+    String[] namespace = to.namespace();
+    // Spark leaves the catalog's name in the new name.
+    int start = namespace.length > 0 && namespace[0].equalsIgnoreCase(name) ? 1 : 0;
+    if (!namespaceExists(Arrays.copyOfRange(namespace, start, namespace.length))) {
+      throw noNamespaces();
+    }
+    if (raised(() -> server.describe(to.name())).isPresent()) {
+      throw new TableAlreadyExistsException(to);
+    }
+    execute("RENAME TABLE %s TO %s", found.name(), to.name());
+  }
+
+  private void execute(String template, String... tables) {
+    try {
+      server.execute(template.formatted(Stream.of(tables).map(Sql::identifier).toArray()));
+    } catch (SfException e) {
+      throw SinkException.of(e);
+    }
+  }
+
+  private Optional<TableDescription> find(Identifier table) {
+    return namespaceExists(table.namespace())
+        ? raised(() -> server.describe(table.name()))
+        : Optional.empty();
+  }
+
+  private TableDescription existing(Identifier table) throws NoSuchTableException {
+    return find(table).orElseThrow(() -> new NoSuchTableException(table));
+  }
+
+  /** Describes a table that this catalog has just created or altered. */
+  static TableDescription require(ServerTables server, String table) {
+    String gone = "table '" + table + "' was dropped meanwhile; run the statement again.";
+    return server.describe(table).orElseThrow(() -> new SfException(ErrorCode.TABLE_MISSING, gone));
+  }
+
+  private static TableDescription changeable(TableDescription table) {
+    if (table.kind() != TableDescription.Kind.TABLE) {
+      throw SinkException.of(
+          OptionRules.unsupported(
+              "Cannot change '%s': it is a view, which the catalog only reads. Do it in QuestDB."
+                  .formatted(table.name())));
+    }
+    return table;
+  }
+
+  @Override
+  public String[] defaultNamespace() {
+    return new String[] {PUBLIC};
+  }
+
+  @Override
+  public boolean namespaceExists(String[] namespace) {
+    return namespace.length == 0 || (namespace.length == 1 && PUBLIC.equalsIgnoreCase(namespace[0]));
+  }
+
+  private void requireNamespace(String[] namespace) throws NoSuchNamespaceException {
+    if (!namespaceExists(namespace)) {
+      throw new NoSuchNamespaceException(namespace);
+    }
+  }
+
+  @Override
+  public String[][] listNamespaces() {
+    return new String[][] {defaultNamespace()};
+  }
+
+  @Override
+  public String[][] listNamespaces(String[] namespace) throws NoSuchNamespaceException {
+    requireNamespace(namespace);
+    return namespace.length == 0 ? listNamespaces() : new String[0][];
+  }
+
+  @Override
+  public Map<String, String> loadNamespaceMetadata(String[] namespace)
+      throws NoSuchNamespaceException {
+    requireNamespace(namespace);
+    return Map.of();
+  }
+
+  @Override
+  public void createNamespace(String[] namespace, Map<String, String> metadata) {
+    throw noNamespaces();
+  }
+
+  @Override
+  public void alterNamespace(String[] namespace, NamespaceChange... changes) {
+    throw noNamespaces();
+  }
+
+  @Override
+  public boolean dropNamespace(String[] namespace, boolean cascade) {
+    throw noNamespaces();
+  }
+
+  private RuntimeException noNamespaces() {
+    return SinkException.of(
+        OptionRules.unsupported("QuestDB has no namespaces: name a table as " + name + ".TABLE."));
+  }
+}

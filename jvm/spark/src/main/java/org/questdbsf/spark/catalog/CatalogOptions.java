@@ -1,0 +1,95 @@
+package org.questdbsf.spark.catalog;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.SenderSettings;
+
+/**
+ * The options of a catalog, and how those of one read or write are laid over them. Immutable. They
+ * hold secrets, so no message shows them.
+ */
+public final class CatalogOptions {
+  /** Options that name the table, which in a catalog the statement does. */
+  private static final List<String> TARGET = List.of("table", "table_column", "query", "path");
+
+  /** Options that name the server, on which the catalog has looked the table up. */
+  private static final List<String> SERVER = List.of("addr", "host", "port", "connect_string");
+
+  /** Options that have an effect only when a table is created. */
+  private static final List<String> CREATION = List.of("partition_by", "ttl", "dedup_keys");
+
+  private final Map<String, String> own;
+
+  /** Takes what follows {@code spark.sql.catalog.NAME.} in Spark's settings. */
+  public CatalogOptions(Map<String, String> given) {
+    this.own = lowerCase(given);
+    own.remove("defaultdatabase"); // Spark's
+    refuse(own, TARGET, "each statement names its table");
+  }
+
+  static Map<String, String> lowerCase(Map<String, String> given) {
+    Map<String, String> lower = new TreeMap<>();
+    given.forEach((key, value) -> lower.put(key.toLowerCase(Locale.ROOT), value));
+    lower.values().removeIf(value -> value == null);
+    return lower;
+  }
+
+  private static void refuse(Map<String, String> options, List<String> keys, String why) {
+    for (String key : keys) {
+      if (options.containsKey(key)) {
+        throw OptionRules.conflict(
+            "option %s cannot be used here: in a catalog, %s. Remove it.".formatted(key, why));
+      }
+    }
+  }
+
+  /** The catalog's servers. Connects to none yet. */
+  public ServerTables server() {
+    SfOptions options = forNew("catalog", Map.of());
+    return new ServerTables(SenderSettings.of(options, false, "catalog", 1).connectSettings());
+  }
+
+  /** The options of a read. */
+  public Map<String, String> forRead(String table, Map<String, String> ofRead) {
+    return merged(own, table, ofRead);
+  }
+
+  /** The options that define a new table. */
+  SfOptions forNew(String table, Map<String, String> ofStatement) {
+    Map<String, String> all = merged(own, table, ofStatement);
+    all.remove(SfOption.ON_MISSING_TABLE.key());
+    all.put(SfOption.CREATE_TABLE.key(), "on");
+    return sink(all);
+  }
+
+  /** The options of a write to a table that exists. */
+  SfOptions forWrite(String table, Map<String, String> ofWrite, boolean streaming) {
+    Map<String, String> defaults = new TreeMap<>(own);
+    defaults.remove(SfOption.TIMESTAMP.key()); // the table has its own
+    defaults.remove((streaming ? SfOption.ALLOW_TRUNCATE : SfOption.UPDATE_KEYS).key());
+    Map<String, String> all = merged(defaults, table, ofWrite);
+    all.keySet().removeAll(CREATION);
+    return sink(all);
+  }
+
+  private static SfOptions sink(Map<String, String> all) {
+    return SfOptions.of(all);
+  }
+
+  private static Map<String, String> merged(
+      Map<String, String> defaults, String table, Map<String, String> given) {
+    Map<String, String> over = lowerCase(given);
+    refuse(over, TARGET, "the statement names the table");
+    refuse(over, SERVER, "the catalog's settings name the server");
+    Map<String, String> all = new TreeMap<>(defaults);
+    all.putAll(over);
+    all.put(SfOption.TABLE.key(), table);
+    return all;
+  }
+}

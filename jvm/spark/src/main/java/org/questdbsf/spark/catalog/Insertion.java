@@ -1,0 +1,190 @@
+package org.questdbsf.spark.catalog;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
+import org.apache.spark.sql.execution.QueryExecution;
+import org.apache.spark.sql.execution.SQLExecution;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DecimalType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
+import org.questdbsf.fit.ValueKind;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.SenderSettings;
+import org.questdbsf.spark.plan.SparkType;
+
+/**
+ * Prepares a write to a table of the catalog. Spark's casts on INSERT cut 1.5 to 1 and round longs
+ * to doubles, so the catalog takes the rows uncast, and the sink judges each value. Matching the
+ * columns, which Spark would do with the casts, is then done here.
+ *
+ * @param table the table on the server
+ * @param columns the table as Spark sees it
+ */
+public record Insertion(CatalogOptions catalog, TableDescription table, StructType columns) {
+  /** A decimal of up to this many digits reads the same from the nearest double. */
+  private static final int DOUBLE_DIGITS = 15;
+
+  /** Names the columns of the statement that this thread runs, by name or by position. */
+  public StructType matched(StructType rows, SparkSession session) {
+    return isInOrder(rows) || isByName(session) ? byName(rows) : byPosition(rows);
+  }
+
+  private boolean isInOrder(StructType rows) {
+    return folded(rows).equals(folded(columns));
+  }
+
+  private static List<String> folded(StructType schema) {
+    return Stream.of(schema.fieldNames()).map(Names::fold).toList();
+  }
+
+  /** Spark's interfaces do not tell. Uses internals that exist in Spark 3.5 to 4.3. */
+  private boolean isByName(SparkSession session) {
+    String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+    QueryExecution running = id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
+    if (running != null && running.analyzed() instanceof V2WriteCommand command) {
+      return command.isByName();
+    }
+    throw OptionRules.unsupported(
+        ("Cannot tell whether this statement matches columns by name or by position. Select the"
+                + " columns of table '%s' with their names and in their order: %s.")
+            .formatted(table.name(), String.join(", ", columns.fieldNames())));
+  }
+
+  /** Keeps the names. A bare NULL gets its column's type, so that the sink judges it too. */
+  public StructType byName(StructType rows) {
+    List<String> names = folded(columns);
+    return new StructType(
+        Stream.of(rows.fields())
+            .map(
+                field -> {
+                  int at = names.indexOf(Names.fold(field.name()));
+                  return at < 0 ? field : as(field, columns.fields()[at]);
+                })
+            .toArray(StructField[]::new));
+  }
+
+  private StructType byPosition(StructType rows) {
+    StructField[] fields = rows.fields().clone();
+    if (fields.length != columns.fields().length) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "table '%s' has %s columns (%s), but the rows have %s. List the columns: INSERT INTO t (a, b)."
+              .formatted(
+                  table.name(),
+                  columns.fields().length,
+                  String.join(", ", columns.fieldNames()),
+                  fields.length));
+    }
+    for (int i = 0; i < fields.length; i++) {
+      fields[i] = as(fields[i], columns.fields()[i]);
+    }
+    return new StructType(fields);
+  }
+
+  private static StructField as(StructField field, StructField column) {
+    DataType type =
+        SparkType.of(field.dataType()) == SparkType.NULL ? column.dataType() : field.dataType();
+    return new StructField(column.name(), type, field.nullable(), field.metadata());
+  }
+
+  /** The sink's options: those of the write over the catalog's, completed from the table. */
+  public SfOptions options(StructType rows, Map<String, String> ofWrite, boolean streaming) {
+    checkDefinition(CatalogOptions.lowerCase(ofWrite));
+    SfOptions options = catalog.forWrite(table.name(), ofWrite, streaming);
+    StructType flat = new FlatSchema(options, rows).schema();
+    String designated = table.designated().orElse("");
+    if (folded(flat).contains(Names.fold(designated)) && !options.on(SfOption.SERVER_TIMESTAMP)) {
+      options = byDefault(options, SfOption.TIMESTAMP, designated);
+    }
+    options = byDefault(options, SfOption.NEW_COLUMNS, "error");
+    if (!streaming) {
+      options = byDefault(options, SfOption.ALLOW_TRUNCATE, "on"); // OVERWRITE says so itself
+    }
+    boolean usesKeys = streaming || options.createsTable(); // for update mode, or a dropped table
+    if (usesKeys && options.isSet(SfOption.TIMESTAMP) && !table.dedupKeys().isEmpty()) {
+      options = options.with(SfOption.DEDUP_KEYS, String.join(",", table.dedupKeys()));
+    }
+    if (options.createsTable() && !table.partitionBy().equals("NONE")) {
+      options = options.with(SfOption.PARTITION_BY, table.partitionBy());
+      options = table.ttl().isEmpty() ? options : options.with(SfOption.TTL, table.ttl().get());
+    }
+    for (StructField field : flat.fields()) {
+      options = withLiteralRules(options, field);
+    }
+    return options;
+  }
+
+  private static SfOptions byDefault(SfOptions options, SfOption option, String value) {
+    return options.isSet(option) ? options : options.with(option, value);
+  }
+
+  /** SQL's 19.99 is a decimal, and the catalog shows a TIMESTAMP_NS as a number of nanoseconds. */
+  private SfOptions withLiteralRules(SfOptions options, StructField field) {
+    String type = typeOf(table, field.name());
+    if ("DOUBLE".equals(type)
+        && field.dataType() instanceof DecimalType decimal
+        && decimal.precision() <= DOUBLE_DIGITS
+        && !SenderSettings.rules(options).asDouble().contains(Names.fold(field.name()))) {
+      return appended(options, SfOption.DECIMALS_DOUBLE, field.name());
+    }
+    if ("TIMESTAMP_NS".equals(type)
+        && SparkType.of(field.dataType()).valueKind() == ValueKind.INTEGER
+        && SenderSettings.rules(options).unitOf(field.name()).equals(FitRules.UNSET)) {
+      return appended(options, SfOption.TIMESTAMP_UNITS, '"' + field.name() + "\" ns");
+    }
+    return options;
+  }
+
+  private static SfOptions appended(SfOptions options, SfOption option, String entry) {
+    return options.with(option, options.text(option).map(text -> text + ",").orElse("") + entry);
+  }
+
+  /** A write may repeat the table's definition, as a job that first created it does. */
+  private void checkDefinition(Map<String, String> ofWrite) {
+    SfOptions wanted = catalog.forNew(table.name(), ofWrite);
+    List<String> differing = new ArrayList<>();
+    if (ofWrite.containsKey(SfOption.DEDUP_KEYS.key())
+        && !TableDefinition.hasKeys(table, wanted.list(SfOption.DEDUP_KEYS))) {
+      differing.add("dedup_keys " + table.dedupKeys());
+    }
+    if (ofWrite.containsKey(SfOption.PARTITION_BY.key())
+        && !wanted.is(SfOption.PARTITION_BY, table.partitionBy())) {
+      differing.add("partition_by " + table.partitionBy());
+    }
+    if (ofWrite.containsKey(SfOption.TTL.key())
+        && !TableDefinition.duration(wanted.get(SfOption.TTL))
+            .equals(table.ttl().map(TableDefinition::duration).orElse(null))) {
+      differing.add("ttl " + table.ttl().orElse("none"));
+    }
+    if (!differing.isEmpty()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("table '%s' has %s, unlike the options of this write. A write does not alter a table,"
+                  + " and toTable creates one without its options. Remove them, or create the table"
+                  + " with CREATE TABLE ... TBLPROPERTIES first.")
+              .formatted(table.name(), String.join(" and ", differing)));
+    }
+  }
+
+  /** The server's type of a column; null if the table lacks it. */
+  static String typeOf(TableDescription table, String column) {
+    return table.columns().entrySet().stream()
+        .filter(entry -> Names.fold(entry.getKey()).equals(Names.fold(column)))
+        .map(Map.Entry::getValue)
+        .findAny()
+        .orElse(null);
+  }
+}

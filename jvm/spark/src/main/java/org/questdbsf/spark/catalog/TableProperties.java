@@ -1,0 +1,120 @@
+package org.questdbsf.spark.catalog;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.error.Shown;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.options.OptionRules;
+
+/** Converts between a table's definition and Spark's properties and partitioning. */
+public final class TableProperties {
+  /** The properties, which are options of the sink too. */
+  private static final List<String> KEYS =
+      List.of(
+          "timestamp",
+          "partition_by",
+          "ttl",
+          "dedup_keys",
+          "symbols",
+          "column_types",
+          "server_timestamp");
+
+  /** What Spark adds by itself, and the comment, which QuestDB does not keep. */
+  private static final Set<String> IGNORED = Set.of("provider", "owner", "comment");
+
+  private static final Map<String, String> UNITS =
+      Map.of("hours", "HOUR", "days", "DAY", "months", "MONTH", "years", "YEAR");
+
+  /** Types that a column's Spark type does not imply; the others are the sink's defaults. */
+  private static final String NAMED_TYPES =
+      "(?i)BYTE|SHORT|CHAR|DATE|TIMESTAMP_NS|UUID|LONG256|IPV4|GEOHASH.*|DECIMAL\\((39|[4-7]\\d),.*";
+
+  private TableProperties() {}
+
+  /** Returns the sink's options for the clauses of a CREATE TABLE. */
+  public static Map<String, String> options(Transform[] partitioning, Map<String, String> given) {
+    Map<String, String> options = CatalogOptions.lowerCase(given);
+    // Spark passes each entry of OPTIONS twice, once with this prefix.
+    options.keySet().removeIf(key -> IGNORED.contains(key) || key.startsWith("option."));
+    for (String key : options.keySet()) {
+      if (!KEYS.contains(key)) {
+        throw new SfException(
+            ErrorCode.CONFIG_UNKNOWN_KEY,
+            "a QuestDB table has no property '%s'; use %s. Other options belong to the catalog or to a write."
+                .formatted(Shown.value(key), String.join(", ", KEYS)));
+      }
+    }
+    for (Transform transform : partitioning) {
+      String unit = UNITS.get(transform.name());
+      if (unit == null || partitioning.length > 1) {
+        throw OptionRules.unsupported(
+            ("Cannot partition by %s: QuestDB partitions by its designated timestamp alone. Use"
+                    + " one of hours(ts), days(ts), months(ts) and years(ts), or set timestamp and"
+                    + " partition_by.")
+                .formatted(transform.describe()));
+      }
+      agree(options, "timestamp", String.join(".", transform.references()[0].fieldNames()));
+      agree(options, "partition_by", unit);
+    }
+    return options;
+  }
+
+  private static void agree(Map<String, String> options, String key, String value) {
+    String other = options.put(key, value);
+    if (other != null && !other.strip().equalsIgnoreCase(value)) {
+      throw OptionRules.conflict(
+          "PARTITIONED BY means %s=%s, but the property is %s; keep one."
+              .formatted(key, value, Shown.value(other)));
+    }
+  }
+
+  /** The properties that would create this table again. */
+  public static Map<String, String> of(TableDescription table) {
+    Map<String, String> properties = new LinkedHashMap<>();
+    table.designated().ifPresent(name -> properties.put("timestamp", name));
+    if (!table.partitionBy().equals("NONE")) {
+      properties.put("partition_by", table.partitionBy());
+    }
+    table.ttl().ifPresent(ttl -> properties.put("ttl", ttl));
+    List<String> symbols = new ArrayList<>();
+    List<String> types = new ArrayList<>();
+    table
+        .columns()
+        .forEach(
+            (name, type) -> {
+              if (type.equals("SYMBOL")) {
+                symbols.add(name);
+              } else if (type.matches(NAMED_TYPES)) {
+                types.add((name.contains(" ") ? quoted(name) : name) + " " + type);
+              }
+            });
+    properties.put("dedup_keys", String.join(",", table.dedupKeys()));
+    properties.put("symbols", String.join(",", symbols));
+    properties.put("column_types", String.join(", ", types));
+    properties.values().removeIf(String::isEmpty);
+    return properties;
+  }
+
+  /** The partitioning; none for weeks, for which Spark has no transform. */
+  public static Transform[] partitioning(TableDescription table) {
+    String column = table.designated().map(TableProperties::quoted).orElse(null);
+    return switch (column == null ? "NONE" : table.partitionBy()) {
+      case "HOUR" -> new Transform[] {Expressions.hours(column)};
+      case "DAY" -> new Transform[] {Expressions.days(column)};
+      case "MONTH" -> new Transform[] {Expressions.months(column)};
+      case "YEAR" -> new Transform[] {Expressions.years(column)};
+      default -> new Transform[0];
+    };
+  }
+
+  private static String quoted(String name) {
+    return "`" + name.replace("`", "``") + "`";
+  }
+}
