@@ -293,6 +293,20 @@ def test_configure_appends_to_what_is_there(monkeypatch: pytest.MonkeyPatch) -> 
         configure(Builder(), jar="maven")  # type: ignore[arg-type]
 
 
+def test_configure_registers_a_catalog(monkeypatch: pytest.MonkeyPatch) -> None:
+    pytest.importorskip("pyspark")
+    monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
+    options = {"addr": "h:1", "tasks": 2, "token": None}
+    settings = configure(Builder(), catalog=options, catalog_name="eu")._options
+    assert {key: value for key, value in settings.items() if "catalog" in key} == {
+        "spark.sql.catalog.eu": "org.questdbsf.spark.QuestDbCatalog",
+        "spark.sql.catalog.eu.addr": "h:1",
+        "spark.sql.catalog.eu.tasks": "2",
+    }
+    with pytest.raises(UseError, match="CONFIG_INVALID_VALUE"):
+        configure(Builder(), catalog=options, catalog_name="a.b")
+
+
 @pytest.mark.parametrize("separator", [" ", "\t", "=", " = ", ":"])
 def test_configure_keeps_spark_defaults(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, separator: str

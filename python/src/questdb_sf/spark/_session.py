@@ -16,6 +16,8 @@ from questdb_sf.errors import ErrorCode, SetupError, UseError
 from questdb_sf.spark._failures import shorten_errors
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from pyspark.sql import SparkSession
 
 FORMAT = "questdb-sf"
@@ -24,6 +26,7 @@ FORMAT = "questdb-sf"
 PLUGIN = "org.questdbsf.spark.SfPlugin"
 """What :func:`configure` adds to ``spark.plugins``."""
 
+_CATALOG = "org.questdbsf.spark.QuestDbCatalog"
 _COORDINATES = "org.questdbsf:questdb-sf-bundle"
 _NAMESPACE = "spark.metrics.namespace"
 _SPARK = ((3, 5), (5, 0))
@@ -47,6 +50,8 @@ def configure(
     *,
     jar: Literal["wheel", "packages"] = "wheel",
     plugin: bool = True,
+    catalog: Mapping[str, object] | None = None,
+    catalog_name: str = "questdb",
 ) -> SparkSession.Builder:
     """Adds the sink to a session that is not built yet, and returns the builder.
 
@@ -62,6 +67,9 @@ def configure(
     :param plugin: whether to add the sink's plugin to ``spark.plugins``. Executors then report errors at once and
         counters every few seconds, and Spark's metrics system has the counters. If ``spark.metrics.namespace`` is not
         set, it becomes ``spark``, so that metric names survive a restart
+    :param catalog: options such as ``{"addr": "localhost:9000"}``. If given, QuestDB's tables are in Spark SQL as
+        ``questdb.TABLE``, and every read and write of them has these options
+    :param catalog_name: the catalog's name in SQL. Call ``configure`` again with another for a second server
     :raises ~questdb_sf.errors.UseError: for an unsupported Spark, a remote Spark Connect server, or a JVM that already
         runs without the jar
     :raises ~questdb_sf.errors.SetupError: if PySpark, Java or the jar is missing
@@ -69,6 +77,11 @@ def configure(
     if jar not in ("wheel", "packages"):
         raise UseError(
             ErrorCode.CONFIG_INVALID_VALUE, f'jar={jar!r} is invalid; use "wheel" or "packages"'
+        )
+    if not re.fullmatch(r"\w+", catalog_name) or catalog_name == "spark_catalog":
+        raise UseError(
+            ErrorCode.CONFIG_INVALID_VALUE,
+            f"catalog_name={catalog_name!r} is invalid; use letters, digits and _, and not Spark's own name",
         )
     check_spark()
     remote = _option(builder, "spark.remote") or os.environ.get("SPARK_REMOTE", "")
@@ -89,6 +102,12 @@ def configure(
         if plugin:
             _append(builder, "spark.plugins", PLUGIN)
             builder.config(_NAMESPACE, _option(builder, _NAMESPACE) or "spark")
+    if catalog is not None:
+        prefix = f"spark.sql.catalog.{catalog_name}"
+        builder.config(prefix, _CATALOG)
+        for key, value in catalog.items():
+            if value is not None:
+                builder.config(f"{prefix}.{key}", str(value))
     return builder
 
 

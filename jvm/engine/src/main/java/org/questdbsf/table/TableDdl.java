@@ -14,11 +14,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -126,9 +126,10 @@ final class TableDdl {
    *
    * @param dedupKeys columns of DEDUP UPSERT KEYS, or empty for no dedup; QuestDB requires them to
    *     include the designated timestamp
+   * @param whole whether it has all columns, however long it gets, and fails if the table exists
    * @throws SfException CONFIG_INVALID_VALUE, CONFIG_MISSING or NAME_INVALID
    */
-  static String statement(TableSpec.Builder spec, List<String> dedupKeys) {
+  static String statement(TableSpec.Builder spec, List<String> dedupKeys, boolean whole) {
     String table = spec.table;
     String designated = spec.designated;
     List<TableSpec.Column> columns = spec.columns;
@@ -158,9 +159,9 @@ final class TableDdl {
       checkKeys(spec, dedupKeys);
       sql.append(" DEDUP ").append(upsertKeys(dedupKeys));
     }
-    String begin = "CREATE TABLE IF NOT EXISTS " + identifier(table) + " (";
+    String begin = "CREATE TABLE " + (whole ? "" : "IF NOT EXISTS ") + identifier(table) + " (";
     time += " " + ColumnType.of(spec.designatedType).ddl();
-    int budget = MAX_BYTES - bytes(begin) - bytes(time) - bytes(sql);
+    int budget = whole ? Integer.MAX_VALUE : MAX_BYTES - bytes(begin) - bytes(time) - bytes(sql);
     Set<TableSpec.Column> chosen = fitting(columns, dedupKeys, budget);
     StringJoiner list = new StringJoiner(", ");
     for (int i = 0; i <= columns.size(); i++) {

@@ -270,7 +270,8 @@ public record TableSpec(
      */
     public TableSpec build() {
       List<String> keys = withDesignated(dedupKeys);
-      String ddl = onMissing == OnMissingTable.CREATE ? TableDdl.statement(this, keys) : null;
+      String ddl =
+          onMissing == OnMissingTable.CREATE ? TableDdl.statement(this, keys, false) : null;
       return new TableSpec(
           table,
           columns,
@@ -283,6 +284,11 @@ public record TableSpec(
           rules,
           mustExist,
           ttl);
+    }
+
+    /** The statement for exactly these columns in this order. It fails if the table exists. */
+    public String createStatement() {
+      return TableDdl.statement(this, withDesignated(dedupKeys), true);
     }
 
     /** Adds the designated timestamp to the keys if it is missing, because QuestDB requires it. */

@@ -42,11 +42,14 @@ final class CatalogTable implements SupportsRead, SupportsWrite, ReportsSinkMetr
   private String streamId;
   private volatile SfTable stream; // the micro-batches find their run by it
 
+  @SuppressWarnings("deprecation")
   CatalogTable(String catalog, CatalogOptions options, TableDescription table) {
     this.catalog = catalog;
     this.options = options;
-    this.table = table;
     this.read = ReadTable.of(options.forRead(table.name(), Map.of()));
+    // The read has waited for the log, in which a write may have added a column.
+    boolean current = table.columns().keySet().equals(Set.of(read.schema().fieldNames()));
+    this.table = current ? table : QuestDbCatalog.require(options.server(), table.name());
   }
 
   @Override
@@ -118,7 +121,9 @@ final class CatalogTable implements SupportsRead, SupportsWrite, ReportsSinkMetr
   /** Spark finds a cached table by this. */
   @Override
   public boolean equals(Object other) {
-    return other instanceof CatalogTable that && options == that.options && table.equals(that.table);
+    return other instanceof CatalogTable that
+        && options == that.options
+        && table.equals(that.table);
   }
 
   @Override

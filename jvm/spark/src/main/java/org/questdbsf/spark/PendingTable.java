@@ -126,11 +126,15 @@ final class PendingTable implements StagedTable, SupportsWrite {
     String drop = "DROP TABLE " + Sql.identifier(name);
     try {
       ServerTables server = options.server();
-      if (server.describe(name).filter(now -> now.identity().equals(created.identity())).isPresent()) {
+      if (server
+          .describe(name)
+          .filter(now -> now.identity().equals(created.identity()))
+          .isPresent()) {
         server.execute(drop);
       }
     } catch (SfException e) {
-      LOG.warn("Table '{}' is left with some of its rows ({}). Run: {}", name, e.getMessage(), drop);
+      LOG.warn(
+          "Table '{}' is left with some of its rows ({}). Run: {}", name, e.getMessage(), drop);
     }
   }
 }

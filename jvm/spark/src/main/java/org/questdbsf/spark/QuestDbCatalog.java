@@ -34,8 +34,8 @@ import org.questdbsf.spark.options.OptionRules;
 /**
  * The tables of a QuestDB in Spark SQL: {@code
  * spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog}, with options such as {@code
- * spark.sql.catalog.questdb.addr}. Nothing is cached: each statement asks the server. QuestDB has no
- * namespaces, so {@code questdb.t} and {@code questdb.public.t} are the same table.
+ * spark.sql.catalog.questdb.addr}. Nothing is cached: each statement asks the server. QuestDB has
+ * no namespaces, so {@code questdb.t} and {@code questdb.public.t} are the same table.
  */
 @Stable
 @SuppressWarnings("deprecation") // every Spark falls back to the methods that take a StructType
@@ -117,7 +117,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Transform[] partitioning,
       Map<String, String> properties,
       TableDescription replaced) {
-    Map<String, String> definition = raised(() -> TableProperties.options(partitioning, properties));
+    Map<String, String> definition =
+        raised(() -> TableProperties.options(partitioning, properties));
     return new PendingTable(options, table.name(), schema, definition, replaced);
   }
 
@@ -205,7 +206,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public boolean namespaceExists(String[] namespace) {
-    return namespace.length == 0 || (namespace.length == 1 && PUBLIC.equalsIgnoreCase(namespace[0]));
+    return namespace.length == 0
+        || (namespace.length == 1 && PUBLIC.equalsIgnoreCase(namespace[0]));
   }
 
   private void requireNamespace(String[] namespace) throws NoSuchNamespaceException {

@@ -5,7 +5,6 @@ public final class QuestDbProvider extends QuestDbSfProvider {
 
   @Override
   public String shortName() {
-    super.shortName();
     return "questdb";
   }
 }

@@ -11,7 +11,6 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
-import org.questdbsf.spark.driver.SparkRules;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
 @Stable
@@ -22,13 +21,8 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
 
   private ReadTable loaded;
 
-  /**
-   * Also refuses catalog tables. Spark 3.5 asks the provider only for its name before it creates
-   * one, and then can neither read nor write it.
-   */
   @Override
   public String shortName() {
-    SparkRules.refuseCatalog();
     return SHORT_NAME;
   }
 

@@ -67,6 +67,12 @@ final class SfBatchWrite implements BatchWrite {
     }
   }
 
+  void awaitTasks() {
+    if (job != null) {
+      job.awaitTasks();
+    }
+  }
+
   private LogContext logContext() {
     return LogContext.ofQuery(run.queryId(), run.options().text(SfOption.TABLE).orElse(null));
   }

@@ -46,10 +46,14 @@ public final class SfTable implements Table, SupportsRead, SupportsWrite, Report
   private final SparkSession session;
 
   SfTable(StructType schema, Map<String, String> properties) {
+    this(SparkSession.active(), schema, SfOptions.of(properties));
+  }
+
+  SfTable(SparkSession session, StructType schema, SfOptions options) {
     this.schema = schema;
-    this.session = SparkSession.active();
+    this.session = session;
     SparkRules.checkJar(session);
-    this.options = SfOptions.of(properties);
+    this.options = options;
     FlatSchema flat = new FlatSchema(options, schema);
     SchemaCheck.precheck(flat.options(), flat.schema());
   }

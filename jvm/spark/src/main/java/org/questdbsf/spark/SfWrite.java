@@ -4,10 +4,10 @@ import java.io.UncheckedIOException;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
-import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.types.StructType;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
@@ -23,14 +23,16 @@ import org.questdbsf.spark.report.SfCustomMetrics;
 /** One write: a batch write, or one micro-batch of a stream. */
 final class SfWrite implements Write {
   private final SfTable table;
-  private final LogicalWriteInfo info;
+  private final String queryId;
+  private final StructType schema;
   private final boolean overwrite;
   private final QueryRegistry registry = QueryRegistry.shared();
   private SfBatchWrite batch;
 
-  SfWrite(SfTable table, LogicalWriteInfo info, boolean overwrite) {
+  SfWrite(SfTable table, String queryId, StructType schema, boolean overwrite) {
     this.table = table;
-    this.info = info;
+    this.queryId = queryId;
+    this.schema = schema;
     this.overwrite = overwrite;
   }
 
@@ -43,21 +45,28 @@ final class SfWrite implements Write {
   public BatchWrite toBatch() {
     if (batch == null) {
       WriteRun run = SinkException.raised(this::startBatch);
-      batch = new SfBatchWrite(table.session(), registry, run, info.schema());
+      batch = new SfBatchWrite(table.session(), registry, run, schema);
     }
     return batch;
   }
 
   @Override
   public StreamingWrite toStreaming() {
-    return new SfStreamingWrite(SinkException.raisedInQuery(this::stream), info.schema());
+    return new SfStreamingWrite(SinkException.raisedInQuery(this::stream), schema);
+  }
+
+  /** After a failed batch write, waits for a bounded time until its killed tasks have ended. */
+  void awaitTasks() {
+    if (batch != null) {
+      batch.awaitTasks();
+    }
   }
 
   private WriteRun startBatch() {
     if (overwrite) {
       OptionRules.checkOverwrite(table.options());
     }
-    StartCheck check = new StartCheck(table.options(), info.schema(), false, info.queryId());
+    StartCheck check = new StartCheck(table.options(), schema, false, queryId);
     WriteRun run = start(check, null);
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
     return run;
@@ -68,13 +77,13 @@ final class SfWrite implements Write {
     if (overwrite) {
       throw SparkRules.complete(table.options());
     }
-    StreamingQuery query = table.session().streams().get(info.queryId());
+    StreamingQuery query = table.session().streams().get(queryId);
     var stream = new WriteRun.Stream(table, query == null ? null : query.runId());
-    return registry.find(info.queryId(), stream).orElseGet(() -> startStream(stream));
+    return registry.find(queryId, stream).orElseGet(() -> startStream(stream));
   }
 
   private WriteRun startStream(WriteRun.Stream stream) {
-    StartCheck check = new StartCheck(table.options(), info.schema(), true, info.queryId());
+    StartCheck check = new StartCheck(table.options(), schema, true, queryId);
     WriteRun run = start(check, stream);
     registry.begin(run);
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
@@ -86,7 +95,7 @@ final class SfWrite implements Write {
     SparkContext context = table.session().sparkContext();
     LanePools pools = LanePools.shared(); // they stay empty unless tasks run in this JVM
     String name = table.options().text(SfOption.TABLE).orElse(null);
-    try (var scope = LogContext.ofQuery(info.queryId(), name).open()) {
+    try (var scope = LogContext.ofQuery(queryId, name).open()) {
       LaneSettings checked = check.run(registry.nextRunNumber());
       if (context.isLocal()) {
         pools.prepareDisk(table.options());

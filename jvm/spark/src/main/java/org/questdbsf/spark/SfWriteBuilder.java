@@ -21,7 +21,7 @@ record SfWriteBuilder(SfTable table, LogicalWriteInfo info, boolean overwrite)
 
   @Override
   public Write build() {
-    return new SfWrite(table, info, overwrite);
+    return new SfWrite(table, info.queryId(), info.schema(), overwrite);
   }
 
   @Override

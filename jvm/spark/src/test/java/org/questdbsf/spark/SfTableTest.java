@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.Map;
 import java.util.UUID;
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.connector.write.BatchWrite;
@@ -81,7 +82,13 @@ class SfTableTest {
   }
 
   private WriteRun microBatch(String queryId) {
-    return ((SfStreamingWrite) write(queryId).toStreaming()).run();
+    SparkContext context = TestSpark.SESSION.sparkContext();
+    context.setLocalProperty("sql.streaming.queryId", queryId); // as on a stream's thread
+    try {
+      return ((SfStreamingWrite) write(queryId).toStreaming()).run();
+    } finally {
+      context.setLocalProperty("sql.streaming.queryId", null);
+    }
   }
 
   @Test

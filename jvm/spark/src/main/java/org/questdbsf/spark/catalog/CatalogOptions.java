@@ -6,9 +6,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.ReadOption;
+import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.spark.plan.SenderSettings;
 
 /**
  * The options of a catalog, and how those of one read or write are laid over them. Immutable. They
@@ -51,8 +52,8 @@ public final class CatalogOptions {
 
   /** The catalog's servers. Connects to none yet. */
   public ServerTables server() {
-    SfOptions options = forNew("catalog", Map.of());
-    return new ServerTables(SenderSettings.of(options, false, "catalog", 1).connectSettings());
+    ReadOptions options = ReadOptions.of(forRead("any", Map.of()));
+    return new ServerTables(options.connection().connectSettings());
   }
 
   /** The options of a read. */
@@ -79,6 +80,7 @@ public final class CatalogOptions {
   }
 
   private static SfOptions sink(Map<String, String> all) {
+    all.keySet().removeIf(key -> ReadOption.named(key).isPresent());
     return SfOptions.of(all);
   }
 

@@ -92,7 +92,8 @@ public final class ColumnChanges {
   private String retype(String name, DataType wanted) {
     ColumnType to = sinkType(name, wanted);
     ColumnType from = ColumnType.find(String.valueOf(typeOf(name))).orElse(null);
-    boolean small = SparkType.of(wanted) == SparkType.BYTE || SparkType.of(wanted) == SparkType.SHORT;
+    boolean small =
+        SparkType.of(wanted) == SparkType.BYTE || SparkType.of(wanted) == SparkType.SHORT;
     if (to.equals(from) && !small) {
       return null;
     }

@@ -124,6 +124,11 @@ public final class BatchJob {
         cause -> failed(commitFailure == null ? cause : commitFailure, summary));
   }
 
+  /** Waits, for a bounded time, until the job has ended and none of its tasks runs. */
+  public void awaitTasks() {
+    listener.awaitTasks();
+  }
+
   /** In {@code foreachBatch}, waits out an outage before the job takes any core. Blocking. */
   public void awaitServer(SparkSession session) {
     if (streamId == null) {

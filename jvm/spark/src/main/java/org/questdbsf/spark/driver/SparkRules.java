@@ -4,7 +4,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Predicate;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.SfException;
@@ -57,17 +56,20 @@ public final class SparkRules {
    */
   static Running running(String queryId) {
     try {
-      Map<?, ?> queries = SparkSession.active().sharedState().activeStreamingQueries();
+      SparkSession session = SparkSession.active();
+      Map<?, ?> queries = session.sharedState().activeStreamingQueries();
       Object query = queries.get(UUID.fromString(queryId));
       if (query != null) {
         return new Running(invoke(query, "outputMode"), invoke(query, "trigger"));
       }
+      // A continuous query builds its write before it is registered, on the thread of start().
+      if (!queryId.equals(session.sparkContext().getLocalProperty("sql.streaming.queryId"))) {
+        return new Running(null, "ContinuousTrigger");
+      }
     } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
       LOG.warn("Cannot determine the output mode of query {}; assuming append.", queryId, e);
     }
-    // A continuous query builds its write before it is registered, on the thread of start().
-    boolean continuous = onStack(name -> name.endsWith(".ContinuousExecution"));
-    return new Running(null, continuous ? "ContinuousTrigger" : null);
+    return new Running(null, null);
   }
 
   private static String invoke(Object query, String method) throws ReflectiveOperationException {
@@ -163,29 +165,5 @@ public final class SparkRules {
               + options.get(SfOption.SF_DIR)
               + " outlives the executors and new executors reuse it, set sf_dir_is_persistent=on.");
     }
-  }
-
-  /** Refuses CREATE TABLE and similar statements when Spark 3.5 asks for the provider's name. */
-  public static void refuseCatalog() {
-    if (onStack(name -> name.endsWith(".ResolveSessionCatalog")) && isOwnName()) {
-      throw SinkException.of(OptionRules.catalog());
-    }
-  }
-
-  /** Whether Spark chose this provider. It asks all for their names, then the chosen one again. */
-  private static boolean isOwnName() {
-    return StackWalker.getInstance()
-        .walk(all -> all.dropWhile(f -> f.getClassName().startsWith("org.questdbsf.")).findFirst())
-        .map(caller -> caller.getMethodName().equals("lookupDataSourceV2"))
-        .orElse(false);
-  }
-
-  /**
-   * Detects uses that Spark's interfaces do not reveal. If Spark renames a class, the check passes
-   * and Spark raises its own error.
-   */
-  private static boolean onStack(Predicate<String> className) {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(frame -> className.test(frame.getClassName())));
   }
 }

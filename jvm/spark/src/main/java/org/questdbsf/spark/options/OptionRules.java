@@ -205,8 +205,10 @@ public final class OptionRules {
   /** Returns the error for use as a table in Spark's catalog. */
   public static SfException catalog() {
     return unsupported(
-        "Cannot use the sink as a table in Spark's catalog (CREATE TABLE, saveAsTable, toTable)."
-            + " Set the table option, and call save() for a batch write or start() for a stream.");
+        "Cannot keep a QuestDB table in Spark's own catalog (CREATE TABLE, saveAsTable, toTable)."
+            + " Set spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog and name it"
+            + " questdb.TABLE (see `questdb-sf manual reading`), or set the table option and call"
+            + " save() or start().");
   }
 
   public static SfException unsupported(String message) {

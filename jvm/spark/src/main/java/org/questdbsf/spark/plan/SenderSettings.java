@@ -115,8 +115,12 @@ public final class SenderSettings {
     return derived;
   }
 
-  /** The requirements on a table for these rows. */
-  public static TableSpec table(
+  /** The statement that creates the table of these rows, with all its columns. */
+  public static String createStatement(SfOptions options, RowPlan plan) {
+    return definition(options, plan, plan.table(), OnMissingTable.CREATE).createStatement();
+  }
+
+  private static TableSpec.Builder definition(
       SfOptions options, RowPlan plan, String table, OnMissingTable onMissing) {
     TableSpec.Builder spec = TableSpec.builder(table);
     for (ColumnPlan column : plan.inOrder()) {
@@ -133,9 +137,15 @@ public final class SenderSettings {
       spec.partitionBy(options.get(SfOption.PARTITION_BY))
           .dedupKeys(options.list(SfOption.DEDUP_KEYS));
     }
+    return spec.ttl(options.createsTable() ? options.text(SfOption.TTL).orElse(null) : null);
+  }
+
+  /** The requirements on a table for these rows. */
+  public static TableSpec table(
+      SfOptions options, RowPlan plan, String table, OnMissingTable onMissing) {
     TableSpec built =
-        spec.rules(rules(options))
-            .ttl(options.createsTable() ? options.text(SfOption.TTL).orElse(null) : null)
+        definition(options, plan, table, onMissing)
+            .rules(rules(options))
             .mustExist(options.is(SfOption.ON_MISSING_TABLE, "fail"))
             .requireDedup(options.on(SfOption.REQUIRE_DEDUP))
             .updateKeys(options.list(SfOption.UPDATE_KEYS))
