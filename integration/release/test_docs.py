@@ -18,6 +18,7 @@ from tests.harness.server import ServerProcess
 from tests.harness.slotfiles import make_slot
 
 REPO = Path(__file__).resolve().parents[2]
+READING = REPO / "docs/reading.md"
 WRITING = REPO / "docs/writing.md"
 PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
 TRIPS = (
@@ -47,7 +48,12 @@ def test_the_pages_build_without_a_warning(tmp_path: Path) -> None:
 
 def test_every_block_is_run() -> None:
     """Each block runs either with its page or in a dedicated test."""
-    on_its_own = {"README.md": 2, "docs/writing.md": 3, "docs/internals/development.md": 1}
+    on_its_own = {
+        "README.md": 2,
+        "docs/writing.md": 2,
+        "docs/reading.md": 2,
+        "docs/internals/development.md": 1,
+    }
     followed = {"README.md", "writing.md", "python.md", "commands.md", "troubleshooting.md"}
     for page in PAGES:
         text = page.read_text(encoding="utf-8")
@@ -80,7 +86,7 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
     assert "SlotRecoveryTest" in "".join(p.read_text() for p in reports.glob("*.xml"))
 
 
-def test_the_readme_and_the_jdbc_recipe_work_with_the_local_server(
+def test_the_readme_and_the_page_on_reading_work_with_the_local_server(
     reader: Reader, tmp_path: Path
 ) -> None:
     addr = f"localhost:{free_port()}"
@@ -93,22 +99,14 @@ def test_the_readme_and_the_jdbc_recipe_work_with_the_local_server(
         start_new_session=True,
     ) as process:
         try:
-            ready = json.loads(next(line for line in process.stdout if '"ready"' in line))
+            next(line for line in process.stdout if '"ready"' in line)
             ((_, write),) = blocks(README)
-            applied = f"http://{addr}/exec?query=select+wait_wal_table('first')"
-            script = (
-                write.replace("localhost:9000", addr)
-                + f'\nimport urllib.request\nurllib.request.urlopen("{applied}")\n'
-                + block(WRITING, "jdbc").replace("8812", str(ready["pg"]))
-            )
+            script = write + block(READING, "explain") + block(READING, "QuestDbCatalog")
             # -i reads line by line like the prompt. It continues after an error, so check stderr.
-            done = reader.run(
-                ["python", "-i"],
-                typed=script,
-                PYSPARK_SUBMIT_ARGS="--packages org.postgresql:postgresql:42.7.7 pyspark-shell",
-            )
+            done = reader.run(["python", "-i"], typed=script.replace("localhost:9000", addr))
             assert not PYTHON_ERROR.search(done.stderr), done.stderr
             assert "1000 rows" in done.stdout
+            assert "|ETH-USD|2615.54|" in done.stdout
         finally:
             os.killpg(process.pid, signal.SIGTERM)
 

@@ -58,6 +58,17 @@ def test_parquet_files(spark: Any, server: ServerProcess, monkeypatch: pytest.Mo
     server.assert_rows("parquet_sales", "sale, amount", [[n, f"{n / 4:.2f}"] for n in range(1000)])
 
 
+@pytest.mark.spark
+def test_spark_sql(
+    spark: Any,
+    server: ServerProcess,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    example("sql_catalog.py", spark, server, monkeypatch)
+    assert capsys.readouterr().out.splitlines() == ["BTC-USD 39269.98", "ETH-USD 2701.25"]
+
+
 def test_pandas_without_spark(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
     example("without_spark.py", None, server, monkeypatch)
     server.assert_rows("weather", "degrees", [[-3.0], *([n / 2] for n in range(1, 24))])

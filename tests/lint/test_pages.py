@@ -72,7 +72,9 @@ def test_the_classes_that_the_architecture_names_exist() -> None:
 
 
 @pytest.mark.parametrize(
-    "page", [README, REPO / "docs/writing.md", REPO / "docs/python.md"], ids=lambda page: page.name
+    "page",
+    [README, *(REPO / f"docs/{name}.md" for name in ("writing", "reading", "python"))],
+    ids=lambda page: page.name,
 )
 def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
     for _, text in ANY_BLOCK.findall(page.read_text()):
