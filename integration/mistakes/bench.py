@@ -59,6 +59,10 @@ class Bench:
         writer = (self.rows() if frame is None else frame).write.format("questdb-sf")
         writer.mode("append").options(**self.options(options)).save()
 
+    def read(self, **options: Any) -> None:
+        """Reads all rows. Options set to None are omitted."""
+        self.spark.read.format("questdb-sf").options(**self.options(options)).load().collect()
+
     def stream(self, **options: Any) -> None:
         """Runs a streaming query and raises its error. A query that is still running at the timeout is stopped."""
         work = Path(tempfile.mkdtemp(dir=self.work))

@@ -23,7 +23,7 @@ from tests.harness.reports import say
 from tests.harness.spark import feed, session
 from tests.harness.testserver import TestServer
 
-ONE_LINERS = 45
+ONE_LINERS = 49
 SLOWEST_SECONDS = 10.0
 
 
@@ -94,6 +94,11 @@ MISTAKES: tuple[Mistake, ...] = (
     ("no checkpoint", "checkpointLocation", without_checkpoint),
     ("update mode without keys", "CONFIG_MISSING", lambda b: b.stream(mode="update")),
     ("counters of another sink", "SPARK_UNSUPPORTED", counters_of_another_sink),
+    # Reading
+    ("a misspelt option of a read", "pushdown", lambda b: b.read(push_down="off")),
+    ("a table to read that is missing", "TABLE_MISSING", lambda b: b.read(table="nope")),
+    ("a query that writes", "not a query", lambda b: b.read(table=None, query="DROP TABLE t")),
+    ("a query with a typo", "SERVER_REJECTED", lambda b: b.read(table=None, query="SELECT nope")),
     # Columns, tables and values
     ("a misspelt timestamp", "CONFIG_INVALID_VALUE", lambda b: b.save(timestamp="tss")),
     ("a misspelt symbol", "CONFIG_INVALID_VALUE", lambda b: b.save(symbols="ciity")),

@@ -26,5 +26,5 @@ def test_mistakes_are_one_line(spark: Any, server: Any, tmp_path: Path) -> None:
     assert [one.wrong for one in shown if one.wrong] == []
     assert [one.text for one in shown if "\tat " in one.text] == []
     result = summary(shown)
-    assert len(MISTAKES) == result["mistakes"] == 51
+    assert len(MISTAKES) == result["mistakes"] == 55
     assert result["one_liners"] >= ONE_LINERS, [one.text for one in shown if one.lines > 1]

@@ -116,7 +116,7 @@ public final class ReferencePages {
 
         ## Reading
 
-        A read takes `table` or `query`, and the options for addresses, TLS, credentials, connect
+        A read takes `table` or `query`, and the options for addresses, TLS, credentials,
         timeouts, `sql_path` and `reconnect_*`. It ignores the other options of writes. The options
         below are for reads only, and cannot be keys of `connect_string`.
 

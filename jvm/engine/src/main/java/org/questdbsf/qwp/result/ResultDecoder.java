@@ -46,6 +46,12 @@ public final class ResultDecoder {
   private int status;
   private String error;
 
+  /** Whether a message is the greeting of a standalone server (role 0) or a primary (1). */
+  public static boolean announcesWriter(byte[] message) {
+    int at = MessageHeader.SIZE;
+    return message.length > at + 1 && message[at] == SERVER_INFO && (message[at + 1] & 0xFF) <= 1;
+  }
+
   /**
    * Decodes the next message. A batch goes into {@code into}, which keeps the array.
    *

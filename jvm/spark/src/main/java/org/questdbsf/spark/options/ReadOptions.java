@@ -39,6 +39,7 @@ public final class ReadOptions {
           ConnectKey.CLIENT_ID,
           ConnectKey.CONNECT_TIMEOUT,
           ConnectKey.AUTH_TIMEOUT_MS,
+          ConnectKey.ACK_TIMEOUT_MILLIS,
           ConnectKey.SQL_PATH,
           ConnectKey.RECONNECT_INITIAL_BACKOFF_MILLIS,
           ConnectKey.RECONNECT_MAX_BACKOFF_MILLIS,

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
+import org.questdbsf.read.ServerChoice;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.metric.CustomMetric;
@@ -27,7 +28,7 @@ import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /**
- * One read with all that was pushed into it. It is planned once, on the first server that answers.
+ * One read with all that was pushed into it. It is planned once, on one server.
  * Its tasks use only that server, because another may not have the rows that were waited for.
  */
 final class ReadScan implements Batch, SupportsReportStatistics {
@@ -134,7 +135,7 @@ final class ReadScan implements Batch, SupportsReportStatistics {
 
   private synchronized Planned planned() {
     if (planned == null) {
-      ServerTables servers = new ServerTables(options.connection().connectSettings());
+      ServerTables servers = ServerChoice.of(options.connection().connectSettings());
       planned = SinkException.raised(() -> servers.run(this::plan));
     }
     return planned;

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import org.questdbsf.read.ServerChoice;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.read.ScanBuilder;
@@ -41,7 +42,7 @@ public final class ReadTable implements SupportsRead {
             .table()
             .map(ReadSource::named)
             .orElseGet(() -> ReadSource.query(options.query().orElseThrow()));
-    shape = new ServerTables(options.connection().connectSettings()).run(this::describe);
+    shape = ServerChoice.of(options.connection().connectSettings()).run(this::describe);
     ReadColumn.Nanos nanos = ReadColumn.Nanos.of(options.nanos());
     shape.types().forEach((name, type) -> columns.put(name, ReadColumn.of(name, type, nanos)));
   }

@@ -1,0 +1,54 @@
+package org.questdbsf.read;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+
+/** A user's query stays inside its parentheses. */
+class QueryTextTest {
+  @Test
+  void commentsAndTheFinalSemicolonGo() {
+    Map.of(
+            "select 1;; -- done )", "(select 1)",
+            "select 1 -- it's\r, 2", "(select 1  \r, 2)",
+            "select /* a /* ) */ ' */1", "(select  1)",
+            "select 1 -/**/- 2", "(select 1 - - 2)",
+            "select /*+ asof_dense(a b) */ 1", "(select /*+ asof_dense(a b) */ 1)",
+            "select /*+ ) */1", "(select  1)",
+            "select 'it''s );--', \"(\", `)`", "(select 'it''s );--', \"(\", `)`)",
+            "\"update\"", "(\"update\")")
+        .forEach((text, subquery) -> assertEquals(subquery, QueryText.of(text).subquery()));
+  }
+
+  @Test
+  void whatCouldLeaveIsRefused() {
+    for (String text :
+        List.of(
+            "select 1) union (select 2",
+            "select (1",
+            "select 1; drop table t",
+            "select 1;'a'",
+            "select 'a\\'); drop table t; --'",
+            "select 'a",
+            "select \"a",
+            "select `a",
+            "select 1 /* /* */",
+            "/* first */ DROP TABLE t",
+            " ; -- nothing")) {
+      SfException error = assertThrows(SfException.class, () -> QueryText.of(text), text);
+      assertEquals(ErrorCode.CONFIG_INVALID_VALUE, error.code(), text);
+    }
+  }
+
+  @Test
+  void tablesAreAmongTheWords() {
+    assertEquals(
+        List.of("select", "from", "größe", "join", "my table"),
+        QueryText.of("SELECT * FROM Größe JOIN 'My Table' -- not this").words());
+  }
+}
