@@ -43,7 +43,7 @@ test-versions: build ## test the same jar on Spark 3.5, 4.0, 4.1, 4.2 and 4.3
 conformance: build ## run the tests that talk to a server; SERVER=real or QUESTDB_IMAGE=… selects a real QuestDB
 	@.venv/bin/python -m integration.conformance.run $(ARGS)
 
-mistakes: build ## make 51 user mistakes on Spark and count the lines of each error
+mistakes: build ## make 55 user mistakes on Spark and count the lines of each error
 	@.venv/bin/python -m integration.mistakes.run
 
 demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS="--keep" keeps the files

@@ -149,3 +149,10 @@ def test_replica_is_read_only_without_a_primary(
     replica.script(role="REPLICA")
     assert len(numbers(read(addr=f"{replica.addr},{server.addr}"))) == 72
     assert numbers(read(addr=f"127.0.0.1:{free_port()},{replica.addr}")) == [7]
+
+
+@pytest.mark.scripted
+def test_server_without_the_read_endpoint(read: Read, server: ServerProcess) -> None:
+    server.script(refuse_status=404)
+    with pytest.raises(Exception, match=r"CONNECT_FAILED.*QuestDB 10 or newer"):
+        read().collect()
