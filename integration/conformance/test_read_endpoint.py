@@ -30,7 +30,7 @@ TYPES: list[tuple[str, str, Any, Any]] = [
     ("INT", "-2147483647", -(2**31) + 1, None),
     ("LONG", "9223372036854775807", 2**63 - 1, None),
     ("FLOAT", "1.5", 1.5, None),
-    ("DOUBLE", "'-Infinity'::DOUBLE", -math.inf, None),
+    ("DOUBLE", "-1.5e308", -1.5e308, None),
     ("SYMBOL", "'größe'", "größe", None),
     ("STRING", "'a😀'", "a😀", None),
     ("VARCHAR", "''", "", None),
@@ -131,6 +131,8 @@ def test_the_released_client_reads_every_type(server, table, released):
     assert found == {name: [value, missing, value] for name, _, value, missing in TYPES}
     empty = released.query(f"SELECT * FROM {table} WHERE n = 3")
     assert [name for name, _ in empty.columns()] == read.column_names
+    special = released.query("SELECT exp(1000.0 * x) a, sqrt(-1.0 * x) b FROM long_sequence(1)")
+    assert special.to_arrow().to_pylist() == [{"a": math.inf, "b": None}]
 
 
 def test_the_released_client_reads_times_and_symbols_of_many_batches(released):
@@ -220,9 +222,9 @@ def test_the_script_cuts_connections_after_so_many_batches(server):
 @pytest.mark.scripted
 def test_the_time_limit_ends_a_query_that_is_delayed_or_computes(server):
     with Reader(server) as reader:
-        server.script(query_timeout_millis=20)
+        server.script(query_timeout_millis=1)
         assert status(reader.run(f"SELECT sum(x) FROM ({numbers(10**13)})")) == LIMIT
-        server.script(read_delay_millis=20, read_batch_rows=1)
+        server.script(query_timeout_millis=200, read_delay_millis=20, read_batch_rows=1)
         assert status(reader.run(numbers(100))) == LIMIT
 
 

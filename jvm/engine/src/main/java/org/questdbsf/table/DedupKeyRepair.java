@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -130,10 +130,7 @@ final class DedupKeyRepair {
   }
 
   private static String statement(String table, Set<String> keys) {
-    return "ALTER TABLE "
-        + Sql.identifier(table)
-        + " DEDUP ENABLE "
-        + TableDdl.upsertKeys(keys);
+    return "ALTER TABLE " + Sql.identifier(table) + " DEDUP ENABLE " + TableDdl.upsertKeys(keys);
   }
 
   private static AdmissionDenied denied(

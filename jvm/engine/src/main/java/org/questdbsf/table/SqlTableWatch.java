@@ -4,8 +4,8 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -177,8 +177,7 @@ final class SqlTableWatch implements TableWatch {
   }
 
   /** Takes over a table's new columns, and returns whether one was removed or changed. */
-  private boolean follow(
-      Endpoint endpoint, String table, TableFacts before, TableColumns now) {
+  private boolean follow(Endpoint endpoint, String table, TableFacts before, TableColumns now) {
     if (now == null || before.has(now)) {
       return false;
     }

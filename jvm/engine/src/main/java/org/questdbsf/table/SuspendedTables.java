@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.slf4j.Logger;
 

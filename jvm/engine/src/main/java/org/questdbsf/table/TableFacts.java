@@ -1,9 +1,9 @@
 package org.questdbsf.table;
 
-import org.questdbsf.metadata.TableColumns;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.questdbsf.metadata.TableColumns;
 
 /**
  * A table's metadata as of its last check.

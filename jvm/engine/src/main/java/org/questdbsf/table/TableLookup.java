@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableEntry;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -177,7 +177,8 @@ final class TableLookup {
     }
     SqlResult wal =
         sql.query(
-            endpoint, "SELECT suspended FROM wal_tables() WHERE name = " + Sql.literal(entry.name()));
+            endpoint,
+            "SELECT suspended FROM wal_tables() WHERE name = " + Sql.literal(entry.name()));
     return !wal.rows().isEmpty() && Boolean.TRUE.equals(wal.value(0, "suspended"));
   }
 

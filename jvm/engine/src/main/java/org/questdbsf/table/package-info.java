@@ -12,9 +12,9 @@
  * flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
  * org.questdbsf.table.TableOverwrite} for a write that replaces all rows.
  *
- * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code qwp.encode}, {@code
- * qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on: settings, slots, a
- * loop.
+ * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code
+ * qwp.encode}, {@code qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on:
+ * settings, slots, a loop.
  */
 @org.questdbsf.Internal
 package org.questdbsf.table;

@@ -44,7 +44,8 @@ final class ReadFrames {
   }
 
   static ByteBuf batch(long request, long number, Consumer<ByteBuf> body) {
-    ByteBuf frame = frame(RESULT_BATCH, out -> body.accept(varint(out.writeLongLE(request), number)));
+    ByteBuf frame =
+        frame(RESULT_BATCH, out -> body.accept(varint(out.writeLongLE(request), number)));
     return frame.setByte(5, GORILLA_AND_DELTA_DICTIONARY).setShortLE(6, 1);
   }
 

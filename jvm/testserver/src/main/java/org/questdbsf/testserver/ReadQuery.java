@@ -22,6 +22,7 @@ import io.questdb.griffin.engine.ops.Operation;
 import io.questdb.mp.SCSequence;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +36,8 @@ import org.slf4j.LoggerFactory;
 final class ReadQuery {
   private static final Logger LOG = LoggerFactory.getLogger(ReadQuery.class);
   private static final int MAX_COMPILATIONS = 10;
-  private static final Set<Short> WITH_ROWS = Set.of(CompiledQuery.SELECT, CompiledQuery.EXPLAIN, CompiledQuery.PSEUDO_SELECT);
+  private static final Set<Short> WITH_ROWS =
+      Set.of(CompiledQuery.SELECT, CompiledQuery.EXPLAIN, CompiledQuery.PSEUDO_SELECT);
 
   final long id;
 
@@ -46,7 +48,7 @@ final class ReadQuery {
   private final AtomicBooleanCircuitBreaker breaker;
   private long credit;
   private boolean gone;
-  private RefusedException stopped;
+  private volatile RefusedException stopped;
 
   /** A credit of 0 means no limit. */
   ReadQuery(PortContext port, ReadHandler connection, long id, String sql, long credit) {
@@ -56,7 +58,7 @@ final class ReadQuery {
     this.sql = sql;
     this.metered = credit != 0;
     this.credit = credit;
-    this.breaker = new AtomicBooleanCircuitBreaker(port.engine());
+    this.breaker = new Breaker();
   }
 
   synchronized void grant(long bytes) {
@@ -126,7 +128,8 @@ final class ReadQuery {
       RecordCursorFactory compiledRows;
       try (SqlCompiler compiler = engine.getSqlCompiler()) {
         CompiledQuery compiled = compiler.compile(sql, context);
-        compiledRows = WITH_ROWS.contains(compiled.getType()) ? compiled.getRecordCursorFactory() : null;
+        compiledRows =
+            WITH_ROWS.contains(compiled.getType()) ? compiled.getRecordCursorFactory() : null;
         if (compiledRows == null) {
           return ReadFrames.done(id, compiled.getType(), change(compiled, context));
         }
@@ -208,6 +211,21 @@ final class ReadQuery {
     }
     if (stopped != null) {
       throw stopped;
+    }
+  }
+
+  /** QuestDB replaces the flag when it opens a cursor, which would lose an earlier stop. */
+  private final class Breaker extends AtomicBooleanCircuitBreaker {
+    private Breaker() {
+      super(port.engine());
+    }
+
+    @Override
+    public void setCancelledFlag(AtomicBoolean flag) {
+      super.setCancelledFlag(flag);
+      if (flag != null && stopped != null) {
+        flag.set(true);
+      }
     }
   }
 }

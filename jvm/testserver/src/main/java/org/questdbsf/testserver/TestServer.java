@@ -24,9 +24,9 @@ import java.util.stream.Stream;
 /**
  * A test fixture: a QWP endpoint in front of a real, embedded QuestDB.
  *
- * <p>Each port serves QWP at {@code /write/v4} and {@code /read/v1}, and control requests at
- * {@code /qwp/counters} and {@code /qwp/script}. It forwards everything else to the real server.
- * All ports share one database. Thread-safe.
+ * <p>Each port serves QWP at {@code /write/v4} and {@code /read/v1}, and control requests at {@code
+ * /qwp/counters} and {@code /qwp/script}. It forwards everything else to the real server. All ports
+ * share one database. Thread-safe.
  */
 public final class TestServer implements AutoCloseable {
   private static final long AWAIT_SECONDS = 30;

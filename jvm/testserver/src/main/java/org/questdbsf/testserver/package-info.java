@@ -12,10 +12,10 @@
  * QwpHandler} (WebSocket frames), {@code Session} (ordering, acks, faults), {@code MessageApplier},
  * {@code ConnectionTables} (writers that outlive their tables), {@code TableMaker} and {@code
  * BlockWriter} (WAL writes), {@code CellWriters} and {@code TypeRefusals} (type conversion), {@link
- * org.questdbsf.testserver.Script} (fault injection), {@code CounterFile}. For {@code
- * /read/v1}: {@code ReadHandler} (the client's frames), {@code ReadQuery} (credit, time limit,
- * faults), {@code ResultBatches} and {@code ResultColumn} (encoding). {@code Main} and {@code
- * Host} run it as a process.
+ * org.questdbsf.testserver.Script} (fault injection), {@code CounterFile}. For {@code /read/v1}:
+ * {@code ReadHandler} (the client's frames), {@code ReadQuery} (credit, time limit, faults), {@code
+ * ResultBatches} and {@code ResultColumn} (encoding). {@code Main} and {@code Host} run it as a
+ * process.
  *
  * <p>It mimics QuestDB 9.4.4-SNAPSHOT, a development version of July 2026, including the cases that
  * lose acknowledged rows, or on request 10.1 ({@link org.questdbsf.testserver.Release}).
