@@ -3,27 +3,32 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Literal
 
 
 @dataclass(frozen=True)
 class Bar:
-    """A ratio of rates that must reach ``limit``, or a ratio of times that must stay within it."""
+    """A ratio of rates that must reach ``limit``, or a ratio of times or bytes that must stay within it."""
 
     key: str
     what: str
     limit: float
-    of_times: bool = False
+    unit: Literal["M rows/s", "ms", "MB"] = "M rows/s"
+
+    @property
+    def _at_most(self) -> bool:
+        return self.unit != "M rows/s"
 
     def met(self, value: float) -> bool:
         """Whether a ratio meets the bar."""
-        return value <= self.limit if self.of_times else value >= self.limit
+        return value <= self.limit if self._at_most else value >= self.limit
 
     def margin(self, value: float) -> float:
         """Returns how many times better than the bar a ratio is."""
-        return self.limit / value if self.of_times else value / self.limit
+        return self.limit / value if self._at_most else value / self.limit
 
     def __str__(self) -> str:
-        return f"{'≤' if self.of_times else '≥'} {self.limit:g}"
+        return f"{'≤' if self._at_most else '≥'} {self.limit:.3g}"
 
 
 BARS = {
@@ -38,8 +43,11 @@ BARS = {
         Bar("database_vs_released", "into a database ÷ the peer", 1.2),
         Bar("database_vs_jdbc", "into a database ÷ JDBC", 7),
         Bar(
-            "ack_vs_released", "time to acknowledge 50 rows ÷ the released client", 5, of_times=True
+            "ack_vs_released", "time to acknowledge 50 rows ÷ the released client", 5, "ms"
         ),
-        Bar("small_batch_vs_noop", "time of a 100-row micro-batch ÷ `noop`", 1.5, of_times=True),
+        Bar("small_batch_vs_noop", "time of a 100-row micro-batch ÷ `noop`", 1.5, "ms"),
+        Bar("read_vs_jdbc", "a full scan ÷ JDBC", 8),
+        Bar("read_vs_released", "a full scan ÷ the released client", 1.5),
+        Bar("read_day_bytes", "bytes read for one day of seven ÷ for all", 1 / 6, "MB"),
     )
 }

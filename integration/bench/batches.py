@@ -40,15 +40,9 @@ def _peer(frame: Any, symbols: list[str], addr: str, table: str) -> None:
     frame.mapInArrow(task, "nothing long").write.format("noop").mode("append").save()
 
 
-def _jdbc(pg_port: int, frame: Any, symbols: list[str], addr: str, table: str) -> None:
-    frame.write.format("jdbc").mode("append").options(
-        url=f"jdbc:postgresql://127.0.0.1:{pg_port}/qdb?reWriteBatchedInserts=true",
-        driver="org.postgresql.Driver",
-        user="admin",
-        password="quest",
-        dbtable=table,
-        batchsize=2000,
-    ).save()
+def _jdbc(rig: Rig, frame: Any, symbols: list[str], addr: str, table: str) -> None:
+    writer = frame.write.format("jdbc").mode("append")
+    writer.options(**rig.jdbc, dbtable=table, batchsize=2000).save()
 
 
 def _floor(rig: Rig, frame: Any, rows: int) -> Sample:
@@ -123,8 +117,6 @@ def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     frame = rig.spark.read.parquet(str(data.directory))
     others: dict[str, Contender] = {
         "database_vs_released": partial(_visible, rig, "released", _peer, frame, data),
-        "database_vs_jdbc": partial(
-            _visible, rig, "jdbc", partial(_jdbc, rig.pg_port), frame, data
-        ),
+        "database_vs_jdbc": partial(_visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
     }
     return _compare(rig, partial(_visible, rig, "sink", _sink, frame, data), others, keys)

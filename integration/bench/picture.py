@@ -2,25 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 
 import matplotlib
 from matplotlib.figure import Figure
 
 from integration.bench.bars import BARS
-from integration.bench.report import Results
+from integration.bench.report import Row
 
 _MET, _MISSED, _INK = "#2a7ab0", "#d9730d", "#333333"
 
 
-def draw(results: Results, path: Path) -> None:
+def draw(results: Mapping[str, Row], path: Path) -> None:
     """Writes an SVG. Each ratio is scaled by its bar, so that longer is better in every row."""
     figure = Figure(figsize=(8, 1 + 0.36 * len(results)), layout="constrained")
     axes = figure.subplots()
     longest = 1.0
     for row, (key, found) in enumerate(results.items()):
-        bar = BARS[key]
-        met = bar.met(found.value)
+        bar, met = BARS[key], found.met
         low, high = sorted(map(bar.margin, found.spread))
         longest = max(longest, high)
         axes.barh(row, bar.margin(found.value), 0.6, color=_MET if met else _MISSED)

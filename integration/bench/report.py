@@ -8,6 +8,7 @@ import re
 import statistics
 import subprocess
 from collections.abc import Mapping
+from dataclasses import dataclass
 from importlib.metadata import version
 from pathlib import Path
 
@@ -17,27 +18,76 @@ from integration.bench.rounds import Comparison
 Results = Mapping[str, Comparison]
 
 _HEAD = ("key", "what", "ours", "theirs", "ratio", "spread", "bar", "result")
+_START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
+_SEPARATE = " from a separate run:\n"
+
+
+@dataclass(frozen=True)
+class Row:
+    """One key as the table and the picture show it."""
+
+    ours: str
+    theirs: str
+    value: float
+    spread: tuple[float, float]
+    met: bool
 
 
 def _figure(key: str, values: list[float]) -> str:
-    median = statistics.median(values)
-    return f"{median:.1f} ms" if BARS[key].of_times else f"{median / 1e6:.3g} M rows/s"
+    median, unit = statistics.median(values), BARS[key].unit
+    return f"{median:.1f} ms" if unit == "ms" else f"{median / 1e6:.3g} {unit}"
 
 
-def table(results: Results) -> str:
+def rows_of(results: Results) -> dict[str, Row]:
+    """Sums up each key's rounds."""
+    return {
+        key: Row(
+            _figure(key, found.ours),
+            _figure(key, found.theirs),
+            found.value,
+            found.spread,
+            BARS[key].met(found.value),
+        )
+        for key, found in results.items()
+    }
+
+
+def merge(written: str, new: Mapping[str, Row], new_setting: str) -> tuple[dict[str, Row], str]:
+    """Returns the rows and the settings of a page's figures, with the ``new`` rows in place of theirs."""
+    rows = {}
+    for line in re.findall(r"^\| `.*", written, re.MULTILINE):
+        key, _, ours, theirs, ratio, spread, _, result = map(str.strip, line.split("|")[1:-1])
+        low, high = map(float, spread.split(" to "))
+        rows[key.strip("`")] = Row(ours, theirs, float(ratio), (low, high), result == "met")
+    runs = []
+    unnamed = [key for key in rows if key in BARS and key not in new]
+    # The last paragraphs are the later runs, which name their keys. The first one measured all others.
+    for paragraph in reversed(written.rpartition("|\n")[2].strip().split("\n\n")):
+        named, _, setting_of_run = paragraph.rpartition(_SEPARATE)
+        keys = [key for key in unnamed if not named or f"`{key}`" in named]
+        unnamed = [key for key in unnamed if key not in keys]
+        if keys:
+            runs.insert(0, (keys, setting_of_run))
+    (_, first), *later = [*runs, (list(new), new_setting)]
+    notes = (", ".join(f"`{key}`" for key in keys) + _SEPARATE + text for keys, text in later)
+    rows.update(new)
+    return {key: rows[key] for key in BARS if key in rows}, "\n\n".join([first, *notes])
+
+
+def table(shown: Mapping[str, Row]) -> str:
     """Returns a Markdown table whose columns also line up in a terminal."""
     rows = [
         (
             f"`{key}`",
             BARS[key].what,
-            _figure(key, found.ours),
-            _figure(key, found.theirs),
-            f"{found.value:.2f}",
-            "{:.2f} to {:.2f}".format(*found.spread),
+            row.ours,
+            row.theirs,
+            f"{row.value:.2f}",
+            "{:.2f} to {:.2f}".format(*row.spread),
             str(BARS[key]),
-            "met" if BARS[key].met(found.value) else "missed",
+            "met" if row.met else "missed",
         )
-        for key, found in results.items()
+        for key, row in shown.items()
     ]
     widths = [max(map(len, column)) for column in zip(_HEAD, *rows, strict=True)]
     return "\n".join(
@@ -60,25 +110,34 @@ def setting(database: str | None, load: float) -> str:
     )
 
 
-def headlines(results: Results) -> str:
-    """Returns the three figures that the README repeats."""
-    batch, jdbc, small = (
-        results[key] for key in ("batch_vs_released", "database_vs_jdbc", "small_batch_vs_noop")
-    )
-    return (
-        f"- A batch write sends {statistics.median(batch.ours) / 1e6:.1f} million rows a second to a server that only "
-        f"acknowledges, {batch.value:.1f} times the rate of QuestDB's Python client in Spark.\n"
-        f"- Into a database it is {jdbc.value:.1f} times as fast as Spark's JDBC sink.\n"
-        f"- A micro-batch of 100 rows is written in {statistics.median(small.ours):.0f} ms; "
-        f"Spark's `noop` sink takes {statistics.median(small.theirs):.0f} ms."
-    )
+def headlines(results: Results, written: str) -> str:
+    """Returns the three figures that the README repeats. One that was not measured stays as ``written``."""
+    lines = written.strip().splitlines()
+    if batch := results.get("batch_vs_released"):
+        lines[0] = (
+            f"- A batch write sends {statistics.median(batch.ours) / 1e6:.1f} million rows a second to a server that only "
+            f"acknowledges, {batch.value:.1f} times the rate of QuestDB's Python client in Spark."
+        )
+    if jdbc := results.get("database_vs_jdbc"):
+        lines[1] = f"- Into a database it is {jdbc.value:.1f} times as fast as Spark's JDBC sink."
+    if small := results.get("small_batch_vs_noop"):
+        lines[2] = (
+            f"- A micro-batch of 100 rows is written in {statistics.median(small.ours):.0f} ms; "
+            f"Spark's `noop` sink takes {statistics.median(small.theirs):.0f} ms."
+        )
+    return "\n".join(lines)
+
+
+def parts(page: Path) -> tuple[str, str, str]:
+    """Returns what stands before, between and after a page's two marks."""
+    before, _, rest = page.read_text(encoding="utf-8").partition(_START)
+    between, found, after = rest.partition(_END)
+    if not found:
+        raise LookupError(f"{page} lacks the lines {_START.strip()} and {_END}; put them back")
+    return before, between, after
 
 
 def rewrite(page: Path, text: str) -> None:
     """Replaces what stands between a page's two marks."""
-    start, end = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
-    before, _, rest = page.read_text(encoding="utf-8").partition(start)
-    _, found, after = rest.partition(end)
-    if not found:
-        raise LookupError(f"{page} lacks the lines {start.strip()} and {end}; put them back")
-    page.write_text(f"{before}{start}{text}\n\n{end}{after}", encoding="utf-8")
+    before, _, after = parts(page)
+    page.write_text(f"{before}{_START}{text}\n\n{_END}{after}", encoding="utf-8")

@@ -99,6 +99,16 @@ class Rig(ExitStack):
         self.database_version = server.version()
         return server
 
+    @property
+    def jdbc(self) -> dict[str, str]:
+        """Spark's JDBC options for the database."""
+        return {
+            "url": f"jdbc:postgresql://127.0.0.1:{self.pg_port}/qdb?reWriteBatchedInserts=true",
+            "driver": "org.postgresql.Driver",
+            "user": "admin",
+            "password": "quest",
+        }
+
     def new_table(self, name: str) -> str:
         """Creates a table for :func:`source.trades` in the database, and returns its name."""
         table = self.unique(name)

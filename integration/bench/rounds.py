@@ -82,7 +82,7 @@ def interleave(
 
 @dataclass(frozen=True)
 class Comparison:
-    """Our figure and the other's in each round: rows a second, or milliseconds."""
+    """Our figure and the other's in each round: rows a second, milliseconds or bytes."""
 
     ours: list[float]
     theirs: list[float]
@@ -109,5 +109,7 @@ class Comparison:
     @property
     def spread(self) -> tuple[float, float]:
         """The lower and upper quartile of the rounds' ratios."""
+        if len(self.ours) == 1:
+            return self.value, self.value
         low, _, high = statistics.quantiles(self._ratios, n=4, method="inclusive")
         return low, high

@@ -1,4 +1,4 @@
-"""Measures the sink and Sender beside the floor, the released client and JDBC. docs/performance.md has the method.
+"""Measures writes and reads beside the floor, the released client and JDBC. docs/performance.md has the method.
 
 Prints a table, then one JSON line with each ratio. The picture, every round's figures and the profiles go to
 build/bench. A wrong count of rows fails the run; a missed bar does not, since it depends on the machine.
@@ -9,7 +9,6 @@ from __future__ import annotations
 import argparse
 import json
 import os
-import shutil
 import sys
 import tempfile
 import time
@@ -17,7 +16,7 @@ from collections.abc import Callable, Collection
 from dataclasses import asdict
 from pathlib import Path
 
-from integration.bench import batches, jfr, jmh, picture, report, senders, streams
+from integration.bench import batches, jfr, jmh, picture, reads, report, senders, streams
 from integration.bench.bars import BARS
 from integration.bench.rig import LONG, OUT, QUICK, USUAL, Rig
 from integration.bench.rounds import Comparison
@@ -36,6 +35,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.database: ("database_vs_released", "database_vs_jdbc"),
     streams.small_batch: ("small_batch_vs_noop",),
     senders.acknowledgement: ("ack_vs_released",),
+    reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
 }
 """The cases in the order in which they run, and the keys that each measures."""
 
@@ -62,7 +62,7 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     parser.add_argument(
         "--write",
         action="store_true",
-        help="put the figures into the README and docs/performance.md",
+        help="put the figures into the README and docs/performance.md; with --only, just those",
     )
     parser.add_argument(
         "--jmh",
@@ -75,11 +75,12 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
     chosen.jmh = chosen.jmh or bool(rest)
     if chosen.jmh and (chosen.only or chosen.profile or chosen.write):
         parser.error(f"--only, --profile and --write do not apply to JMH {' '.join(rest)}")
-    if chosen.write and (chosen.only or chosen.quick):
-        parser.error("--write needs a whole run: leave out --only and --quick")
-    if servers.kind() == "image" and not chosen.jmh and "database_vs_jdbc" in (chosen.only or BARS):
+    if chosen.write and chosen.quick:
+        parser.error("--write needs a measurement: leave out --quick")
+    jdbc = [key for key in chosen.only or BARS if key.endswith("_vs_jdbc")]
+    if servers.kind() == "image" and not chosen.jmh and jdbc:
         parser.error(
-            "database_vs_jdbc cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
+            f"{jdbc[0]} cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
         )
     return chosen, rest
 
@@ -93,6 +94,16 @@ def measure(rig: Rig, wanted: Collection[str]) -> dict[str, Comparison]:
             print(f"{time.monotonic() - started:.0f} s: {', '.join(keys)}", file=sys.stderr)
             results |= case(rig, keys)
     return {key: results[key] for key in BARS if key in results}
+
+
+def write(results: report.Results, setting: str, repository: Path = REPOSITORY) -> None:
+    """Puts the results into the pages and their picture. The figures of other keys stay."""
+    page, readme = repository / "docs/performance.md", repository / "README.md"
+    rows, settings = report.merge(report.parts(page)[1], report.rows_of(results), setting)
+    image = "![Each ratio against its bar](images/bench.svg)"
+    report.rewrite(page, f"{image}\n\n{report.table(rows)}\n\n{settings}")
+    report.rewrite(readme, report.headlines(results, report.parts(readme)[1]))
+    picture.draw(rows, repository / "docs/images/bench.svg")
 
 
 def main() -> None:
@@ -116,16 +127,13 @@ def main() -> None:
         results = measure(rig, chosen.only or BARS)
     kind = "the test server, on" if servers.scriptable() else "a real server,"
     database = rig.database_version and f"{kind} QuestDB {rig.database_version}"
-    figures = f"{report.table(results)}\n\n{report.setting(database, load)}"
-    picture.draw(results, OUT / "bench.svg")
+    rows, setting = report.rows_of(results), report.setting(database, load)
+    picture.draw(rows, OUT / "bench.svg")
     rounds = json.dumps(results, default=asdict)
     (OUT / "rounds.json").write_text(rounds + "\n", encoding="utf-8")
     if chosen.write:
-        shown = f"![Each ratio against its bar](images/bench.svg)\n\n{figures}"
-        report.rewrite(REPOSITORY / "docs/performance.md", shown)
-        report.rewrite(REPOSITORY / "README.md", report.headlines(results))
-        shutil.copy(OUT / "bench.svg", REPOSITORY / "docs/images/bench.svg")
-    print(f"\n{figures}\nThe picture is {OUT / 'bench.svg'}.")
+        write(results, setting)
+    print(f"\n{report.table(rows)}\n\n{setting}\nThe picture is {OUT / 'bench.svg'}.")
     values = {key: found.value for key, found in results.items()}
     missed = [key for key, value in values.items() if not BARS[key].met(value)]
     print(json.dumps(values | {"missed": missed, "server": servers.kind()}))

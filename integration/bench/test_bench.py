@@ -1,5 +1,7 @@
 """The parts of the benchmark that decide what it reports. No test here measures a time."""
 
+import shutil
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -52,16 +54,45 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
     twice = Comparison([1, 4, 2, 30, 3], [1, 2, 1, 3, 1])
     assert (twice.value, twice.spread) == (2, (2, 3))
     results = dict.fromkeys(BARS, twice)
-    rows = [line.split("|") for line in report.table(results).splitlines()[2:]]
+    shown = report.rows_of(results)
+    rows = [line.split("|") for line in report.table(shown).splitlines()[2:]]
     assert [row[1].strip("` ") for row in rows if row[-2].strip() == "missed"] == [
         "batch_vs_released",
         "arrow_vs_released",
         "database_vs_jdbc",
         "small_batch_vs_noop",
+        "read_vs_jdbc",
+        "read_day_bytes",
     ]
-    assert report.headlines(results).count("2.0 times") == 2
-    picture.draw(results, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 4
+    assert report.headlines(results, "a\nb\nc").count("2.0 times") == 2
+    picture.draw(shown, tmp_path / "bench.svg")
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 6
+
+
+def test_writing_some_keys_keeps_the_other_figures_and_names_each_run(tmp_path: Path) -> None:
+    (tmp_path / "docs/images").mkdir(parents=True)
+    page, readme = (tmp_path / name for name in ("docs/performance.md", "README.md"))
+    for copy in (page, readme):
+        shutil.copy(REPOSITORY / copy.relative_to(tmp_path), copy)
+
+    def write(keys: Iterable[str], ratio: float, setting: str) -> tuple[list[str], list[str]]:
+        run.write(dict.fromkeys(keys, Comparison([ratio], [1])), setting, tmp_path)
+        _, table, *settings = report.parts(page)[1].strip().split("\n\n")
+        return [line.split("|")[5].strip() for line in table.splitlines()[2:]], settings
+
+    *others, second_last, last = BARS
+    assert write(BARS, 2, "A.\nA.") == (["2.00"] * len(BARS), ["A.\nA."])
+    headlines = readme.read_bytes()
+    write([second_last, last], 3, "B.")
+    ratios, (first, second, third) = write([last], 4, "C.")
+    assert ratios == ["2.00"] * len(others) + ["3.00", "4.00"]
+    assert first == "A.\nA."
+    assert (second_last in second, last in second, second[-2:]) == (True, False, "B.")
+    assert (second_last in third, last in third, third[-2:]) == (False, True, "C.")
+    assert readme.read_bytes() == headlines
+    drawn = (tmp_path / "docs/images/bench.svg").read_text(encoding="utf-8")
+    assert (drawn.count("2.00  (bar"), drawn.count("4.00  (bar")) == (len(others), 1)
+    assert write(BARS, 5, "D.")[1] == ["D."]
 
 
 def test_each_bar_has_one_case() -> None:
