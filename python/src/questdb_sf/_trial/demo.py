@@ -15,21 +15,21 @@ import shutil
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
 from questdb_sf._text.output import aligned, say
 from questdb_sf._trial import session, signals
-from questdb_sf._trial.rows import Row, Source
+from questdb_sf._trial.rows import Difference, Source
 from questdb_sf._trial.server import DESCRIPTION, LocalServer, free_port
 from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError, UseError
 from questdb_sf.spark import FORMAT, counters, failure
 
 _FILES = 12
 _KILL_AT, _RESTART_AT = 4, 7
-_PAGE_ROWS = 30_000
-"""The engine's SQL client takes answers of up to 16 MiB."""
+_TIME_FORMAT = "yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'"
 
 
 class Server(Protocol):
@@ -131,7 +131,7 @@ def _run(
     try:
         run.start(spark, connect_string, work)
         run.stream(files, work / "source")
-        return run.judge()
+        return run.judge(partial(_load, spark, connect_string))
     except QuestDBSfError:
         raise
     except Exception as error:
@@ -151,11 +151,9 @@ class _Run:
 
     def claim_tables(self) -> None:
         """Makes sure that the tables which the demo writes and drops are nobody else's."""
-        for (name,) in self._sql.rows(f"SELECT table_name FROM tables() WHERE {self._own()}"):
+        own = f"table_name IN ('{self._keyed}', '{self._plain}')"
+        for (name,) in self._sql.rows(f"SELECT table_name FROM tables() WHERE {own}"):
             raise TableError(ErrorCode.TABLE_MISMATCH, f"table {name} exists; run the demo again")
-
-    def _own(self, column: str = "table_name") -> str:
-        return f"{column} IN ('{self._keyed}', '{self._plain}')"
 
     def drop_tables(self) -> None:
         """Stops the queries first, or they would create their tables again."""
@@ -199,7 +197,7 @@ class _Run:
             )
 
     def stream(self, files: list[tuple[Path, int]], directory: Path) -> None:
-        """Hands over the files, with the outage in their midst, and waits until all rows are visible."""
+        """Hands over the files, with the outage in their midst, and waits until all rows are acknowledged."""
         _say(f"\n{'server':6}  {'written':>9}  {'acknowledged':>12}  {'waiting':>9}  reconnects")
         server, before = self._server, 0
         for index, (file, rows) in enumerate(files):
@@ -217,10 +215,6 @@ class _Run:
                 self._await_delivery()
             self._show("down" if server and _KILL_AT <= index < _RESTART_AT else "up", rows)
             before = rows
-        behind = (
-            f"SELECT name FROM wal_tables() WHERE {self._own('name')} AND writerTxn < sequencerTxn"
-        )
-        self._await("QuestDB to apply the rows", lambda: not self._sql.rows(behind))
 
     def _await(self, what: str, done: Callable[[], object]) -> None:
         def done_or_failed() -> object:
@@ -272,25 +266,25 @@ class _Run:
             f"{state:6}  {rows:>9,}  {rows - waiting:>12,}  {waiting:>9,}  {now.reconnects_succeeded:>10}"
         )
 
-    def judge(self) -> dict[str, Any]:
+    def judge(self, load: Callable[..., Any]) -> dict[str, Any]:
         """Reads both tables back. Returns the result without its duration."""
         source, now = self._source, counters(self._queries[0])
         _say("")
         for line in str(now).splitlines():
             _say(line)
+        _say("\nreading both tables back with Spark, and comparing every value with the source")
+        keyed_rows, keyed = self._compare(load(table=self._keyed))
+        plain_rows, plain = self._compare(load(table=self._plain))
         summary = source.summary.format(table=self._keyed)
-        head, rows = self._sql.table(summary)
-        rows = [[f"{cell:.1f}" if isinstance(cell, float) else cell for cell in r] for r in rows]
-        for line in ("", summary, *aligned([head, *rows], numbers=True), ""):
+        frame = load(query=summary)
+        rows = [[f"{c:.1f}" if isinstance(c, float) else c for c in row] for row in frame.collect()]
+        for line in ("", summary, *aligned([frame.columns, *rows], numbers=True), ""):
             _say(line)
-        _say("comparing every value of both tables with the source")
-        counts = {t: int(self._sql.rows(f"SELECT count() FROM {t}")[0][0]) for t in self._tables}
-        keyed, plain = (source.compare(self._read(t, count)) for t, count in counts.items())
         if plain.duplicates:
             _say(f"{self._plain} has {plain.duplicates:,} rows twice: that is what keys prevent")
         return {
             "rows_read": len(source.rows),
-            "rows_in_questdb": counts[self._keyed],
+            "rows_in_questdb": keyed_rows,
             "rows_received": self._received(self._keyed),
             "duplicates": keyed.duplicates,
             "differing": keyed.differing_values + keyed.missing + keyed.unknown,
@@ -299,19 +293,27 @@ class _Run:
             "reconnects": now.reconnects_succeeded,
             "frames_replayed": now.frames_replayed,
             "without_keys": {
-                "rows_in_questdb": counts[self._plain],
+                "rows_in_questdb": plain_rows,
                 "missing": plain.missing,
                 "differing": plain.differing_values + plain.unknown,
                 "duplicates": plain.duplicates,
             },
         }
 
-    def _read(self, table: str, count: int) -> Iterator[Row]:
-        columns = ", ".join(f'"{name}"' for name in self._source.columns)
-        for start in range(0, count, _PAGE_ROWS):
-            signals.check()
-            end = start + _PAGE_ROWS
-            yield from self._sql.rows(f"SELECT {columns} FROM {table} LIMIT {start}, {end}")
+    def _compare(self, frame: Any) -> tuple[int, Difference]:
+        """Returns the number of rows in a table, and how they differ from the source."""
+        from pyspark.sql.functions import date_format
+
+        signals.check()
+        rows = frame.select([
+            date_format(name, _TIME_FORMAT) if kind == "TIMESTAMP" else name
+            for name, kind in self._source.columns.items()
+        ]).collect()
+        return len(rows), self._source.compare(rows)
+
+
+def _load(spark: Any, connect_string: str, **what: str) -> Any:
+    return spark.read.format(FORMAT).options(connect_string=connect_string, **what).load()
 
 
 def _say(text: str) -> None:

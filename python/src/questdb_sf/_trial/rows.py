@@ -11,7 +11,7 @@ from operator import itemgetter
 from pathlib import Path
 
 Row = Sequence[object]
-"""Values as QuestDB's JSON has them: a timestamp is text such as ``2024-01-01T00:00:00.000000Z``."""
+"""Plain values. A timestamp is text such as ``2024-01-01T00:00:00.000000Z``."""
 
 
 @dataclass(frozen=True)

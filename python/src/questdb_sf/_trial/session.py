@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import logging
 import os
 import sys
@@ -13,8 +12,8 @@ from typing import Any
 
 from questdb_sf._trial import signals
 from questdb_sf._trial.server import LOOPBACK
-from questdb_sf.errors import DeliveryError, ErrorCode, SetupError
-from questdb_sf.spark import configure
+from questdb_sf.errors import ErrorCode, SetupError
+from questdb_sf.spark import configure, failure
 from questdb_sf.spark._session import check_spark
 
 
@@ -89,24 +88,13 @@ class Sql:
     def __init__(self, spark: Any, connect_string: str) -> None:
         engine = spark._jvm.org.questdbsf
         settings = engine.config.SenderConfig.parse(connect_string).connectSettings()
-        self._client = engine.net.sql.SqlOverHttp(settings)
-        self._endpoints = list(settings.endpoints())
-        self._json = spark._jvm.com.fasterxml.jackson.databind.ObjectMapper()
-
-    def table(self, statement: str) -> tuple[list[str], list[list[Any]]]:
-        """Returns the names of the columns, and the rows, from the first server that answers."""
-        from py4j.protocol import Py4JJavaError
-
-        for endpoint in self._endpoints:
-            try:
-                result = self._client.query(endpoint, statement)
-            except Py4JJavaError as error:
-                why = error.java_exception.getMessage()
-            else:
-                rows = json.loads(self._json.writeValueAsString(result.rows()))
-                return list(result.columns()), rows
-        raise DeliveryError(ErrorCode.CONNECT_FAILED, f"{why}, in: {statement}")
+        self._server = engine.metadata.ServerTables(settings)
 
     def rows(self, statement: str) -> list[list[Any]]:
-        """Returns the rows."""
-        return self.table(statement)[1]
+        """Runs a statement on the first server that answers, and returns its few rows."""
+        from py4j.protocol import Py4JJavaError
+
+        try:
+            return [list(row) for row in self._server.query(statement).rows()]
+        except Py4JJavaError as error:
+            raise failure(error) or error from error
