@@ -142,16 +142,19 @@ def test_a_stream_to_a_table(sql: Any, spark: Any, tmp_path: Path) -> None:
 
 
 def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess) -> None:
-    sql("CREATE TABLE qdb.t (n BIGINT, ts TIMESTAMP)")
+    sql("CREATE TABLE qdb.t (n BIGINT, f FLOAT, ts TIMESTAMP)")
     new = "CREATE TABLE qdb.u (n INT, ts TIMESTAMP)"
     for code, statement in (
         ("SPARK_UNSUPPORTED", f"{new} PARTITIONED BY (n)"),
         ("SPARK_UNSUPPORTED", "CREATE TABLE qdb.u (n INT NOT NULL, ts TIMESTAMP)"),
         ("SPARK_UNSUPPORTED", "REPLACE TABLE qdb.t (n INT, ts TIMESTAMP)"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t ALTER COLUMN n TYPE DOUBLE"),
+        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t ALTER COLUMN f TYPE DOUBLE"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t ADD COLUMNS (a INT, b INT FIRST)"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t REPLACE COLUMNS (a INT)"),
         ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t RENAME TO other.t"),
+        ("SPARK_UNSUPPORTED", "DELETE FROM qdb.t WHERE n = 1"),
+        ("SPARK_UNSUPPORTED", "TRUNCATE TABLE qdb.t"),
         ("SPARK_UNSUPPORTED", "CREATE NAMESPACE qdb.other"),
         ("CONFIG_UNKNOWN_KEY", f"{new} TBLPROPERTIES (addr 'x')"),
         ("CONFIG_INVALID_VALUE", f"{new} TBLPROPERTIES (ttl '1 DAY BYPASS WAL')"),
@@ -163,4 +166,4 @@ def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess)
     ):
         refused(code, sql, statement)
     assert names(sql) == ["t"]
-    assert types(server, "t") == {"n": "LONG", "ts": "TIMESTAMP"}
+    assert types(server, "t") == {"n": "LONG", "f": "FLOAT", "ts": "TIMESTAMP"}

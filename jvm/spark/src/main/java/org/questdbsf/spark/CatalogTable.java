@@ -3,10 +3,12 @@ package org.questdbsf.spark;
 import java.util.Map;
 import java.util.Set;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.SupportsDeleteV2;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
@@ -18,10 +20,12 @@ import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.Insertion;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
 
 /** A table of the catalog, as it was when a statement looked it up. */
-final class CatalogTable implements SupportsRead, SupportsWrite, ReportsSinkMetrics {
+final class CatalogTable
+    implements SupportsRead, SupportsWrite, SupportsDeleteV2, ReportsSinkMetrics {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   private static final Set<TableCapability> CAPABILITIES =
       Set.of(
@@ -111,6 +115,15 @@ final class CatalogTable implements SupportsRead, SupportsWrite, ReportsSinkMetr
   /** The sink for rows whose columns have their final names. */
   SfTable sink(StructType rows, Map<String, String> ofWrite, boolean streaming) {
     return new SfTable(session, rows, insertion().options(rows, ofWrite, streaming));
+  }
+
+  /** Refuses DELETE and TRUNCATE TABLE, with a way to do it. */
+  @Override
+  public void deleteWhere(Predicate[] predicates) {
+    throw SinkException.of(
+        OptionRules.unsupported(
+            "Cannot delete rows of table '%s'. Use INSERT OVERWRITE with the rows to keep."
+                .formatted(table.name())));
   }
 
   @Override

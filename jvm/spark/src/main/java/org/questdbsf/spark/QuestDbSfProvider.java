@@ -1,7 +1,6 @@
 package org.questdbsf.spark;
 
 import java.util.Map;
-import org.questdbsf.spark.read.ReadTable;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableProvider;
 import org.apache.spark.sql.connector.expressions.Transform;
@@ -11,6 +10,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.read.ReadTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
 @Stable

@@ -2,25 +2,25 @@ package org.questdbsf.spark;
 
 import java.util.Map;
 import java.util.Set;
-import org.questdbsf.spark.options.OptionRules;
-import org.questdbsf.spark.driver.SinkException;
-import org.apache.spark.sql.util.CaseInsensitiveStringMap;
-import org.apache.spark.sql.connector.read.ScanBuilder;
-import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.lane.HaltedSlots;
+import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SchemaCheck;
@@ -79,7 +79,9 @@ public final class SfTable implements Table, SupportsRead, SupportsWrite, Report
     return new SfWriteBuilder(this, info, false);
   }
 
-  /** A read gets this table only if it has a schema of its own, which makes it look like a write. */
+  /**
+   * A read gets this table only if it has a schema of its own, which makes it look like a write.
+   */
   @Override
   public ScanBuilder newScanBuilder(CaseInsensitiveStringMap ignored) {
     throw SinkException.of(

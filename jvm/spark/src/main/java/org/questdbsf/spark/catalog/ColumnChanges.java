@@ -24,13 +24,10 @@ import org.questdbsf.spark.plan.SparkType;
 /** Translates ALTER TABLE. All changes are judged before the first one runs. */
 public final class ColumnChanges {
   /**
-   * The changes of type that keep every value. BYTE and SHORT cannot become INT: rows that are
-   * older than the column would turn from 0 into null.
+   * What an INT can become; no other change of type keeps every value. A server turns a FLOAT's
+   * infinities into null, and the zeros of rows that are older than a BYTE or SHORT column may too.
    */
-  private static final Map<QwpType, List<QwpType>> WIDER =
-      Map.of(
-          QwpType.INT, List.of(QwpType.LONG, QwpType.DOUBLE),
-          QwpType.FLOAT, List.of(QwpType.DOUBLE));
+  private static final List<QwpType> WIDER = List.of(QwpType.LONG, QwpType.DOUBLE);
 
   private final SfOptions options;
   private final TableDescription table;
@@ -97,10 +94,10 @@ public final class ColumnChanges {
     if (to.equals(from) && !small) {
       return null;
     }
-    if (from == null || !WIDER.getOrDefault(from.type(), List.of()).contains(to.type())) {
+    if (from == null || from.type() != QwpType.INT || !WIDER.contains(to.type())) {
       throw OptionRules.unsupported(
           ("Cannot change column '%s' from %s to %s: values could change. INT can become BIGINT or"
-                  + " DOUBLE, and FLOAT can become DOUBLE; otherwise copy the rows to a new table.")
+                  + " DOUBLE; otherwise copy the rows to a new table.")
               .formatted(name, typeOf(name), wanted.sql()));
     }
     return "ALTER COLUMN " + identifier(name) + " TYPE " + to.ddl();
