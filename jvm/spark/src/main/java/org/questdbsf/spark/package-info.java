@@ -23,6 +23,9 @@
  *       lane} nor {@code encode}.
  * </ul>
  *
+ * <p>{@link org.questdbsf.spark.QuestDbCatalog} and its tables join the sink to two more packages:
+ * {@code read} (scans) and {@code catalog} (DDL, and the columns of an INSERT).
+ *
  * <p>Only classes that implement a Spark interface belong here; the logic is in the six. None of
  * them depends on this package. {@code abort} never throws.
  *

@@ -21,7 +21,9 @@ class PackagesTest {
       report
       lane      encode options plan report
       driver    options plan report
-      top       driver encode lane options plan report
+      read      driver options
+      catalog   options plan
+      top       catalog driver encode lane options plan read report
       """;
 
   private static final JavaClasses SINK =
