@@ -51,6 +51,9 @@ class ErrorCode(str, Enum):
     TABLE_MISSING = "TABLE_MISSING"
     TABLE_MISMATCH = "TABLE_MISMATCH"
 
+    QUERY_FAILED = "QUERY_FAILED"
+    READ_INTERRUPTED = "READ_INTERRUPTED"
+
     SENDER_CLOSED = "SENDER_CLOSED"
     INTERNAL_FAULT = "INTERNAL_FAULT"
     SPARK_UNSUPPORTED = "SPARK_UNSUPPORTED"
@@ -147,6 +150,8 @@ class DeliveryError(QuestDBSfError):
             ErrorCode.POISON_FRAME,
             ErrorCode.PROTOCOL_VIOLATION,
             ErrorCode.ROWS_ABANDONED,
+            ErrorCode.QUERY_FAILED,
+            ErrorCode.READ_INTERRUPTED,
         }
     )
 

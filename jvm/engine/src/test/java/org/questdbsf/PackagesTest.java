@@ -28,6 +28,7 @@ class PackagesTest {
       qwp            error
       qwp.encode     error qwp
       qwp.frame      qwp
+      qwp.result     error qwp
       fit            error qwp qwp.encode qwp.frame
       slot.io
       runtime        slot.io
@@ -38,6 +39,7 @@ class PackagesTest {
       net            runtime
       net.sql        net runtime
       net.ws         net runtime
+      net.query      net net.ws runtime
       config         error net qwp runtime slot.log
       metadata       error net net.sql runtime
       table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime
