@@ -26,7 +26,7 @@ def create(server: ServerProcess, table: str, columns: str, rows: int) -> None:
 
 
 def no_connection_is_left(server: ServerProcess) -> None:
-    eventually(lambda: server.counters()["read_connections"] == 0, "the connections end")
+    eventually("the connections end", lambda: server.counters()["read_connections"] == 0)
 
 
 def test_nanoseconds_are_cut_only_on_request(spark: Any, server: ServerProcess, table: str) -> None:
@@ -54,6 +54,7 @@ def test_a_value_that_spark_cannot_hold_fails_only_its_column(
         frame.collect()
 
 
+@pytest.mark.scripted
 def test_cut_connections_give_each_row_once(spark: Any, server: ServerProcess, table: str) -> None:
     create(server, table, "x, ('s' || x % 50)::symbol s, (x / 7)::timestamp ts", 1000)
     server.script(read_batch_rows=100, read_drop_after_batches=3)
@@ -61,6 +62,7 @@ def test_cut_connections_give_each_row_once(spark: Any, server: ServerProcess, t
     assert rows == [(x, f"s{x % 50}") for x in range(1, 1001)]
 
 
+@pytest.mark.scripted
 def test_an_early_end_leaves_no_connection(spark: Any, server: ServerProcess, table: str) -> None:
     create(server, table, "x, x::timestamp ts", 10_000)
     frame = load(spark, server, table, pushdown="off")
@@ -71,7 +73,7 @@ def test_an_early_end_leaves_no_connection(spark: Any, server: ServerProcess, ta
     server.script(read_delay_millis=600_000)
     with ThreadPoolExecutor(1) as pool:
         job = pool.submit(frame.collect)
-        eventually(lambda: server.counters()["read_connections"] > 0, "the read begins")
+        eventually("the read begins", lambda: server.counters()["read_connections"] > 0)
         spark.sparkContext.cancelAllJobs()
         assert "cancel" in str(job.exception())
     no_connection_is_left(server)
