@@ -54,6 +54,15 @@ def test_a_value_that_spark_cannot_hold_fails_only_its_column(
         frame.collect()
 
 
+def test_a_time_of_six_characters_is_not_a_year(
+    spark: Any, server: ServerProcess, table: str
+) -> None:
+    create(server, table, "x, (125997 + x)::timestamp_ns other, (125997 + x)::timestamp_ns ts", 3)
+    frame = load(spark, server, table).select("x", "other", "ts")
+    kept = frame.where("ts IN (-12345, 125998, 125999) AND other > 125998 AND other > -12345")
+    assert [row.x for row in kept.collect()] == [2]
+
+
 @pytest.mark.scripted
 def test_cut_connections_give_each_row_once(spark: Any, server: ServerProcess, table: str) -> None:
     create(server, table, "x, ('s' || x % 50)::symbol s, (x / 7)::timestamp ts", 1000)

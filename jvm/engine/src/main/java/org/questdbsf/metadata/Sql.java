@@ -24,6 +24,18 @@ public final class Sql {
     return '"' + name + '"';
   }
 
+  /**
+   * Writes a time as a number in its column's unit. Compared with a designated timestamp, a number
+   * of six characters is taken for a year in quotes: 125998 would select from the year 2599.
+   */
+  public static String time(long time) {
+    String number = Long.toString(time);
+    if (number.length() != "'2599'".length()) {
+      return number;
+    }
+    return time < 0 ? "cast(" + number + " AS long)" : "0" + number;
+  }
+
   /** Quotes a string as a literal. */
   public static String literal(String value) {
     return "'" + value.replace("'", "''") + "'";

@@ -98,7 +98,7 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows) {
   private static OptionalLong timeAt(Server server, Select wanted, Long first, long offset)
       throws SqlFailure, InterruptedException {
     String time = Sql.identifier(wanted.designated());
-    String where = first == null ? "" : " WHERE " + time + " >= " + first;
+    String where = first == null ? "" : " WHERE " + time + " >= " + Sql.time(first);
     String query =
         "SELECT cast(%s AS long) FROM (SELECT %s FROM %s%s LIMIT %s, %s)"
             .formatted(time, time, wanted.from(), where, offset, offset + 1);

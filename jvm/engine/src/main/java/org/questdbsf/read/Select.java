@@ -65,10 +65,10 @@ public record Select(
   private String conditions() {
     List<String> all = new ArrayList<>();
     if (lower != null) {
-      all.add(Sql.identifier(designated) + " >= " + lower);
+      all.add(Sql.identifier(designated) + " >= " + Sql.time(lower));
     }
     if (upper != null) {
-      all.add(Sql.identifier(designated) + " < " + upper);
+      all.add(Sql.identifier(designated) + " < " + Sql.time(upper));
     }
     if (where != null) {
       all.add(all.isEmpty() ? where : "(" + where + ")");

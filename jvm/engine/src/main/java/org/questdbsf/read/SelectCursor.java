@@ -166,8 +166,7 @@ public final class SelectCursor implements AutoCloseable {
     query =
         new RunningQuery(
             servers, servers.connect(rowsAtStart > 0, 2 * window), bytes -> bytesRead += bytes);
-    boolean oneBatch = select.limit() >= 0 && select.limit() <= BATCH_ROWS;
-    if (position.isOrdered() && !skipping && !oneBatch) {
+    if (position.isOrdered() && !skipping) {
       version = servers.version(select.table());
     }
     Select rest = rowsAtStart == 0 ? select : select.continuedAt(position.time(), rowsAtStart);

@@ -112,6 +112,15 @@ class SelectCursorTest extends WithTestServer {
   }
 
   @Test
+  void aBoundOfAnyLengthIsANumber() throws Exception {
+    create(3, "125997 + x");
+    for (long lower : new long[] {-123_456, -12_345, -5, 1259, 125_998}) {
+      Select range = new Select(table, List.of("x"), table, null, "ts", lower, 126_000L, false, -1);
+      assertEquals(upTo(2), rest(open(range, QwpType.LONG), List.of()), range.sql());
+    }
+  }
+
+  @Test
   void aTableThatIsWrittenMeanwhileIsContinued() throws Exception {
     create(100, "10 + x / 3");
     server.script().readBatchRows(10).readDrop(3, null);

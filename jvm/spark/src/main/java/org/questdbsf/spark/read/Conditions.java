@@ -343,6 +343,9 @@ class Conditions {
     }
 
     private String literal(BigInteger stored) {
+      if (type.isTime()) {
+        return Sql.time(stored.longValueExact());
+      }
       return isDecimal()
           ? new BigDecimal(stored, type.scale()).toPlainString() + "m"
           : stored.toString();
