@@ -129,8 +129,8 @@ public enum ErrorCode {
   // Reads
   QUERY_FAILED(
       "The server refused a query, or ended it with an error.",
-      "Read the server's error in the message. If the query needs longer than `query.timeout`, raise"
-          + " that setting of the server."),
+      "Read the server's error in the message. If the query needs longer than `query.timeout`,"
+          + " raise that setting of the server."),
   READ_INTERRUPTED(
       "A query ended early, and could not be continued without losing or repeating rows.",
       "Run the job again. If it consumes rows too slowly for the server's `query.timeout`, raise"

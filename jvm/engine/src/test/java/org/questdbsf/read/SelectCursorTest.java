@@ -158,8 +158,7 @@ class SelectCursorTest extends WithTestServer {
   void aConsumerSlowerThanTheServersLimitGetsEachRowOnce() throws Exception {
     create(60_000, "x / 3");
     server.script().readBatchRows(1000).queryTimeoutMillis(1500);
-    SelectCursor cursor =
-        open(select("ts", false, -1, "x", WIDE), QwpType.LONG, QwpType.VARCHAR);
+    SelectCursor cursor = open(select("ts", false, -1, "x", WIDE), QwpType.LONG, QwpType.VARCHAR);
     List<Long> first = numbers(cursor.next());
     server.script().queryTimeoutMillis(60_000);
     Thread.sleep(1600); // a query that waits for credit gives no sign of its time limit
@@ -268,7 +267,10 @@ class SelectCursorTest extends WithTestServer {
       for (Object part : parts) {
         bytes += held(part, seen);
       }
-    } else if (object.getClass().getName().matches("org\\.questdbsf.*\\.(read|result|query)\\..*")) {
+    } else if (object
+        .getClass()
+        .getName()
+        .matches("org\\.questdbsf.*\\.(read|result|query)\\..*")) {
       for (Field field : object.getClass().getDeclaredFields()) {
         field.setAccessible(true);
         bytes += Modifier.isStatic(field.getModifiers()) ? 0 : held(field.get(object), seen);

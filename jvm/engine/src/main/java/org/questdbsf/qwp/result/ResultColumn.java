@@ -140,7 +140,8 @@ public final class ResultColumn {
 
   private void requireParameter(long found, String name) {
     if (found != type.parameter()) {
-      throw changed(name, type.type() + "(" + found + ")", type.type() + "(" + type.parameter() + ")");
+      throw changed(
+          name, type.type() + "(" + found + ")", type.type() + "(" + type.parameter() + ")");
     }
   }
 

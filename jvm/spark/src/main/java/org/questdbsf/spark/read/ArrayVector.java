@@ -72,7 +72,9 @@ final class ArrayVector extends ReadVector {
     if (needed > MAX_ENTRIES) {
       throw new SfException(
           ErrorCode.LIMIT_EXCEEDED,
-          "the arrays of one batch have more than " + MAX_ENTRIES + " parts; read a slice of them.");
+          "the arrays of one batch have more than "
+              + MAX_ENTRIES
+              + " parts; read a slice of them.");
     }
     if (needed > entries.length) {
       entries = Arrays.copyOf(entries, (int) (needed + needed / 2));
