@@ -81,7 +81,7 @@ def test_second_run_sees_new_rows_or_the_suspension(
 
 def test_pushed_parts_show_and_keep_the_result(read: Read) -> None:
     on, off = read(tasks=3), read(tasks=3, pushdown="off")
-    never = "ts < timestamp_micros(0)"
+    never = f"ts > timestamp_micros({99 * HOUR})"
     cases: list[tuple[Callable[[Any], Any], str, list[tuple[Any, ...]]]] = [
         (lambda f: f.where("n > 70").select("n"), '"n" >', [(71,)]),
         (lambda f: f.select("n").limit(2), "LIMIT 2", [(0,), (1,)]),

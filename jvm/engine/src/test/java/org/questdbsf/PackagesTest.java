@@ -43,6 +43,7 @@ class PackagesTest {
       config         error net qwp runtime slot.log
       metadata       error net net.sql runtime
       table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime
+      read           config error fit metadata net net.query net.sql qwp qwp.result runtime
       check          config error net net.sql net.ws runtime table
       target         config error fit net qwp slot.dir slot.io table
       reject         config error net net.ws runtime slot.io

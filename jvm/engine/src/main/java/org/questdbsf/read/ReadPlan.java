@@ -105,7 +105,9 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows) {
     return server.query(query).rows().stream().mapToLong(row -> (Long) row.get(0)).findAny();
   }
 
-  /** One select for each range. Together they have the rows of {@code whole}, which is unbounded. */
+  /**
+   * One select for each range. Together they have the rows of {@code whole}, which is unbounded.
+   */
   public List<Select> selects(Select whole) {
     List<Select> selects = new ArrayList<>();
     for (int i = 0; i <= cuts.size(); i++) {

@@ -19,7 +19,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.Insertion;
 import org.questdbsf.spark.catalog.TableProperties;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
 

@@ -9,7 +9,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.read.ReadTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */

@@ -19,6 +19,7 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.lane.HaltedSlots;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOptions;

@@ -1,7 +1,10 @@
 package org.questdbsf.spark;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -15,15 +18,16 @@ class PackagesTest {
   /** Packages from the lowest to the highest, and which packages each uses. */
   private static final String PACKAGES =
       """
+      error
       options
+      read      error options
       plan      options
       encode    options plan
       report
       lane      encode options plan report
-      driver    options plan report
-      read      driver options
+      driver    error options plan report
       catalog   options plan
-      top       catalog driver encode lane options plan read report
+      top       catalog driver encode error lane options plan read report
       """;
 
   private static final JavaClasses SINK =
@@ -59,6 +63,29 @@ class PackagesTest {
   @DisplayName("The sink's top package only implements Spark's interfaces")
   void onlySparksInterfacesAtTheTop() {
     RULES.onlySparksInterfacesAtTheTop();
+  }
+
+  @Test
+  @DisplayName("Reading and writing do not use each other's packages of the engine")
+  void readingAndWritingAreApart() {
+    String[] writing =
+        Stream.of("table", "sender", "deliver", "slot", "qwp.encode")
+            .map(name -> "org.questdbsf." + name + "..")
+            .toArray(String[]::new);
+    noClasses()
+        .that()
+        .resideInAPackage(TOP + ".read")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(writing)
+        .check(SINK);
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(TOP + ".read", TOP + ".catalog")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("org.questdbsf.read")
+        .check(SINK);
   }
 
   @Test

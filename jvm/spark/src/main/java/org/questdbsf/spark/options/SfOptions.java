@@ -203,7 +203,8 @@ public final class SfOptions implements Serializable {
     }
   }
 
-  private static void readOne(String name, String value, Map<SfOption, Setting> direct, Set<String> otherKeys) {
+  private static void readOne(
+      String name, String value, Map<SfOption, Setting> direct, Set<String> otherKeys) {
     String lower = name.toLowerCase(Locale.ROOT);
     SfOption option = SfOption.named(lower).orElse(null);
     if (option == null) {

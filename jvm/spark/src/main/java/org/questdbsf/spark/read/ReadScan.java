@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
-import org.questdbsf.read.ServerChoice;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.metric.CustomMetric;
@@ -23,13 +22,14 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.Select;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.read.ServerChoice;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /**
- * One read with all that was pushed into it. It is planned once, on one server.
- * Its tasks use only that server, because another may not have the rows that were waited for.
+ * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
+ * that server, because another may not have the rows that were waited for.
  */
 final class ReadScan implements Batch, SupportsReportStatistics {
   /** One task reads a limit of up to this many rows. */
@@ -150,6 +150,9 @@ final class ReadScan implements Batch, SupportsReportStatistics {
     table.checkUnchanged(now, used);
     if (aggregated || now.table() == null) {
       return new Planned(host, ReadPlan.UNCUT, execution);
+    }
+    if (filter.equals(Translation.NONE)) {
+      return new Planned(host, new ReadPlan(List.of(), OptionalLong.of(0)), execution);
     }
     Select times =
         new Select(

@@ -23,7 +23,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.read.Select;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import org.questdbsf.read.ServerChoice;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.read.ScanBuilder;
@@ -21,7 +20,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.ReadSource;
-import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.read.ServerChoice;
+import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -90,7 +90,9 @@ public final class ReadTable implements SupportsRead {
     return Set.of(TableCapability.BATCH_READ);
   }
 
-  /** Options given here take precedence over those of {@link #of}, unless they change the schema. */
+  /**
+   * Options given here take precedence over those of {@link #of}, unless they change the schema.
+   */
   @Override
   public ScanBuilder newScanBuilder(CaseInsensitiveStringMap more) {
     return SinkException.raised(() -> new ReadScanBuilder(this, optionsWith(more)));

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.driver;
+package org.questdbsf.spark.error;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -1,0 +1,12 @@
+/**
+ * Reads tables, views and queries, without Spark.
+ *
+ * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
+ * {@code QueryText}, and {@link org.questdbsf.read.ReadPlan}, which makes a {@link
+ * org.questdbsf.read.Select} for each range. Running one: {@link org.questdbsf.read.SelectCursor}
+ * with {@code ReadServers}, {@code RunningQuery} and {@code ReadPosition}.
+ *
+ * <p>Must not depend on: anything that only writes use.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.read;
