@@ -16,7 +16,6 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.driver.QueryRegistry;
-import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.error.SinkException;
