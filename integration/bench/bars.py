@@ -42,9 +42,7 @@ BARS = {
         Bar("arrow_vs_released", "`Sender.write` ÷ `dataframe()`", 3),
         Bar("database_vs_released", "into a database ÷ the peer", 1.2),
         Bar("database_vs_jdbc", "into a database ÷ JDBC", 7),
-        Bar(
-            "ack_vs_released", "time to acknowledge 50 rows ÷ the released client", 5, "ms"
-        ),
+        Bar("ack_vs_released", "time to acknowledge 50 rows ÷ the released client", 5, "ms"),
         Bar("small_batch_vs_noop", "time of a 100-row micro-batch ÷ `noop`", 1.5, "ms"),
         Bar("read_vs_jdbc", "a full scan ÷ JDBC", 8),
         Bar("read_vs_released", "a full scan ÷ the released client", 1.5),

@@ -305,10 +305,12 @@ class _Run:
         from pyspark.sql.functions import date_format
 
         signals.check()
-        rows = frame.select([
-            date_format(name, _TIME_FORMAT) if kind == "TIMESTAMP" else name
-            for name, kind in self._source.columns.items()
-        ]).collect()
+        rows = frame.select(
+            [
+                date_format(name, _TIME_FORMAT) if kind == "TIMESTAMP" else name
+                for name, kind in self._source.columns.items()
+            ]
+        ).collect()
         return len(rows), self._source.compare(rows)
 
 
