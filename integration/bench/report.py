@@ -115,8 +115,8 @@ def headlines(results: Results, written: str) -> str:
     lines = written.strip().splitlines()
     if batch := results.get("batch_vs_released"):
         lines[0] = (
-            f"- A batch write sends {statistics.median(batch.ours) / 1e6:.1f} million rows a second to a server that only "
-            f"acknowledges, {batch.value:.1f} times the rate of QuestDB's Python client in Spark."
+            f"- A batch write sends {statistics.median(batch.ours) / 1e6:.1f} million rows a second to a server "
+            f"that only acknowledges, {batch.value:.1f} times the rate of QuestDB's Python client in Spark."
         )
     if jdbc := results.get("database_vs_jdbc"):
         lines[1] = f"- Into a database it is {jdbc.value:.1f} times as fast as Spark's JDBC sink."
