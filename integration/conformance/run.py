@@ -2,7 +2,7 @@
 
 This covers the tests here, all other tests that need a server, and the demo. Tests that the server cannot support, such
 as scripted ones, are counted as not applicable, with the reason. ``ARGS`` are passed to pytest and skip the demo, e.g.
-``ARGS="-k matrix"``.
+``ARGS="-k reading"``.
 
 Prints progress and a table to stderr, and one JSON line to stdout. Exits 0 if nothing fails.
 """
@@ -29,6 +29,8 @@ WORKERS = 3
 FOLDERS = ("integration", "tests", "--ignore=integration/container")
 TESTS_SECONDS = 2400
 DEMO_SECONDS = 400
+COUNTED = ("predicates", "predicates_differing")
+"""Properties that tests record, whose sums the last line shows."""
 
 
 def main(arguments: list[str]) -> int:
@@ -51,6 +53,7 @@ def main(arguments: list[str]) -> int:
         "passed": counts["passed"],
         "failed": counts["failed"],
         "not_applicable": counts["skipped"],
+        **{key: sum(int(case.properties.get(key, 0)) for case in done) for key in COUNTED},
     }
     print(json.dumps(result))
     return 1 if counts["failed"] or not counts["passed"] else 0

@@ -1,7 +1,8 @@
 """Tests one jar on every Spark version: writes 100,000 rows of every type by batch and stream, then verifies them.
 
 Run it with `make test-versions`. Each version uses the wheel in ``build/venvs/VERSION``, and all must use an identical
-jar. Every value is read back over SQL and compared with the source.
+jar. Every value is read back over SQL and through Spark, and compared with the source. Each version also pushes a filter
+and uses the catalog. The Spark of ``.venv`` then reads and uses the catalog over Spark Connect.
 
 Prints a table to stderr. Prints ``N passed, N failed`` and then one JSON line to stdout.
 """
@@ -9,7 +10,9 @@ Prints a table to stderr. Prints ``N passed, N failed`` and then one JSON line t
 from __future__ import annotations
 
 import argparse
+import contextlib
 import hashlib
+import io
 import json
 import shutil
 import subprocess
@@ -24,15 +27,18 @@ import requests
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from tests.harness.database import QuestDb
+from tests.harness.ports import connect_port_held
 from tests.harness.server import ServerProcess
 from tests.harness.servers import new_server
-from tests.harness.ways import columns_for, converted, creating, differences, source_of
+from tests.harness.ways import columns_for, converted, creating, differences, load, read_differences, source_of
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 VERSIONS = ("3.5", "4.0", "4.1", "4.2", "4.3")
 ROWS = 100_000
 FILES = 5
 LIMIT_SECONDS = 420
+CONNECT = "connect"
 COLUMNS = {
     name: replace(kind, values=[value for value in kind.values if len(repr(value)) < 200])
     for name, kind in columns_for("spark", made=True).items()
@@ -51,6 +57,7 @@ class Outcome:
     differing: dict[str, int] = field(default_factory=dict)
     seconds: float = 0
     refusals: int = 0
+    read_and_catalog: bool = False
     problems: list[str] = field(default_factory=list)
 
 
@@ -60,7 +67,11 @@ def main() -> int:
     parser.add_argument("versions", nargs="*", help=f"any of {', '.join(VERSIONS)}; default: all")
     parser.add_argument("--rows", type=int, default=ROWS)
     parser.add_argument("--write", help=argparse.SUPPRESS)
+    parser.add_argument("--connect", help=argparse.SUPPRESS)
     chosen = parser.parse_args()
+    if chosen.connect:
+        connect(json.loads(chosen.connect))
+        return 0
     if chosen.write:
         write(json.loads(chosen.write))
         return 0
@@ -80,12 +91,14 @@ def run(versions: list[str] | tuple[str, ...], total: int, work: Path) -> list[O
     """Runs all versions with one server. Each version gets its own tables."""
     outcomes = []
     with new_server(work / "root") as server:
-        for version in versions:
-            say(f"Spark {version}: {total:,} rows by batch and by stream")
+        for version in (*versions, CONNECT):
             outcome = Outcome(version)
             started = time.monotonic()
             try:
-                one(outcome, server, total, work)
+                if version == CONNECT:
+                    over_connect(outcome, server, total, work, versions[-1])
+                else:
+                    one(outcome, server, total, work)
             except Exception as error:
                 outcome.problems.append(f"{type(error).__name__}: {error}")
             outcome.seconds = time.monotonic() - started
@@ -93,29 +106,46 @@ def run(versions: list[str] | tuple[str, ...], total: int, work: Path) -> list[O
     return outcomes
 
 
-def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None:
-    """Writes with one version, in its own Python, and compares both tables."""
-    python = REPOSITORY / "build/venvs" / outcome.version / "bin/python"
-    if not python.exists():
-        raise FileNotFoundError(f"{python} is missing: run `make test-versions`")
-    home = work / outcome.version
-    home.mkdir()
-    name = outcome.version.replace(".", "_")
-    tables = {"batch": f"batch_{name}", "stream": f"stream_{name}"}
-    task = {"rows": str(total), "work": str(home), "addr": server.addr, **tables}
-    task["refused"] = f"refused_{name}"
-    written = subprocess.run(
-        [python, __file__, "--write", json.dumps(task)],
-        cwd=home,
+def application(outcome: Outcome, python: Path, part: str, task: dict[str, str]) -> Any:
+    """Runs a part of this script in a Python, records what all parts report, and returns the report."""
+    Path(task["work"]).mkdir()
+    ran = subprocess.run(
+        [python, __file__, part, json.dumps(task)],
+        cwd=task["work"],
         capture_output=True,
         text=True,
         timeout=LIMIT_SECONDS,
         check=False,
     )
-    if written.returncode:
-        raise RuntimeError(f"exit status {written.returncode}: {written.stderr[-3000:]}")
-    said = json.loads(written.stdout.splitlines()[-1])
+    if ran.returncode:
+        raise RuntimeError(f"exit status {ran.returncode}: {ran.stderr[-3000:]}")
+    said = json.loads(ran.stdout.splitlines()[-1])
     outcome.spark, outcome.jar = said["spark"], said["jar"]
+    outcome.read_and_catalog = not said["problems"]
+    outcome.problems += said["problems"][:5]
+    return said
+
+
+def over_connect(outcome: Outcome, server: ServerProcess, total: int, work: Path, writer: str) -> None:
+    """Reads the table that the version ``writer`` wrote. Only ``.venv`` has the client of Spark Connect."""
+    say("Spark Connect: read and catalog")
+    task = {"rows": str(total), "work": str(work / CONNECT), "port": str(server.port)}
+    task["batch"] = f"batch_{writer.replace('.', '_')}"
+    with connect_port_held():
+        application(outcome, Path(sys.executable), "--connect", task)
+
+
+def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None:
+    """Writes with one version, in its own Python, and compares both tables."""
+    python = REPOSITORY / "build/venvs" / outcome.version / "bin/python"
+    if not python.exists():
+        raise FileNotFoundError(f"{python} is missing: run `make test-versions`")
+    say(f"Spark {outcome.version}: {total:,} rows by batch and by stream, read and catalog")
+    name = outcome.version.replace(".", "_")
+    tables = {"batch": f"batch_{name}", "stream": f"stream_{name}"}
+    task = {"rows": str(total), "work": str(work / outcome.version), "addr": server.addr, **tables}
+    task |= {"refused": f"refused_{name}", "port": str(server.port)}
+    said = application(outcome, python, "--write", task)
     if not outcome.spark.startswith(outcome.version + "."):
         outcome.problems.append(f"that was Spark {outcome.spark}")
     outcome.refusals = said["refusals"]
@@ -129,10 +159,8 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
 
 
 def write(task: dict[str, str]) -> None:
-    """Runs the batch write and the stream in one version's Python, then prints the version and jar used."""
-    import pyspark
-
-    from questdb_sf.spark import counters, jar_path, on_error
+    """Runs the batch write and the stream in one version's Python, then :func:`conclude`."""
+    from questdb_sf.spark import counters, on_error
     from tests.harness.spark import finish, session, write_stream
     from tests.harness.waiting import eventually
 
@@ -169,10 +197,64 @@ def write(task: dict[str, str]) -> None:
     ).save()
     told = eventually("a handler is told", lambda: list(errors))
     right = [e for e in told if (e.table, e.row_range) == (task["refused"], (1, 10))]
+    conclude(spark, task, refusals=len(right), counted=counted)
+
+
+def connect(task: dict[str, str]) -> None:
+    """Reads and uses the catalog through a local Spark Connect server."""
+    from pyspark.sql import SparkSession
+
+    from questdb_sf.spark import configure
+
+    conclude(configure(SparkSession.builder.remote("local[2]")).getOrCreate(), task)
+
+
+def conclude(spark: Any, task: dict[str, str], **more: int) -> None:
+    """Reads, uses the catalog and stops the session. Prints the problems, and the version and jar used."""
+    import pyspark
+
+    from questdb_sf.spark import jar_path
+
+    server = QuestDb()
+    server.port = int(task["port"])
+    problems = read(load(spark, server, table=task["batch"]), int(task["rows"]))
+    problems += use_catalog(spark, server)
     spark.stop()
     jar = hashlib.sha256(jar_path().read_bytes()).hexdigest()
-    said = {"spark": pyspark.__version__, "jar": jar, "refusals": len(right), "counted": counted}
-    print(json.dumps(said))
+    print(json.dumps({"spark": pyspark.__version__, "jar": jar, "problems": problems, **more}))
+
+
+def read(frame: Any, rows: int) -> list[str]:
+    """Checks every value of a table, a pushed filter and the count."""
+    problems = read_differences(frame, COLUMNS, range(rows))
+    filtered = frame.where("n < 20 AND a_int <> 0 AND a_symbol <> 'plain'")
+    kept = [
+        n
+        for n in range(min(rows, 20))
+        if COLUMNS["a_int"].at(n) not in (0, None) and COLUMNS["a_symbol"].at(n) not in ("plain", None)
+    ]
+    problems += read_differences(filtered, COLUMNS, kept)
+    with contextlib.redirect_stdout(io.StringIO()) as plan:
+        filtered.select("n").explain()
+    if '"n" <= 19' not in plan.getvalue() or "Filter (" in plan.getvalue():
+        problems.append(f"the filter is not pushed: {plan.getvalue()}")
+    if (counts := (frame.count(), filtered.count())) != (rows, len(kept)):
+        problems.append(f"the counts are {counts}")
+    return problems
+
+
+def use_catalog(spark: Any, server: QuestDb) -> list[str]:
+    """Creates, fills, reads and drops a table in Spark SQL."""
+    spark.conf.set("spark.sql.catalog.questdb", "org.questdbsf.spark.QuestDbCatalog")
+    spark.conf.set("spark.sql.catalog.questdb.addr", server.addr)
+    spark.sql("CREATE TABLE questdb.quotes (name STRING, price DOUBLE, ts TIMESTAMP) PARTITIONED BY (days(ts))")
+    spark.sql("INSERT INTO questdb.quotes VALUES ('a', 1.5, timestamp_seconds(1)), ('b', 2.5, timestamp_seconds(2))")
+    selected = spark.sql("SELECT price, unix_seconds(ts) FROM questdb.quotes WHERE name = 'b'").collect()
+    stored = server.sql("SELECT name, price FROM quotes")
+    spark.sql("DROP TABLE questdb.quotes")
+    left = server.sql("SELECT table_name FROM tables() WHERE table_name = 'quotes'")
+    found = ([tuple(row) for row in selected], stored, left)
+    return [] if found == ([(2.5, 2)], [["a", 1.5], ["b", 2.5]], []) else [f"the catalog gave {found}"]
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:
@@ -190,14 +272,16 @@ def report(outcomes: list[Outcome], total: int, seconds: float) -> int:
     say(f"one jar: {'yes' if len(jars) == 1 else 'NO'} ({', '.join(sorted(j[:12] for j in jars))})")
     failed = sum(1 for outcome in outcomes if outcome.problems) + (len(jars) != 1)
     passed = len(outcomes) + 1 - failed
+    writers = [outcome for outcome in outcomes if outcome.version != CONNECT]
     line = {
-        "versions": {o.version: o.spark for o in outcomes},
+        "versions": {o.version: o.spark for o in writers},
         "rows": total,
         "columns": len(COLUMNS),
-        "rows_read_back": {o.version: o.rows for o in outcomes},
+        "rows_read_back": {o.version: o.rows for o in writers},
         "differing": sum(sum(o.differing.values()) for o in outcomes),
         "jars": len(jars),
-        "refusals_in_handlers": {o.version: o.refusals for o in outcomes},
+        "refusals_in_handlers": {o.version: o.refusals for o in writers},
+        "read_and_catalog": {o.version: o.read_and_catalog for o in outcomes},
         "failed": failed,
         "seconds": round(seconds, 1),
     }

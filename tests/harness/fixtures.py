@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import gc
 import itertools
 from collections.abc import Callable, Iterator, Mapping
@@ -15,6 +14,7 @@ import pytest
 
 from tests.harness import class_archives, servers
 from tests.harness.database import QuestDb
+from tests.harness.ports import connect_port_held
 from tests.harness.server import ServerProcess
 from tests.harness.testserver import HostedServer
 
@@ -165,10 +165,9 @@ def _end_writes(request: pytest.FixtureRequest) -> None:
 
 @pytest.fixture
 def connect_port() -> Iterator[None]:
-    """Makes tests of all processes take turns: a local Spark Connect server always listens on port 15002."""
+    """Lets a test start a local Spark Connect server."""
     pytest.importorskip("grpc")
-    with Path(__file__).open("rb") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with connect_port_held():
         yield
 
 

@@ -8,6 +8,7 @@ import os
 import random
 import socket
 import tempfile
+from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
@@ -30,3 +31,11 @@ def free_port() -> int:
             probe.bind(("127.0.0.1", port))
             return port
     raise OSError("no free port between 20000 and 32000")
+
+
+@contextlib.contextmanager
+def connect_port_held() -> Iterator[None]:
+    """Makes all processes take turns: a local Spark Connect server always listens on port 15002."""
+    with Path(__file__).open("rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield

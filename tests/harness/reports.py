@@ -54,6 +54,8 @@ class Case:
     reason: str
     """Why it failed or was skipped; empty when it passed."""
     seconds: float
+    properties: dict[str, str] = field(default_factory=dict)
+    """What the test recorded."""
 
 
 def cases(folder: Path) -> Iterator[Case]:
@@ -70,6 +72,7 @@ def cases(folder: Path) -> Iterator[Case]:
                 outcome,
                 reason,
                 float(case.get("time", 0)),
+                {found.attrib["name"]: found.attrib["value"] for found in case.iter("property")},
             )
 
 

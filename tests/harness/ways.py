@@ -1,15 +1,16 @@
-"""The write APIs. Each writes one column per ``Kind`` to a table, with row numbers in ``n``."""
+"""The write APIs, and reads that check them. A table has one column per ``Kind``, and row numbers in ``n``."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
 import pyarrow as pa
 
 from questdb_sf.sender import Micros
+from tests.harness.database import QuestDb
 from tests.harness.kinds import KINDS, Kind
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
 from tests.harness.server import ServerProcess
@@ -28,6 +29,11 @@ def save(frame: Any, server: ServerProcess, table: str, **options: str) -> None:
     """A batch write."""
     options = {"addr": server.addr, "table": table, "timestamp": "ts", **options}
     frame.write.format("questdb-sf").mode("append").options(**options).save()
+
+
+def load(spark: Any, server: QuestDb, **options: str) -> Any:
+    """A batch read."""
+    return spark.read.format("questdb-sf").options(addr=server.addr, **options).load()
 
 
 def columns_for(api: str, made: bool = False) -> dict[str, Kind]:
@@ -118,6 +124,33 @@ def differences(server: ServerProcess, table: str, columns: Columns, rows: int =
             if repr(kind.read(cell)) != repr(kind.at(n))
         ]
     return wrong
+
+
+def read_differences(frame: Any, columns: Columns, numbers: Iterable[int] = range(ROWS)) -> list[str]:
+    """Like :func:`differences`, for a DataFrame that must have the rows with these numbers."""
+    units = {"TIMESTAMP": "unix_micros(x)", "DATE": "unix_micros(x) / 1000BD"}
+    cells = [_of(units.get(kind.column, "x"), f"`{name}`") for name, kind in columns.items()]
+    found = sorted(frame.selectExpr("n", *cells).collect(), key=lambda row: row[0])
+    assert [row[0] for row in found] == list(numbers)
+    return [
+        f"row {n}, {name}: wrote {kind.at(n)!r:.80}, read {cell!r:.80}"
+        for n, *cells in found
+        for (name, kind), cell in zip(columns.items(), cells, strict=True)
+        if repr(cell) != repr(kind.at(n)) and not _is_form_of(kind, cell, kind.at(n))
+    ]
+
+
+def _is_form_of(kind: Kind, cell: Any, value: Any) -> bool:
+    """Whether a cell is Spark's form of a value whose Python type Spark does not have."""
+    if cell is None or value is None:
+        return False
+    if kind.column in ("UUID", "IPv4"):
+        return bool(cell == str(value))
+    if kind.column.startswith("DECIMAL(76"):
+        return bool(cell == f"{value:f}")
+    if kind.column == "LONG256":
+        return bool(cell.startswith("0x") and int(cell, 16) == value)
+    return kind.column in ("BINARY", "DATE") and cell == value
 
 
 def types_in(server: ServerProcess, table: str) -> dict[str, str]:
