@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from typing import Any
 
@@ -35,6 +36,12 @@ def test_generated_predicates_keep_the_same_rows(
     ]
     result.assert_same_rows()
     assert module_server.count("micros") == predicates.ROWS
+
+
+def test_the_tables_hold_infinities(sources: Any) -> None:
+    for name in ("f32", "f64"):
+        found = {row[0] for row in sources.sql(f"SELECT {name} FROM micros_off").collect()}
+        assert found >= {None, -math.inf, math.inf}
 
 
 def both(spark: Any, query: str, source: str) -> list[list[Any]]:

@@ -139,7 +139,7 @@ def create_tables(server: ServerProcess) -> None:
             values = [column.values[n % len(column.values)] for n in range(ROWS)]
             if name != "ts":
                 chance.shuffle(values)
-            cells[name] = [_stored(column, value) for value in values]
+            cells[name] = [_stored(value) for value in values]
         names = [name for name in columns if not name.startswith("late")]
         listed = ", ".join(f'"{name}" {columns[name].type}' for name in names)
         server.sql(f"CREATE TABLE {table} (n INT, {listed}) TIMESTAMP(ts) PARTITION BY DAY WAL")
@@ -154,12 +154,10 @@ def create_tables(server: ServerProcess) -> None:
         server.assert_count(table, ROWS)
 
 
-def _stored(column: Column, value: Any) -> str:
-    """A literal in QuestDB's SQL."""
+def _stored(value: Any) -> str:
+    """A literal in QuestDB's SQL. Floating-point values are text, because a cast makes null of an infinity."""
     if value is None:
         return "null"
-    if column.type in ("FLOAT", "DOUBLE"):
-        return f"cast('{value}' AS {column.type})"
     if isinstance(value, Decimal):
         return f"{value:f}m"
     return "'" + value.replace("'", "''") + "'" if isinstance(value, str) else str(value)
