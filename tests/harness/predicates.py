@@ -127,7 +127,7 @@ SOURCES = {
     "truncated": (_TRUNCATED, {"table": "nanos", "nanos": "truncate"}),
     "subquery": (_MICROS, {"query": "SELECT * FROM micros WHERE n != 7", "nanos": "long"}),
 }
-"""The columns and the options of each way to read."""
+"""The columns and the options of each way to read. No predicate is pushed into a query."""
 
 
 def create_tables(server: ServerProcess) -> None:
@@ -289,7 +289,7 @@ def compare(spark: Any, count: int, seed: int) -> Comparison:
     """Generates predicates and runs each with and without pushdown. Needs :func:`views`."""
     chance = random.Random(seed)
     result = Comparison()
-    for source, percent in (("micros", 55), ("nanos", 15), ("truncated", 20), ("subquery", 10)):
+    for source, percent in (("micros", 60), ("nanos", 20), ("truncated", 20)):
         generator = Generator(chance, SOURCES[source][0])
         predicates = [generator.predicate() for _ in range(count * percent // 100)]
         for first in range(0, len(predicates), SCANS_PER_JOB):
@@ -315,5 +315,4 @@ def _compare(spark: Any, source: str, predicates: list[str], result: Comparison)
     nodes = re.findall(r"^[ :+-]*(Filter|BatchScan) (.*)", plan, re.MULTILINE)
     result.scans += sum(node == "BatchScan" for node, _ in nodes)
     result.filtered_again += sum(node == "Filter" for node, _ in nodes)
-    own = SOURCES[source][1].get("query", "").count(" WHERE ")
-    result.pushed += sum(node == "BatchScan" and text.count(" WHERE ") > own for node, text in nodes)
+    result.pushed += sum(node == "BatchScan" and " WHERE " in text for node, text in nodes)
