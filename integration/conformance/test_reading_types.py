@@ -17,7 +17,8 @@ def test_every_type_comes_back_and_survives_a_copy(
     columns = ways.columns_for(api)
     ways.create(server, "written", columns)
     if api == "spark":
-        ways.save(ways.converted(ways.source_of(spark, columns), columns), server, "written")
+        source = ways.converted(ways.source_of(spark, columns), columns)
+        ways.save(source, server, "written", timestamp_unit="ns")
     else:
         ways.by_arrow(server, "written", columns)
     frame = ways.load(spark, server, table="written")

@@ -150,7 +150,8 @@ def _is_form_of(kind: Kind, cell: Any, value: Any) -> bool:
         return bool(cell == f"{value:f}")
     if kind.column == "LONG256":
         return bool(cell.startswith("0x") and int(cell, 16) == value)
-    return kind.column in ("BINARY", "DATE") and cell == value
+    # PySpark's pickler pads a decimal's exponent to a multiple of three.
+    return kind.column.startswith(("BINARY", "DATE", "DECIMAL")) and cell == value
 
 
 def types_in(server: ServerProcess, table: str) -> dict[str, str]:
