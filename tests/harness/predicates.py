@@ -25,6 +25,8 @@ INTERPRETED = {
     "spark.sql.codegen.factoryMode": "NO_CODEGEN",
     "spark.sql.subexpressionElimination.enabled": "false",
     "spark.sql.adaptive.enabled": "false",
+    "spark.sql.legacy.parameterSubstitution.constantsOnly": "true",  # or all SQL is parsed twice
+    "spark.sql.ui.explainMode": "simple",
 }
 """Compiling a predicate costs far more than running it on a few rows."""
 
@@ -171,7 +173,7 @@ def _quoted(text: str | bytes) -> str:
 
 
 class Generator:
-    """Makes predicates over some columns."""
+    """Makes predicates. Operators are written as functions, because Spark parses nested parentheses slowly."""
 
     def __init__(self, chance: random.Random, columns: dict[str, Column]) -> None:
         self._chance = chance
@@ -181,11 +183,11 @@ class Generator:
         """A tree over few columns, because a server merges the conditions on one column."""
         pool = [*self._columns, *["ts"] * 5, *("indexed", "sym", "text") * 2]
         names = self._chance.choices(pool, k=self._chance.choice((1, 2, 3)))
-        if self._chance.random() < 0.01:
+        if self._chance.random() < 0.005:
             tree = self._leaf(names[0])
             for level in range(self._chance.choice((20, 70))):
                 leaf = self._leaf(self._chance.choice(names))
-                tree = f"({tree} {('AND NOT', 'OR')[level % 2]} {leaf})"
+                tree = f"`or`({tree}, {leaf})" if level % 2 else f"`and`({tree}, `not`({leaf}))"
             return tree
         return self._tree(names, self._chance.choice((0, 0, 1, 1, 2, 3)))
 
@@ -194,8 +196,8 @@ class Generator:
             tree = self._leaf(self._chance.choice(names))
         else:
             left, right = (self._tree(names, d) for d in (depth - 1, self._chance.randrange(depth)))
-            tree = f"({left} {self._chance.choice(('AND', 'OR'))} {right})"
-        return f"(NOT {tree})" if self._chance.random() < 0.25 else tree
+            tree = f"`{self._chance.choice(('and', 'or'))}`({left}, {right})"
+        return f"`not`({tree})" if self._chance.random() < 0.25 else tree
 
     def _leaf(self, name: str) -> str:
         column, pick = self._columns[name], self._chance.choice
@@ -206,18 +208,18 @@ class Generator:
             forms += ["like"] * 4
         form, name = pick(forms), f"`{name}`"
         if form == "null":
-            return f"({name} IS {pick(('', 'NOT '))}NULL)"
+            return f"{pick(('isnull', 'isnotnull'))}({name})"
         if form == "between":
-            return f"({name} BETWEEN {self._literal(column)} AND {self._literal(column)})"
+            return f"`and`({name} >= {self._literal(column)}, {name} <= {self._literal(column)})"
         if form == "in":
-            return f"({name} IN ({', '.join(self._list(column))}))"
+            return f"`in`({name}, {', '.join(self._list(column))})"
         if form == "like":
             function = pick(("startswith", "endswith", "contains"))
             return f"{function}({name}, {self._literal(column)})"
         operands = [name, self._literal(column)]
         self._chance.shuffle(operands)
         operator = pick(ORDERS if form == "order" else ("=", "=", "<>", "<=>"))
-        return f"({operands[0]} {operator} {operands[1]})"
+        return f"{operands[0]} {operator} {operands[1]}"
 
     def _list(self, column: Column) -> list[str]:
         size = self._chance.choice((2, 2, 2, 3, 3, 5, 14))
@@ -227,7 +229,7 @@ class Generator:
         if self._chance.random() < 0.03:
             form = {"STRING": "'{}'", "TIMESTAMP": "timestamp_micros({})", "LONG": "{}L", "INT": "{}"}
             if column.spark in form:
-                more = range(self._chance.choice((40, 40, 900, 1100)))
+                more = range(self._chance.choice((40, 40, 40, 40, 900, 1100)))
                 literals += [form[column.spark].format(3 * n) for n in more]
         return literals
 

@@ -32,8 +32,11 @@ class Conditions {
   /** The most values that are compared one by one, where a type has no IN. */
   static final int MAX_COMPARED = 32;
 
-  /** A server reads a dot as the end of a table's name, also between quotes. */
-  private static final Pattern PLAIN_NAME = Pattern.compile("[^.'\"`\\p{Cc}]+");
+  /**
+   * Even between quotes, a server reads a dot as the end of a table's name, and confuses a name
+   * with a literal of the same spelling.
+   */
+  private static final Pattern PLAIN_NAME = Pattern.compile("(?i)(?!-?\\d|(null|nan|true|false)$)[^.'\"`\\p{Cc}]+");
 
   final String name;
   final ColumnType type;
@@ -432,9 +435,10 @@ class Conditions {
       super(column);
     }
 
+    /** A server misses the null CHARs of a Parquet partition. */
     @Override
     Translation isNull() {
-      return exactly(name + " IS NULL");
+      return type.type() == QwpType.CHAR ? DECLINED : super.isNull();
     }
 
     @Override

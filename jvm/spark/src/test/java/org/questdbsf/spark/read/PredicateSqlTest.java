@@ -36,7 +36,8 @@ class PredicateSqlTest {
     String types =
         "ok BOOLEAN;b BYTE;h SHORT;i INT;l LONG;f FLOAT;d DOUBLE;m DECIMAL(4,2);ts TIMESTAMP;"
             + "t TIMESTAMP;day DATE;ns TIMESTAMP_NS;v VARCHAR;w STRING;s SYMBOL;c CHAR;u UUID;"
-            + "ip IPv4;g GEOHASH(2c);bin BINARY;wide DECIMAL(76,0);odd INTERVAL;a.b INT;q\" INT";
+            + "ip IPv4;g GEOHASH(2c);bin BINARY;wide DECIMAL(76,0);odd INTERVAL;a.b INT;q\" INT;"
+ + "Null INT;true BOOLEAN;1 INT";
     for (String column : types.split(";", -1)) {
       String[] parts = column.split(" ", -1);
       columns.put(parts[0], ReadColumn.of(parts[0], parts[1], Nanos.LONG));
@@ -122,6 +123,7 @@ class PredicateSqlTest {
     assertDeclined(on("ts", ">", -5L));
     assertDeclined(on("c", "=", "\uffff"));
     assertExact("true", on("b", ">=", Byte.MIN_VALUE));
+    assertEquals(Optional.empty(), translate(on("c", "IS_NULL")));
     assertExact("c = 'a'", on("c", "=", "a"));
   }
 
@@ -233,7 +235,7 @@ class PredicateSqlTest {
     assertDeclined(new Predicate("IS_NULL", new Expression[] {Expressions.column("i.x")}));
     assertDeclined(new Predicate("IS_NULL", new Expression[] {Expressions.column("absent")}));
     assertDeclined(on("i", "SOMETHING_NEW", 1));
-    for (String column : List.of("bin", "wide", "odd", "a.b", "q\"")) {
+    for (String column : List.of("bin", "wide", "odd", "a.b", "q\"", "Null", "true", "1")) {
       assertDeclined(on(column, "IS_NULL"));
     }
   }
