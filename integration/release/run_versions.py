@@ -1,8 +1,8 @@
 """Tests one jar on every Spark version: writes 100,000 rows of every type by batch and stream, then verifies them.
 
 Run it with `make test-versions`. Each version uses the wheel in ``build/venvs/VERSION``, and all must use an identical
-jar. Every value is read back over SQL and through Spark, and compared with the source. Each version also pushes a filter
-and uses the catalog. The Spark of ``.venv`` then reads and uses the catalog over Spark Connect.
+jar. Every value is read back over SQL and through Spark, and compared with the source. Each version also pushes a
+filter and uses the catalog. The Spark of ``.venv`` then reads and uses the catalog over Spark Connect.
 
 Prints a table to stderr. Prints ``N passed, N failed`` and then one JSON line to stdout.
 """
@@ -31,7 +31,15 @@ from tests.harness.database import QuestDb
 from tests.harness.ports import connect_port_held
 from tests.harness.server import ServerProcess
 from tests.harness.servers import new_server
-from tests.harness.ways import columns_for, converted, creating, differences, load, read_differences, source_of
+from tests.harness.ways import (
+    columns_for,
+    converted,
+    creating,
+    differences,
+    load,
+    read_differences,
+    source_of,
+)
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 VERSIONS = ("3.5", "4.0", "4.1", "4.2", "4.3")
@@ -126,7 +134,9 @@ def application(outcome: Outcome, python: Path, part: str, task: dict[str, str])
     return said
 
 
-def over_connect(outcome: Outcome, server: ServerProcess, total: int, work: Path, writer: str) -> None:
+def over_connect(
+    outcome: Outcome, server: ServerProcess, total: int, work: Path, writer: str
+) -> None:
     """Reads the table that the version ``writer`` wrote. Only ``.venv`` has the client of Spark Connect."""
     say("Spark Connect: read and catalog")
     task = {"rows": str(total), "work": str(work / CONNECT), "port": str(server.port)}
@@ -231,7 +241,8 @@ def read(frame: Any, rows: int) -> list[str]:
     kept = [
         n
         for n in range(min(rows, 20))
-        if COLUMNS["a_int"].at(n) not in (0, None) and COLUMNS["a_symbol"].at(n) not in ("plain", None)
+        if COLUMNS["a_int"].at(n) not in (0, None)
+        and COLUMNS["a_symbol"].at(n) not in ("plain", None)
     ]
     problems += read_differences(filtered, COLUMNS, kept)
     with contextlib.redirect_stdout(io.StringIO()) as plan:
@@ -247,14 +258,22 @@ def use_catalog(spark: Any, server: QuestDb) -> list[str]:
     """Creates, fills, reads and drops a table in Spark SQL."""
     spark.conf.set("spark.sql.catalog.questdb", "org.questdbsf.spark.QuestDbCatalog")
     spark.conf.set("spark.sql.catalog.questdb.addr", server.addr)
-    spark.sql("CREATE TABLE questdb.quotes (name STRING, price DOUBLE, ts TIMESTAMP) PARTITIONED BY (days(ts))")
-    spark.sql("INSERT INTO questdb.quotes VALUES ('a', 1.5, timestamp_seconds(1)), ('b', 2.5, timestamp_seconds(2))")
-    selected = spark.sql("SELECT price, unix_seconds(ts) FROM questdb.quotes WHERE name = 'b'").collect()
+    spark.sql(
+        "CREATE TABLE questdb.quotes (name STRING, price DOUBLE, ts TIMESTAMP) PARTITIONED BY (days(ts))"
+    )
+    spark.sql(
+        "INSERT INTO questdb.quotes VALUES ('a', 1.5, timestamp_seconds(1)), ('b', 2.5, timestamp_seconds(2))"
+    )
+    selected = spark.sql(
+        "SELECT price, unix_seconds(ts) FROM questdb.quotes WHERE name = 'b'"
+    ).collect()
     stored = server.sql("SELECT name, price FROM quotes")
     spark.sql("DROP TABLE questdb.quotes")
     left = server.sql("SELECT table_name FROM tables() WHERE table_name = 'quotes'")
     found = ([tuple(row) for row in selected], stored, left)
-    return [] if found == ([(2.5, 2)], [["a", 1.5], ["b", 2.5]], []) else [f"the catalog gave {found}"]
+    return (
+        [] if found == ([(2.5, 2)], [["a", 1.5], ["b", 2.5]], []) else [f"the catalog gave {found}"]
+    )
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:

@@ -58,7 +58,18 @@ def _decimals(digits: int, scale: int) -> Column:
 
 
 def _floats(name: str, *values: str) -> Column:
-    shared = [None, "NaN", "Infinity", "-Infinity", "0.0", "-0.0", "1.0", "0.1", "-1.0E-5", "1.0E-11"]
+    shared = [
+        None,
+        "NaN",
+        "Infinity",
+        "-Infinity",
+        "0.0",
+        "-0.0",
+        "1.0",
+        "0.1",
+        "-1.0E-5",
+        "1.0E-11",
+    ]
     return Column(name, name, [*shared, *values], ["0.5"])
 
 
@@ -66,7 +77,17 @@ _TEXTS = [
     *(None, "", " ", "a", "A", "ab", "abc", "b", "1", "12", "null", "NULL", "NaN", "true", "$1"),
     *("'", "''", "'a'", "it's", '"', '"a"', "') OR true --", "/*", "?", ".*", "a\nb"),
     *("%", "a%", "a%b", "_", "a_b", "axb", "\\", "a\\", "\\%", "a\\b"),
-    *("ü", "漢字", "\uffff", "\ufffd", "😀", "a😀b", "😁", "\U0010ffff", "a long text with ü and 😀"),
+    *(
+        "ü",
+        "漢字",
+        "\uffff",
+        "\ufffd",
+        "😀",
+        "a😀b",
+        "😁",
+        "\U0010ffff",
+        "a long text with ü and 😀",
+    ),
 ]
 _NO_TEXTS = ["absent", "a\0", b"\xff", b"\xed\xa0\xbd", b"\xf0\x9f"]
 """Bytes are text that is not UTF-8: a lone surrogate, half a character."""
@@ -82,7 +103,9 @@ COLUMNS = {
     "i32": _integers("INT", 32, nullable=True),
     "i64": _integers("LONG", 64, nullable=True),
     "f32": _floats("FLOAT", "1.0000001", "1.2E-38", "3.4028234E38", "1.6777216E7"),
-    "f64": _floats("DOUBLE", "1.00000000001", "0.99999999999", "4.9E-324", "-1.7976931348623157E308"),
+    "f64": _floats(
+        "DOUBLE", "1.00000000001", "0.99999999999", "4.9E-324", "-1.7976931348623157E308"
+    ),
     **{f"dec{p}": _decimals(p, s) for p, s in ((2, 1), (4, 0), (9, 3), (18, 3), (38, 10))},
     "us": Column("TIMESTAMP", "TIMESTAMP", [*_TIMES, -LONG_MAX, LONG_MAX]),
     "ms": Column("DATE", "TIMESTAMP", _TIMES, micros=Decimal(1000)),
@@ -227,7 +250,12 @@ class Generator:
         if self._chance.random() < 0.1:
             literals.append("NULL")
         if self._chance.random() < 0.03:
-            form = {"STRING": "'{}'", "TIMESTAMP": "timestamp_micros({})", "LONG": "{}L", "INT": "{}"}
+            form = {
+                "STRING": "'{}'",
+                "TIMESTAMP": "timestamp_micros({})",
+                "LONG": "{}L",
+                "INT": "{}",
+            }
             if column.spark in form:
                 more = range(self._chance.choice((40, 40, 40, 40, 900, 1100)))
                 literals += [form[column.spark].format(3 * n) for n in more]

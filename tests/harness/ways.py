@@ -126,7 +126,9 @@ def differences(server: ServerProcess, table: str, columns: Columns, rows: int =
     return wrong
 
 
-def read_differences(frame: Any, columns: Columns, numbers: Iterable[int] = range(ROWS)) -> list[str]:
+def read_differences(
+    frame: Any, columns: Columns, numbers: Iterable[int] = range(ROWS)
+) -> list[str]:
     """Like :func:`differences`, for a DataFrame that must have the rows with these numbers."""
     units = {"TIMESTAMP": "unix_micros(x)", "DATE": "unix_micros(x) / 1000BD"}
     cells = [_of(units.get(kind.column, "x"), f"`{name}`") for name, kind in columns.items()]
