@@ -303,7 +303,8 @@ def views(spark: Any, server: ServerProcess) -> Iterator[None]:
     try:
         for key, value in INTERPRETED.items():
             spark.conf.set(key, value)
-        for name, (_, options) in SOURCES.items():
+        for name, (_, given) in SOURCES.items():
+            options = {"wait_for_wal": "off", **given}  # saves two requests for each scan
             load(spark, server, **options).createOrReplaceTempView(name)
             load(spark, server, pushdown="off", **options).createOrReplaceTempView(f"{name}_off")
         yield
@@ -330,7 +331,8 @@ def compare(spark: Any, count: int, seed: int) -> Comparison:
 def _compare(spark: Any, source: str, predicates: list[str], result: Comparison) -> None:
     truths = spark.sql(f"SELECT n, array({', '.join(predicates)}) FROM {source}_off").collect()
     scans = (f"SELECT {p}, n FROM {source} WHERE {text}" for p, text in enumerate(predicates))
-    union = spark.sql(" UNION ALL ".join(scans))
+    # Each task deserializes the whole union, so there are few.
+    union = spark.sql(" UNION ALL ".join(scans)).coalesce(2)
     found = defaultdict(list)
     for p, n in union.collect():
         found[p].append(n)
