@@ -36,7 +36,8 @@ class Conditions {
    * Even between quotes, a server reads a dot as the end of a table's name, and confuses a name
    * with a literal of the same spelling.
    */
-  private static final Pattern PLAIN_NAME = Pattern.compile("(?i)(?!-?\\d|(null|nan|true|false)$)[^.'\"`\\p{Cc}]+");
+  private static final Pattern PLAIN_NAME =
+      Pattern.compile("(?i)(?!-?\\d|(null|nan|true|false)$)[^.'\"`\\p{Cc}]+");
 
   final String name;
   final ColumnType type;

@@ -37,7 +37,7 @@ class PredicateSqlTest {
         "ok BOOLEAN;b BYTE;h SHORT;i INT;l LONG;f FLOAT;d DOUBLE;m DECIMAL(4,2);ts TIMESTAMP;"
             + "t TIMESTAMP;day DATE;ns TIMESTAMP_NS;v VARCHAR;w STRING;s SYMBOL;c CHAR;u UUID;"
             + "ip IPv4;g GEOHASH(2c);bin BINARY;wide DECIMAL(76,0);odd INTERVAL;a.b INT;q\" INT;"
- + "Null INT;true BOOLEAN;1 INT";
+            + "Null INT;true BOOLEAN;1 INT";
     for (String column : types.split(";", -1)) {
       String[] parts = column.split(" ", -1);
       columns.put(parts[0], ReadColumn.of(parts[0], parts[1], Nanos.LONG));
