@@ -51,8 +51,8 @@ class OptionFields:
     """Bearer token, up to 64 KiB. Cannot be combined with username and password."""
 
     table: str | None = None
-    """Table to write to; save(name) and start(name) also set it. Either this or table_column is
-    required.
+    """Table to write to or read; save(name), start(name) and load(name) also set it. A write
+    needs either this or table_column.
     """
 
     table_column: str | None = None
