@@ -1,7 +1,6 @@
 package org.questdbsf.spark.options;
 
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +25,7 @@ public final class ReadOptions {
   private static final long MAX_TASK_ROWS = 4_000_000;
 
   private static final Set<ConnectKey> CONNECTION =
-      EnumSet.of(
+      Set.of(
           ConnectKey.ADDR,
           ConnectKey.TLS,
           ConnectKey.TLS_VERIFY,

@@ -1,6 +1,5 @@
 package org.questdbsf.spark.read;
 
-import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -18,10 +17,9 @@ import org.questdbsf.qwp.QwpType;
 final class Aggregates {
   /** Not FLOAT and DOUBLE: one infinity makes the server's minimum and maximum null. */
   private static final Set<QwpType> ORDERED =
-      EnumSet.of(
-          QwpType.INT, QwpType.LONG, QwpType.DATE, QwpType.TIMESTAMP, QwpType.TIMESTAMP_NANOS);
+      Set.of(QwpType.INT, QwpType.LONG, QwpType.DATE, QwpType.TIMESTAMP, QwpType.TIMESTAMP_NANOS);
 
-  private static final Set<QwpType> TEXT = EnumSet.of(QwpType.SYMBOL, QwpType.VARCHAR);
+  private static final Set<QwpType> TEXT = Set.of(QwpType.SYMBOL, QwpType.VARCHAR);
 
   private Aggregates() {}
 
