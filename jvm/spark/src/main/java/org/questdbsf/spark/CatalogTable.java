@@ -19,7 +19,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.Insertion;
 import org.questdbsf.spark.catalog.TableProperties;
-import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
 
@@ -50,7 +50,7 @@ final class CatalogTable
   CatalogTable(String catalog, CatalogOptions options, TableDescription table) {
     this.catalog = catalog;
     this.options = options;
-    this.read = ReadTable.of(options.forRead(table.name(), Map.of()));
+    this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
     // The read has waited for the log, in which a write may have added a column.
     boolean current = table.columns().keySet().equals(Set.of(read.schema().fieldNames()));
     this.table = current ? table : QuestDbCatalog.require(options.server(), table.name());

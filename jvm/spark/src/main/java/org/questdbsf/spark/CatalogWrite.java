@@ -8,7 +8,7 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
-import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.report.SfCustomMetrics;
 
 /**

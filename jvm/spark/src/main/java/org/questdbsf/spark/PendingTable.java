@@ -16,7 +16,7 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.TableDefinition;
-import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 import org.slf4j.Logger;
 

@@ -1,6 +1,6 @@
 package org.questdbsf.spark;
 
-import static org.questdbsf.spark.error.SinkException.raised;
+import static org.questdbsf.spark.driver.SinkException.raised;
 
 import java.util.Arrays;
 import java.util.Map;
@@ -28,7 +28,7 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.ColumnChanges;
 import org.questdbsf.spark.catalog.TableProperties;
-import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 
 /**

@@ -9,7 +9,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
-import org.questdbsf.spark.error.SinkException;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.read.ReadTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
@@ -29,7 +29,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   /** Asks a server. Spark calls it only for reads, and then asks for the table. */
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
-    loaded = SinkException.raised(() -> ReadTable.of(options));
+    loaded = SinkException.raised(() -> ReadTable.of(options, SinkException::of));
     return loaded.schema();
   }
 

@@ -6,8 +6,8 @@ import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
-import org.questdbsf.spark.error.SinkException;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */

@@ -18,16 +18,15 @@ class PackagesTest {
   /** Packages from the lowest to the highest, and which packages each uses. */
   private static final String PACKAGES =
       """
-      error
       options
-      read      error options
+      read      options
       plan      options
       encode    options plan
       report
       lane      encode options plan report
-      driver    error options plan report
+      driver    options plan report
       catalog   options plan
-      top       catalog driver encode error lane options plan read report
+      top       catalog driver encode lane options plan read report
       """;
 
   private static final JavaClasses SINK =

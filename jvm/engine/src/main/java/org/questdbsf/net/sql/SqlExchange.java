@@ -32,9 +32,9 @@ import org.questdbsf.net.sql.SqlFailure.Source;
 
 /** One request of {@link SqlOverHttp}, and the parsing of its response. */
 final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> {
-  /** Ample for the expected responses: lists of tables and columns. */
   private static final int MAX_DIMENSIONS = 32;
 
+  /** Ample for the expected responses: lists of tables and columns. */
   private static final int MAX_BODY_BYTES = 16 << 20;
 
   /** The statuses from 300 to 499 that may pass by themselves. */

@@ -20,7 +20,6 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;

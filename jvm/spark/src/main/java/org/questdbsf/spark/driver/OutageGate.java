@@ -19,7 +19,6 @@ import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.ServerProbe.Away;
-import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;

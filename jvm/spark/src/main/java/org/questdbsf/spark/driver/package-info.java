@@ -10,8 +10,9 @@
  * behind {@code undelivered_rows}); {@link org.questdbsf.spark.driver.BatchJob} (the job of a batch
  * write, with {@code FailureCause} for why it failed); {@link
  * org.questdbsf.spark.driver.SfHandlers}, {@code HandlerList} and {@link
- * org.questdbsf.spark.driver.SfRegistration}, which call users' handlers. Python calls {@code
- * QueryRegistry}, {@code PlanPreview} and {@code SfHandlers} by name.
+ * org.questdbsf.spark.driver.SfRegistration}, which call users' handlers; {@link
+ * org.questdbsf.spark.driver.SinkException}, errors as Spark's callers see them. Python calls
+ * {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers} by name.
  *
  * <p>All state that outlives a run is in the {@code QueryRegistry}.
  *

@@ -23,7 +23,6 @@ import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.ServerChoice;
-import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
@@ -116,7 +115,7 @@ final class ReadScan implements Batch, SupportsReportStatistics {
   @Override
   public PartitionReaderFactory createReaderFactory() {
     SenderConfig pinned = options.connection().with(ConnectKey.ADDR, planned().host().toString());
-    ReaderFactory readers = SinkException.raised(() -> new ReaderFactory(pinned, output));
+    ReaderFactory readers = table.raised(() -> new ReaderFactory(pinned, output));
     return options.on(ReadOption.WAIT_FOR_WAL)
         ? new WaitingReaderFactory(readers, table.source(), planned().execution())
         : readers;
@@ -136,7 +135,7 @@ final class ReadScan implements Batch, SupportsReportStatistics {
   private synchronized Planned planned() {
     if (planned == null) {
       ServerTables servers = ServerChoice.of(options.connection().connectSettings());
-      planned = SinkException.raised(() -> servers.run(this::plan));
+      planned = table.raised(() -> servers.run(this::plan));
     }
     return planned;
   }

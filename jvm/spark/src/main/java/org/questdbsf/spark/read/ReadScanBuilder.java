@@ -23,7 +23,6 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.read.Select;
-import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
@@ -153,6 +152,10 @@ final class ReadScanBuilder
 
   @Override
   public Scan build() {
+    return table.raised(this::scan);
+  }
+
+  private Scan scan() {
     Set<String> needed = new LinkedHashSet<>(used);
     if (!aggregated) {
       output.forEach(column -> needed.add(column.name()));
@@ -174,11 +177,10 @@ final class ReadScanBuilder
 
   private String expression(ReadColumn column) {
     if (column.name().matches("(?s).*[.\"].*")) { // only a query can have such a column
-      throw SinkException.of(
-          new SfException(
-              ErrorCode.NAME_INVALID,
-              "the server cannot select a column named '%s'; give it a plain name with AS."
-                  .formatted(column.name())));
+      throw new SfException(
+          ErrorCode.NAME_INVALID,
+          "the server cannot select a column named '%s'; give it a plain name with AS."
+              .formatted(column.name()));
     }
     return column.expression();
   }

@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.read.ScanBuilder;
@@ -21,7 +23,6 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ServerChoice;
-import org.questdbsf.spark.error.SinkException;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -29,12 +30,14 @@ import org.questdbsf.spark.options.ReadOptions;
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
 public final class ReadTable implements SupportsRead {
   private final Map<String, String> given = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
   private final ReadSource source;
   private final ReadSource.Shape shape;
   private final Map<String, ReadColumn> columns = new LinkedHashMap<>();
 
-  private ReadTable(Map<String, String> given) {
+  private ReadTable(Map<String, String> given, Function<SfException, RuntimeException> forSpark) {
+    this.forSpark = forSpark;
     this.given.putAll(given);
     options = ReadOptions.of(given);
     source =
@@ -50,10 +53,21 @@ public final class ReadTable implements SupportsRead {
   /**
    * Asks a server for the columns. Options that only writes use are ignored.
    *
+   * @param forSpark converts the errors of later planning into those that Spark shows well
    * @throws SfException TABLE_MISSING, CONFIG_*, or an error of {@link ServerTables}
    */
-  public static ReadTable of(Map<String, String> options) {
-    return new ReadTable(options);
+  public static ReadTable of(
+      Map<String, String> options, Function<SfException, RuntimeException> forSpark) {
+    return new ReadTable(options, forSpark);
+  }
+
+  /** Runs a step that Spark has called. */
+  <T> T raised(Supplier<T> step) {
+    try {
+      return step.get();
+    } catch (SfException e) {
+      throw forSpark.apply(e);
+    }
   }
 
   private ReadSource.Shape describe(SqlOverHttp sql, Endpoint host)
@@ -95,7 +109,7 @@ public final class ReadTable implements SupportsRead {
    */
   @Override
   public ScanBuilder newScanBuilder(CaseInsensitiveStringMap more) {
-    return SinkException.raised(() -> new ReadScanBuilder(this, optionsWith(more)));
+    return raised(() -> new ReadScanBuilder(this, optionsWith(more)));
   }
 
   private ReadOptions optionsWith(Map<String, String> more) {

@@ -1,14 +1,15 @@
-package org.questdbsf.spark.error;
+package org.questdbsf.spark.driver;
 
 import org.questdbsf.error.SfException;
 
-/** A write refused because of its options, rows, table or servers. */
-public final class SinkArgumentException extends IllegalArgumentException implements SinkException {
+/** A use of Spark that this sink does not support. */
+public final class SinkUnsupportedException extends UnsupportedOperationException
+    implements SinkException {
   private static final long serialVersionUID = 1L;
 
   private final SfException error;
 
-  SinkArgumentException(SfException error, Throwable cause, StackTraceElement[] trace) {
+  SinkUnsupportedException(SfException error, Throwable cause, StackTraceElement[] trace) {
     super(error.getMessage(), cause);
     this.error = error;
     super.setStackTrace(trace);

@@ -1,4 +1,4 @@
-package org.questdbsf.spark.error;
+package org.questdbsf.spark.driver;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
