@@ -29,11 +29,11 @@ public final class Sql {
    * of six characters is taken for a year in quotes: 125998 would select from the year 2599.
    */
   public static String time(long time) {
-    String number = Long.toString(time);
-    if (number.length() != "'2599'".length()) {
-      return number;
+    if (time < 0) {
+      return "cast(" + time + " AS long)"; // a plain one is refused as an invalid date
     }
-    return time < 0 ? "cast(" + number + " AS long)" : "0" + number;
+    String number = Long.toString(time);
+    return number.length() == "'2599'".length() ? "0" + number : number;
   }
 
   /** Quotes a string as a literal. */

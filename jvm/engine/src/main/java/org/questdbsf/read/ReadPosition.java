@@ -1,5 +1,7 @@
 package org.questdbsf.read;
 
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.qwp.result.ResultColumn;
 
@@ -12,12 +14,14 @@ final class ReadPosition {
   /** The designated timestamp's position in a batch, or -1 if the rows cannot be continued. */
   private int column;
 
+  private final boolean descending;
   private long rows;
   private long time;
   private long rowsAtTime;
 
-  ReadPosition(int column) {
+  ReadPosition(int column, boolean descending) {
     this.column = column;
+    this.descending = descending;
   }
 
   /** Whether the rows have an order by which they can be continued. */
@@ -37,10 +41,29 @@ final class ReadPosition {
     return rowsAtTime;
   }
 
-  /** Notes a batch that has arrived. An outer join in a view can make times null. */
-  void inspect(ResultBatch batch) {
-    if (isOrdered() && batch.columns().get(column).hasNull()) {
+  /**
+   * Checks the order of a batch that has arrived, on which continuing depends.
+   *
+   * @param before the batch that is held back; it may have no rows
+   */
+  void inspect(ResultBatch batch, ResultBatch before) {
+    if (!isOrdered()) {
+      return;
+    }
+    ResultColumn times = batch.columns().get(column);
+    if (times.hasNull()) { // an outer join in a view can do that
       column = -1;
+      return;
+    }
+    long last = before.rows() > 0 ? lastTime(before) : rows > 0 ? time : times.time(0);
+    for (int row = 0; row < batch.rows(); row++) {
+      long next = times.time(row);
+      if (descending ? next > last : next < last) {
+        throw new SfException(
+            ErrorCode.PROTOCOL_VIOLATION,
+            "the server sent the time " + next + " after " + last + ", against the query's order.");
+      }
+      last = next;
     }
   }
 

@@ -56,10 +56,12 @@ public record Select(
     if (designated != null) {
       sql += " ORDER BY " + Sql.identifier(designated) + (descending ? " DESC" : "");
     }
+    long end = limit < 0 ? Long.MAX_VALUE / 2 : skipped + limit;
     if (skipped > 0) {
-      return sql + " LIMIT " + skipped + ", " + (limit < 0 ? Long.MAX_VALUE / 2 : skipped + limit);
+      return sql + " LIMIT " + skipped + ", " + end;
     }
-    return limit < 0 ? sql : sql + " LIMIT " + limit;
+    // Without a limit, a server copies whole pages, whose rows then ascend despite DESC.
+    return limit < 0 && !descending ? sql : sql + " LIMIT " + end;
   }
 
   private String conditions() {

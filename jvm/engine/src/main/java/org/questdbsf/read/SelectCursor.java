@@ -75,7 +75,8 @@ public final class SelectCursor implements AutoCloseable {
       EngineContext context) {
     this.select = select.table() == null ? select : select.withDesignated();
     this.servers = new ReadServers(config, context, cancellation);
-    this.position = new ReadPosition(select.table() == null ? -1 : this.select.designatedIndex());
+    int timeColumn = select.table() == null ? -1 : this.select.designatedIndex();
+    this.position = new ReadPosition(timeColumn, select.descending());
     this.backoff = servers.backoff();
     List<ResultType> expected = new ArrayList<>();
     types.forEach(type -> expected.add(resultType(type)));
@@ -187,7 +188,7 @@ public final class SelectCursor implements AutoCloseable {
     }
     skipping = false;
     if (more) {
-      position.inspect(spare);
+      position.inspect(spare, held);
     } else {
       spare.setRows(0);
       complete = true;

@@ -121,6 +121,14 @@ class SelectCursorTest extends WithTestServer {
   }
 
   @Test
+  void rowsAgainstTheOrderAreRefused() {
+    create(3, "x");
+    String disorder = table + " ORDER BY x DESC --"; // hides the cursor's own ORDER BY
+    Select select = new Select(table, List.of("x"), disorder, null, "ts", null, null, false, -1);
+    assertEquals(ErrorCode.PROTOCOL_VIOLATION, failure(open(select, QwpType.LONG)));
+  }
+
+  @Test
   void aTableThatIsWrittenMeanwhileIsContinued() throws Exception {
     create(100, "10 + x / 3");
     server.script().readBatchRows(10).readDrop(3, null);
