@@ -27,13 +27,18 @@ OTHERS = {
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
     *("table_name", "wal_tables", "current_timestamp", "acked_fsn", "published_fsn"),
-    *("base_table_name", "view_name", "view_status"),
+    *("base_table_name", "view_name", "view_sql", "view_status"),
     *("lazy_connect", "os_roots", "pem_file", "webpki_roots", "webpki_and_os_roots"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
     *("assert_count", "await_count", "start_server"),  # fixtures
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
+    "predicates_differing",  # of make conformance
+    # the test server's scripts and counters of reads
+    *("query_timeout_millis", "read_batch_rows", "read_delay_millis", "read_drop_after_batches"),
+    *("read_drop_times", "read_batches", "read_bytes_sent", "read_queries"),
+    *("read_connections", "read_connections_total"),
     *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
