@@ -91,9 +91,9 @@ def test_the_readme_and_the_page_on_reading_work_with_the_local_server(
 ) -> None:
     addr = f"localhost:{free_port()}"
     with subprocess.Popen(
-        ["make", "-s", "server"],
+        ["make", "-s", "server", f"ARGS=--root {tmp_path / 'root'}"],
         cwd=REPO,
-        env={**os.environ, "QUESTDB_ADDR": addr, "ARGS": f"--root {tmp_path / 'root'}"},
+        env={**os.environ, "QUESTDB_ADDR": addr},
         stdout=subprocess.PIPE,
         text=True,
         start_new_session=True,

@@ -50,6 +50,7 @@ class ErrorCode(str, Enum):
 
     TABLE_MISSING = "TABLE_MISSING"
     TABLE_MISMATCH = "TABLE_MISMATCH"
+    TABLE_SUSPENDED = "TABLE_SUSPENDED"
 
     QUERY_FAILED = "QUERY_FAILED"
     READ_INTERRUPTED = "READ_INTERRUPTED"
@@ -157,9 +158,11 @@ class DeliveryError(QuestDBSfError):
 
 
 class TableError(QuestDBSfError):
-    """The table does not exist, or does not match the rows."""
+    """The table does not exist, does not match the rows, or is suspended."""
 
-    codes = frozenset({ErrorCode.TABLE_MISSING, ErrorCode.TABLE_MISMATCH})
+    codes = frozenset(
+        {ErrorCode.TABLE_MISSING, ErrorCode.TABLE_MISMATCH, ErrorCode.TABLE_SUSPENDED}
+    )
 
 
 class UseError(QuestDBSfError):

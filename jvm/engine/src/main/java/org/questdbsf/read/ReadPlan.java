@@ -3,7 +3,7 @@ package org.questdbsf.read;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongUnaryOperator;
 import org.questdbsf.metadata.Sql;
@@ -44,7 +44,7 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows) {
     List<Piece> pieces = pieces(server, wanted);
     long rows = pieces.stream().mapToLong(Piece::rows).sum();
     long count = wanted.designated() == null ? 1 : Math.min(rows, ranges.applyAsLong(rows));
-    SortedSet<Long> cuts = new TreeSet<>();
+    Set<Long> cuts = new TreeSet<>();
     int index = 0;
     long before = 0;
     for (long k = 1; k < count; k++) {

@@ -188,8 +188,6 @@ class Conditions {
    * no literal is a server's null.
    */
   private static final class Integral extends Conditions {
-    private static final BigDecimal THOUSAND = BigDecimal.valueOf(1_000);
-
     private final boolean designated;
     private final boolean nanosAsMicros;
     private final BigInteger max;
@@ -267,10 +265,10 @@ class Conditions {
               ? decimal.toJavaBigDecimal().movePointRight(type.scale())
               : BigDecimal.valueOf(((Number) value).longValue());
       if (nanosAsMicros) {
-        BigInteger first = number.multiply(THOUSAND).toBigInteger();
+        BigInteger first = number.movePointRight(3).toBigInteger();
         return new Span(first, first.add(BigInteger.valueOf(999)));
       }
-      BigDecimal stored = type.type() == QwpType.DATE ? number.divide(THOUSAND) : number;
+      BigDecimal stored = type.type() == QwpType.DATE ? number.movePointLeft(3) : number;
       return new Span(
           stored.setScale(0, RoundingMode.CEILING).toBigInteger(),
           stored.setScale(0, RoundingMode.FLOOR).toBigInteger());
@@ -444,7 +442,7 @@ class Conditions {
 
     @Override
     Translation isNotNull() {
-      return exactly(name + " IS NOT NULL");
+      return type.type() == QwpType.CHAR ? DECLINED : super.isNotNull();
     }
 
     @Override

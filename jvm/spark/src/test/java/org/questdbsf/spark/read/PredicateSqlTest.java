@@ -136,11 +136,11 @@ class PredicateSqlTest {
   @Test
   void timesAreComparedInTheColumnsUnit() {
     assertExact("day >= 2", on("day", ">=", 1_001L));
-    assertExact("day <= -2", on("day", "<=", -1_001L));
+    assertExact("day <= cast(-2 AS long)", on("day", "<=", -1_001L));
     assertExact("false", on("day", "=", 1_001L));
     assertExact("(day = 1 OR day = 2)", on("day", "IN", 1_000L, 1_500L, 2_000L));
     assertExact("ns = 7", on("ns", "=", 7L));
-    assertExact("(cut >= -1000 AND cut <= -1)", on("cut", "=", -1L));
+    assertExact("(cut >= cast(-1000 AS long) AND cut <= cast(-1 AS long))", on("cut", "=", -1L));
     assertExact("((cut <= 999 OR cut >= 2000) AND cut IS NOT NULL)", on("cut", "<>", 1L));
     assertExact("cut IS NOT NULL", on("cut", "<", Long.MAX_VALUE));
   }
