@@ -81,7 +81,8 @@ def _store_against_ack(rig: Rig, symbols: int) -> Comparison:
         table = rig.unique(mode)
         stream = _sink(rig, data, rig.ack_server.addr, table, commit_on=mode, **options)
         contenders[mode] = partial(_delivered, rig, stream, table, data)
-    samples = interleave(contenders, rig.effort.warm_up, rig.effort.rounds)
+    # The two differ by less than one round differs from the next.
+    samples = interleave(contenders, rig.effort.warm_up, 3 * rig.effort.rounds)
     if rig.profile:
         jfr.profile(rig.spark._jvm, f"store_vs_ack-{symbols}", contenders["store"])
     end_writes(rig.spark)
