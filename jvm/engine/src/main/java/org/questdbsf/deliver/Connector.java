@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
@@ -26,7 +25,6 @@ import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.runtime.PerContext;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
@@ -40,10 +38,6 @@ final class Connector {
   private static final Logger LOG = ShownLog.of(Connector.class);
   private static final int SINK_AUTH_ROUNDS = 3;
 
-  /** The admitted connections of all loops. */
-  private static final PerContext<Set<QwpConnection>> WORKING =
-      PerContext.of(ConcurrentHashMap::newKeySet);
-
   private final SendLoopContext context;
   private final Clock clock;
   private final Mailbox mailbox;
@@ -55,6 +49,7 @@ final class Connector {
   private final ConnectSettings settings;
   private final HostTracker hosts;
   private final Backoff backoff;
+  private final Crowding crowding;
 
   /** What a probe made of each host's first hang-up. */
   private final Map<Endpoint, ConnectFailure> probed = new HashMap<>();
@@ -91,6 +86,11 @@ final class Connector {
     long initial = context.config().reconnectInitialBackoffMillis();
     long max = context.config().reconnectMaxBackoffMillis();
     this.backoff = new Backoff(initial, max, new SplittableRandom());
+    this.crowding = new Crowding(context.engine());
+  }
+
+  Crowding crowding() {
+    return crowding;
   }
 
   /** Records that frames were acknowledged or dropped. */
@@ -205,7 +205,9 @@ final class Connector {
     batchLimits.forget(next);
     cause = failure.getMessage();
     Kind kind = failure.kind();
-    if (kind == Kind.TRANSPORT && failure.httpStatus() == 0 && worksForOthers(failure.endpoint())) {
+    if (kind == Kind.TRANSPORT
+        && failure.httpStatus() == 0
+        && crowding.hasOthers(failure.endpoint())) {
       cause = ConnectionLimit.explain(cause);
     }
     round.failed(failure.endpoint(), kind, cause);
@@ -220,14 +222,7 @@ final class Connector {
     }
   }
 
-  private boolean worksForOthers(Endpoint endpoint) {
-    return WORKING.in(context.engine()).stream().anyMatch(open -> open.endpoint().equals(endpoint));
-  }
-
-  /**
-   * The check follows the upgrade, so it passes only if the server has room for SQL beside this
-   * connection. Lanes that took the last place would leave none for the lookups that OKs wait for.
-   */
+  /** The check follows the upgrade, so it passes only if there is room for SQL beside it. */
   private AdmittedConnection admit(int next, QwpConnection connection, ConnectRound round)
       throws InterruptedException, TerminalFailure {
     context.sizeLimit().seen(connection.endpoint(), connection.maxBatchBytes());
@@ -241,9 +236,13 @@ final class Connector {
       batchLimits.tooSmall(next, clock.nanoTime());
       return null;
     }
+    crowding.join(connection);
     try {
       stopSignal.interruptibly(
           () -> {
+            if (mayRetry()) {
+              crowding.requireRoom(context.admission());
+            }
             context.admission().admit(connection.endpoint());
             return null;
           });
@@ -265,9 +264,6 @@ final class Connector {
 
   private void connected(int next, AdmittedConnection admitted) {
     boolean again = context.progress().connectedOnce();
-    Set<QwpConnection> working = WORKING.in(context.engine());
-    working.add(admitted.connection());
-    admitted.connection().onClose(() -> working.remove(admitted.connection()));
     outages.over();
     host = next;
     authRounds = 0;
@@ -321,8 +317,7 @@ final class Connector {
               .formatted(
                   context.config().catchUpCapGapMinEscalationWindowMillis(), round.describe()));
     }
-    if (!context.progress().connectedOnce()
-        && context.config().initialConnect() == InitialConnect.OFF) {
+    if (!mayRetry()) {
       throw failed(
           ErrorCode.CONNECT_FAILED,
           "no server accepted a connection (%s); to retry, set initial_connect_retry=on or async"
@@ -332,6 +327,11 @@ final class Connector {
     long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();
     stopSignal.pause(Math.min(MILLISECONDS.toNanos(sleep), remainingBudget(now, round)));
     hosts.beginRound(true);
+  }
+
+  private boolean mayRetry() {
+    return context.progress().connectedOnce()
+        || context.config().initialConnect() != InitialConnect.OFF;
   }
 
   private long remainingBudget(long now, ConnectRound round) throws TerminalFailure {

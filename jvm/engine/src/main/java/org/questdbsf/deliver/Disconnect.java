@@ -10,7 +10,7 @@ final class Disconnect extends Exception {
     TRANSPORT,
     /** A frame is at fault, not the host. */
     FRAME,
-    /** Not a failure: the next frame needs an empty dictionary, or a table's new columns. */
+    /** Not a failure: an empty dictionary, a table's new columns or room for SQL is needed. */
     PLANNED,
     /** The host refuses writes. Treated as a role refusal. */
     HOST_REFUSES,

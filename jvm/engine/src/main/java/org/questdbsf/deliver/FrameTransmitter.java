@@ -55,6 +55,7 @@ final class FrameTransmitter {
   private final FrameRefitter refitter;
   private final MessageEncoder catchUp; // null if each frame carries its symbols
   private final Connector connector;
+  private final Crowding crowding;
   private final NoProgressLog noProgress;
   private final SymbolEpochs symbols;
 
@@ -86,7 +87,8 @@ final class FrameTransmitter {
     TableActivity activity = TableActivity.of(context.config().endpoints(), context.engine());
     this.stopAndWait = new StopAndWait(context.plan());
     this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
-    this.undecided = new UndecidedOks(context, stopSignal, inFlight, audit);
+    this.crowding = connector.crowding();
+    this.undecided = new UndecidedOks(context, stopSignal, crowding, inFlight, audit);
     this.acks = new AckTracker(context, inFlight, audit, undecided, refusals, activity);
     this.refitter = new FrameRefitter(context);
     this.symbols = context.symbols();
@@ -133,7 +135,8 @@ final class FrameTransmitter {
       if (event == null) {
         return;
       }
-      if (event.connection() != admitted.number()) {
+      // After giving way, the loop stays here until the held OKs are decided.
+      if (event.connection() != admitted.number() || crowding.gaveWay()) {
         continue;
       }
       if (endsConnection(event)) {
@@ -184,6 +187,7 @@ final class FrameTransmitter {
             && fsn <= ring.publishedFsn()
             && !context.plan().isRetired(fsn)
             && stopAndWait.maySend(fsn, inFlight.okFsn(), ring.ackedFsn())
+            && !crowding.gaveWay()
             && !undecided.awaitsExplanation()
             && !waitsToBeHead(fsn)
             && !waitsForFirstOk());
@@ -212,7 +216,7 @@ final class FrameTransmitter {
       apply(undecided.admitMore());
       apply(undecided.beforeFrame());
       long fsn = inFlight.nextFsn();
-      if (waitsToBeHead(fsn)) {
+      if (crowding.gaveWay() || waitsToBeHead(fsn)) {
         return;
       }
       if (altered && !inFlight.fresh()) {
@@ -247,6 +251,9 @@ final class FrameTransmitter {
   private void apply(UndecidedOks.Decision decision) throws Disconnect, TerminalFailure {
     altered |= acks.apply(decision);
     noteProgress();
+    if (crowding.gaveWay() && undecided.isEmpty()) {
+      throw Disconnect.of(Disconnect.Kind.PLANNED, "SQL needed the place of this connection");
+    }
   }
 
   private void send(long fsn, int length) throws Disconnect, TerminalFailure {

@@ -19,6 +19,14 @@ public interface AdmissionCheck {
    */
   void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException;
 
+  /**
+   * Asks the server something trivial, in the way that {@link #admit} would.
+   *
+   * @throws AdmissionDenied if no answer comes in time
+   */
+  default void requireAnswer(Endpoint endpoint, long millis)
+      throws AdmissionDenied, InterruptedException {}
+
   /** The result of a table lookup. */
   enum LookupResult {
     /** All tables are unchanged. */

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
@@ -139,7 +140,7 @@ public final class TableCheck implements AdmissionCheck {
    * not {@linkplain #require require} it.
    *
    * @return false if no server answered
-   * @throws org.questdbsf.error.SfException if the table cannot be created, or takes no such rows
+   * @throws SfException if the table cannot be created, or takes no such rows
    */
   public boolean checkNow(TableSpec spec) throws InterruptedException {
     Endpoint endpoint = admitted;
@@ -203,6 +204,19 @@ public final class TableCheck implements AdmissionCheck {
     admitted = endpoint;
     known.ask(endpoint);
     watch.begin();
+  }
+
+  @Override
+  public void requireAnswer(Endpoint endpoint, long millis)
+      throws AdmissionDenied, InterruptedException {
+    try {
+      sql.within(millis).query(endpoint, "SELECT 1");
+    } catch (SqlFailure e) {
+      if (e.isUnanswered()) {
+        String why = ConnectionLimit.explain(endpoint + " takes rows but does not answer SQL");
+        throw new AdmissionDenied(false, new SfException(ErrorCode.CONNECT_FAILED, why, e));
+      }
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.lane;
 
+import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.ErrorCode;
@@ -13,6 +14,7 @@ import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderCounters;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.table.TableCheck;
 import org.slf4j.Logger;
 
@@ -161,6 +163,16 @@ public final class Lane {
   /** Whether everything published is acknowledged. */
   boolean drained() {
     return sender.ackedFsn() >= sender.publishedFsn();
+  }
+
+  /** Whether the lane has been without a connection since before this time. */
+  boolean disconnectedBefore(Instant time) {
+    SenderState state = sender.state();
+    return state.kind() == SenderState.Kind.RECONNECTING && state.since().isBefore(time);
+  }
+
+  boolean connected() {
+    return sender.state().kind() == SenderState.Kind.OK;
   }
 
   void idleFrom(long nanos) {

@@ -2,6 +2,7 @@ package org.questdbsf.spark.lane;
 
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,7 @@ import org.questdbsf.deliver.OutageClock;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
@@ -103,6 +105,10 @@ final class LaneOpener {
   /** Records a run that borrows lanes: a new lane must not judge its tables as an earlier one. */
   void usedBy(long run) {
     newestRun.accumulateAndGet(run, Math::max);
+  }
+
+  List<Endpoint> endpoints() {
+    return config.endpoints();
   }
 
   boolean uses(SegmentBudget other) {

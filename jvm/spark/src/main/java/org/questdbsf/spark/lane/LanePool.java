@@ -1,7 +1,11 @@
 package org.questdbsf.spark.lane;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -10,7 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
 
@@ -20,6 +26,7 @@ import org.questdbsf.slot.log.SegmentBudget;
  */
 final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final Duration CONNECT_PATIENCE = Duration.ofSeconds(1);
   private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
   /**
@@ -187,7 +194,7 @@ final class LanePool {
         closeFailed(lane);
       } else if (lane.mustRetire()) {
         retired.add(lane);
-        housekeeper.soon(this::evict);
+        housekeeper.soon(() -> evict(List.of()));
       } else {
         idle.addLast(lane);
       }
@@ -259,12 +266,28 @@ final class LanePool {
         });
   }
 
-  /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
-  void evict() {
+  /** This pool's servers if a lane with work has not connected for a while; else none. */
+  List<Endpoint> awaitedServers() {
+    Instant since = clock.now().minus(CONNECT_PATIENCE);
+    Predicate<Lane> waits =
+        lane -> (lent.contains(lane) || !lane.drained()) && lane.disconnectedBefore(since);
+    return inspect((open, leaving) -> open.stream().anyMatch(waits))
+        ? opener.endpoints()
+        : List.of();
+  }
+
+  /**
+   * Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits.
+   *
+   * @param awaited servers that may be at their limit of connections: idle lanes leave them at once
+   */
+  void evict(Collection<Endpoint> awaited) {
+    boolean crowded = !Collections.disjoint(awaited, opener.endpoints());
+    long now = clock.nanoTime();
     lock.lock();
     try {
-      evict(idle.iterator(), IDLE_NANOS);
-      evict(retired.iterator(), 0);
+      evict(idle, lane -> lane.idleNanos(now) >= IDLE_NANOS || crowded && lane.connected());
+      evict(retired, lane -> true);
       while (hasAdopter && retired.size() > maxLanes) {
         Lane oldest = retired.iterator().next(); // the adopter sends the rest, a few at a time
         retired.remove(oldest);
@@ -275,14 +298,13 @@ final class LanePool {
     }
   }
 
-  private void evict(Iterator<Lane> lanes, long idleNanos) {
-    long now = clock.nanoTime();
-    while (lanes.hasNext()) {
+  private void evict(Collection<Lane> among, Predicate<Lane> due) {
+    for (Iterator<Lane> lanes = among.iterator(); lanes.hasNext(); ) {
       Lane lane = lanes.next();
       if (lane.failed()) {
         lanes.remove();
         closeFailed(lane);
-      } else if (lane.drained() && lane.idleNanos(now) >= idleNanos) {
+      } else if (lane.drained() && due.test(lane)) {
         lanes.remove();
         closeAsync(lane, lane::end);
       }

@@ -13,6 +13,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
@@ -170,9 +171,11 @@ public final class LanePools implements AutoCloseable {
 
   /** Lets go of what has been idle for long enough. Never waits. */
   void evict() {
+    List<Endpoint> awaited =
+        pools.values().stream().flatMap(pool -> pool.lanes().awaitedServers().stream()).toList();
     pools.forEach(
         (key, pool) -> {
-          pool.lanes().evict();
+          pool.lanes().evict(awaited);
           pool.halted().scanSoon(housekeeper);
           if (pool.history().failedSlots() > 0) {
             housekeeper.runAsync(pool.history()::checkMarks);

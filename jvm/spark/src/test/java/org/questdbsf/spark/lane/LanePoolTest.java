@@ -18,13 +18,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.lane.TestExecutor.Loan;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.SfMetric;
 
-/** How a pool lends lanes, against a server that is down. */
+/** How a pool lends lanes, mostly against a server that is down. */
 @Timeout(Await.SECONDS)
 class LanePoolTest {
   @RegisterExtension final TestExecutor executor = new TestExecutor();
@@ -118,5 +119,25 @@ class LanePoolTest {
     assertEquals(2, pool.openLanes().size());
     executor.pass(Duration.ofSeconds(1));
     assertEquals(List.of(sending.lane()), pool.openLanes());
+  }
+
+  @Test
+  void anIdleLaneLeavesAServerThatAnotherCannotReach() throws Exception {
+    try (ScriptServer server = new ScriptServer((session, number, message) -> session.ok(number))) {
+      LaneSettings settings = Planned.stream("idle", "addr", server.address());
+      Loan idle = executor.borrow(settings);
+      Await.until("a connection", idle.lane()::connected);
+      idle.giveBack();
+      MeteredPool pool = executor.pools.of(settings);
+
+      executor.borrow(Planned.stream("elsewhere"));
+      executor.pass(Duration.ofSeconds(2));
+      assertEquals(List.of(idle.lane()), pool.openLanes());
+
+      server.stopListening();
+      executor.borrow(Planned.stream("waiting", "addr", server.address()));
+      executor.pass(Duration.ofSeconds(2));
+      assertEquals(List.of(), pool.openLanes());
+    }
   }
 }
