@@ -63,6 +63,7 @@ kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real
 	@.venv/bin/python -m integration.kills.run $(ARGS)
 
 soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"
+	@tools/setup.sh network
 	@.venv/bin/python -m integration.soak.run $(ARGS)
 
 drops: build ## drop, rename, truncate and alter tables under full load; SERVER=real; ARGS="--rounds 20"

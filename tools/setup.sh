@@ -1,8 +1,9 @@
 #!/bin/bash
-# setup.sh [system] [maven] [python] [venv] [spark VERSION | wheel VERSION]...
+# setup.sh [system] [maven] [network] [python] [venv] [spark VERSION | wheel VERSION]...
 # Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17, Gradle, Python's venv (apt)
 #   maven          Maven, for the test that installs the package without Gradle (apt)
+#   network        iproute2 and iptables, for the soak (apt)
 #   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
 #   spark VERSION  build/venvs/VERSION: that pyspark version (3.5 4.0 4.1 4.2 4.3) and the test dependencies
@@ -109,6 +110,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     system) system ;;
     maven) command -v mvn >/dev/null || apt_install maven ;;
+    network) { command -v ip && command -v iptables; } >/dev/null || apt_install iproute2 iptables ;;
     python) empty_venv .venv ;;
     venv) main_venv ;;
     spark) shift; spark_venv "${1:?spark needs a version}" ;;
