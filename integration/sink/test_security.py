@@ -160,7 +160,7 @@ def encrypted(start_server: Any, certificate: Path) -> Any:
 @pytest.mark.spark
 @pytest.mark.parametrize("roots", ["roots.pem", "roots.p12"])
 def test_tls(spark: Any, start_server: Any, certificate: Path, tmp_path: Path, roots: str) -> None:
-    """wss:: works with custom PEM or PKCS12 roots, for both the rows and the HTTPS table check."""
+    """wss:: works with custom PEM or PKCS12 roots, for the rows, the HTTPS table check and a read."""
     server = encrypted(start_server, certificate)
     text = f"wss::addr={server.addr};tls_roots={certificate / roots};"
     text += "tls_roots_password=changeit;" if roots.endswith("p12") else ""
@@ -172,6 +172,9 @@ def test_tls(spark: Any, start_server: Any, certificate: Path, tmp_path: Path, r
     assert batches_done(query) == 2
     server.assert_count("t", 100)
     assert server.sql("SELECT dedup FROM tables() WHERE table_name = 't'") == [[True]]
+    reader = spark.read.format("questdb-sf").options(username=USER, password=PASSWORD)
+    read = reader.options(connect_string=text, table="t").load()
+    assert sorted(row.id for row in read.collect()) == list(range(100))
 
 
 @pytest.mark.scripted

@@ -137,6 +137,7 @@ class LanePoolTest {
       server.stopListening();
       executor.borrow(Planned.stream("waiting", "addr", server.address()));
       executor.pass(Duration.ofSeconds(2));
+      executor.pass(Duration.ofSeconds(2)); // the lane's thread may start during the first step
       assertEquals(List.of(), pool.openLanes());
     }
   }
