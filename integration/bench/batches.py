@@ -73,12 +73,16 @@ def _visible(rig: Rig, name: str, write: Write, frame: Any, data: Source) -> Sam
 
 
 def _compare(
-    rig: Rig, sink: Contender, others: dict[str, Contender], keys: Collection[str]
+    rig: Rig, sink: Contender, others: dict[str, Contender], keys: Collection[str], new_jvm: bool
 ) -> dict[str, Comparison]:
-    """Compares the sink with those ``others`` whose keys are wanted."""
+    """Compares the sink with those ``others`` whose keys are wanted.
+
+    The compiler of a new JVM takes a fifth of the cores for several rounds, so all get twice the turns.
+    """
     names = {key: key.partition("_vs_")[2] for key in others if key in keys}
     contenders = {"sink": sink} | {name: others[key] for key, name in names.items()}
-    samples = interleave(contenders, rig.effort.warm_up, rig.effort.rounds)
+    times = 2 if new_jvm else 1
+    samples = interleave(contenders, times * rig.effort.warm_up, times * rig.effort.rounds)
     if rig.profile:
         jfr.profile(rig.spark._jvm, next(iter(names)), sink)
     return {key: Comparison.of_rates(samples["sink"], samples[name]) for key, name in names.items()}
@@ -92,7 +96,8 @@ def _to_ack_server(
         f"{case}_vs_floor": partial(_floor, rig, frame, data.rows),
         f"{case}_vs_released": partial(_acknowledged, rig, "released", _peer, frame, data),
     }
-    return _compare(rig, partial(_acknowledged, rig, "sink", _sink, frame, data), others, keys)
+    sink = partial(_acknowledged, rig, "sink", _sink, frame, data)
+    return _compare(rig, sink, others, keys, new_jvm=case == "batch")
 
 
 def batch(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
@@ -119,4 +124,5 @@ def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         "database_vs_released": partial(_visible, rig, "released", _peer, frame, data),
         "database_vs_jdbc": partial(_visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
     }
-    return _compare(rig, partial(_visible, rig, "sink", _sink, frame, data), others, keys)
+    sink = partial(_visible, rig, "sink", _sink, frame, data)
+    return _compare(rig, sink, others, keys, new_jvm=True)
