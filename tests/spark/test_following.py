@@ -80,6 +80,7 @@ def test_a_stream_takes_over_a_wider_column(spark, server, table, tmp_path):
     server.assert_count(table, 5)
 
 
+@pytest.mark.scripted
 def test_a_corrected_option_frees_a_halted_slot(spark, server, table, tmp_path):
     """The table is not known at the start, so the numbers are stored as they are."""
     server.sql(f"CREATE TABLE {table} (seen TIMESTAMP, flag INT, wide LONG, {DESIGNATED}")
@@ -106,6 +107,7 @@ def test_a_corrected_option_frees_a_halted_slot(spark, server, table, tmp_path):
     ]
 
 
+@pytest.mark.scripted
 def test_a_stored_column_of_nulls_does_not_become_zeros(spark, server, table, tmp_path):
     server.sql(f"CREATE TABLE {table} (small SHORT, {DESIGNATED}")
     frame = spark.sql("SELECT timestamp_seconds(1) ts, CAST(NULL AS DECIMAL(4,1)) small")

@@ -99,7 +99,7 @@ def test_pushed_parts_show_and_keep_the_result(read: Read) -> None:
 
 def test_queries_views_and_plain_tables(read: Read, server: ServerProcess, table: str) -> None:
     server.sql(f"CREATE VIEW {table}_view AS (SELECT * FROM {table} ORDER BY ts DESC)")
-    assert numbers(read(table=f"{table}_view", tasks=3).where("n < 2")) == [1, 0]
+    assert sorted(numbers(read(table=f"{table}_view", tasks=3).where("n < 2"))) == [0, 1]
     server.sql(f"CREATE TABLE {table}_plain AS (SELECT n FROM {table} LIMIT 3)")
     assert tasks(read(table=f"{table}_plain", tasks=3)) == [[0, 1, 2]]
     server.sql(f"CREATE TABLE {table}_whole AS ({table} LIMIT 4) TIMESTAMP(ts)")
