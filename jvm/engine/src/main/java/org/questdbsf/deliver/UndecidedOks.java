@@ -185,7 +185,7 @@ final class UndecidedOks {
 
   private void lookAhead(long frameAt) throws InterruptedException {
     if (isQuiet() && watch.isDue(true, frameAt)) {
-      awaitSql(
+      stopSignal.interruptibly(
           () -> {
             watch.lookAhead(endpoint, frameAt - watch.maxLookupAge(true));
             return null;
@@ -224,10 +224,10 @@ final class UndecidedOks {
     };
   }
 
-  /** A connection gives way only if it awaits no reply, so that no frame is sent twice. */
+  /** A connection gives way only to its held OKs, and only if no other reply is due. */
   private <T, X extends Exception> T awaitSql(StopSignal.Interruptible<T, X> work)
       throws X, InterruptedException {
-    boolean answered = !durable && (held.isEmpty() ? isQuiet() : coverAllSent());
+    boolean answered = !durable && !held.isEmpty() && coverAllSent();
     return stopSignal.interruptibly(answered && !ending ? () -> crowding.givingWay(work) : work);
   }
 
