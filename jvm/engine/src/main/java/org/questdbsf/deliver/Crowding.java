@@ -1,7 +1,9 @@
 package org.questdbsf.deliver;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -20,12 +22,18 @@ import org.questdbsf.table.AdmissionDenied;
  */
 final class Crowding {
   private static final long LEAST_PATIENCE_MILLIS = 2000;
+  private static final long RECENT_NANOS = MINUTES.toNanos(1);
 
   /** The connections of all loops. */
   private static final PerContext<Set<QwpConnection>> OPEN =
       PerContext.of(ConcurrentHashMap::newKeySet);
 
+  /** When a loop last waited long for each server's SQL, in clock nanoseconds. */
+  private static final PerContext<Map<Endpoint, Long>> STARVED_AT =
+      PerContext.of(ConcurrentHashMap::new);
+
   private final Set<QwpConnection> open;
+  private final Map<Endpoint, Long> starvedAt;
   private final Clock clock;
   private long patienceMillis = LEAST_PATIENCE_MILLIS;
   private QwpConnection current;
@@ -33,6 +41,7 @@ final class Crowding {
 
   Crowding(EngineContext engine) {
     open = OPEN.in(engine);
+    starvedAt = STARVED_AT.in(engine);
     clock = engine.clock();
   }
 
@@ -83,9 +92,18 @@ final class Crowding {
     return gaveWay;
   }
 
+  /** Whether a loop has lately waited long for this server's SQL. If not, it may just hang. */
+  boolean isRecent() {
+    Long at = starvedAt.get(current.endpoint());
+    return at != null && clock.nanoTime() - at < RECENT_NANOS;
+  }
+
   /** A server that is only slow soon gets the time that it needs. */
   private void waitedSince(long start) {
     long waited = NANOSECONDS.toMillis(clock.nanoTime() - start);
     patienceMillis = Math.max(LEAST_PATIENCE_MILLIS, 2 * waited);
+    if (waited >= LEAST_PATIENCE_MILLIS) {
+      starvedAt.put(current.endpoint(), clock.nanoTime());
+    }
   }
 }

@@ -185,7 +185,7 @@ final class UndecidedOks {
 
   private void lookAhead(long frameAt) throws InterruptedException {
     if (isQuiet() && watch.isDue(true, frameAt)) {
-      stopSignal.interruptibly(
+      awaitSql(
           () -> {
             watch.lookAhead(endpoint, frameAt - watch.maxLookupAge(true));
             return null;
@@ -224,10 +224,11 @@ final class UndecidedOks {
     };
   }
 
-  /** A connection gives way only to its held OKs, and only if no other reply is due. */
+  /** A connection gives way only if it awaits no reply, so that no frame is sent twice. */
   private <T, X extends Exception> T awaitSql(StopSignal.Interruptible<T, X> work)
       throws X, InterruptedException {
-    boolean answered = !durable && !held.isEmpty() && coverAllSent();
+    boolean answered =
+        !durable && (held.isEmpty() ? isQuiet() && crowding.isRecent() : coverAllSent());
     return stopSignal.interruptibly(answered && !ending ? () -> crowding.givingWay(work) : work);
   }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -74,7 +75,7 @@ class CrowdedServerTest {
   }
 
   /** Lookups that get an answer only while the server has room for them. */
-  private record NeedsRoom(ScriptServer server, int limit, AtomicInteger failing)
+  private record NeedsRoom(ScriptServer server, int limit, AtomicInteger failing, AtomicBoolean due)
       implements AdmissionCheck, TableWatch {
     @Override
     public void admit(Endpoint endpoint) {}
@@ -90,6 +91,11 @@ class CrowdedServerTest {
     }
 
     @Override
+    public boolean isDue(boolean quiet, long time) {
+      return due.getAndSet(false);
+    }
+
+    @Override
     public Lookup lookUp(Endpoint endpoint, Query query) throws InterruptedException {
       Database.assertTrueEventually(() -> server.open.size() < limit, "room for SQL");
       boolean fails = failing.getAndDecrement() > 0;
@@ -100,17 +106,22 @@ class CrowdedServerTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
   void aSenderWhoseOkWaitsForSqlMakesRoomAndSendsNothingTwice(int failures) throws Exception {
+    AtomicBoolean due = new AtomicBoolean();
     try (ScriptServer server =
             new ScriptServer((session, sequence, message) -> session.ok(sequence));
         Sender other = Senders.open(server, "initial_connect_retry=on;");
         Sender sender =
             Senders.builder(server.address(), "")
-                .admission(new NeedsRoom(server, 2, new AtomicInteger(failures)))
+                .admission(new NeedsRoom(server, 2, new AtomicInteger(failures), due))
                 .build()) {
       sender.awaitAcked(Senders.publish(sender, "t", 0, 1));
       Database.assertTrueEventually(() -> server.connections() == 3, "a new connection");
       assertEquals(1, server.transactions.get("t"));
       assertEquals(0, sender.counters().reconnectAttempts());
+
+      due.set(true); // a lookup before the next frame
+      sender.awaitAcked(Senders.publish(sender, "t", 1, 2));
+      assertEquals(2, server.transactions.get("t"));
     }
   }
 }
