@@ -9,6 +9,7 @@ import pytest
 
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
+from tests.harness.servers import scriptable
 
 pytestmark = pytest.mark.spark
 
@@ -99,7 +100,9 @@ def test_pushed_parts_show_and_keep_the_result(read: Read) -> None:
 
 def test_queries_views_and_plain_tables(read: Read, server: ServerProcess, table: str) -> None:
     server.sql(f"CREATE VIEW {table}_view AS (SELECT * FROM {table} ORDER BY ts DESC)")
-    assert sorted(numbers(read(table=f"{table}_view", tasks=3).where("n < 2"))) == [0, 1]
+    found = numbers(read(table=f"{table}_view", tasks=3).where("n < 2"))
+    # The real server's read endpoint does not keep a descending order.
+    assert (found if scriptable() else sorted(found, reverse=True)) == [1, 0]
     server.sql(f"CREATE TABLE {table}_plain AS (SELECT n FROM {table} LIMIT 3)")
     assert tasks(read(table=f"{table}_plain", tasks=3)) == [[0, 1, 2]]
     server.sql(f"CREATE TABLE {table}_whole AS ({table} LIMIT 4) TIMESTAMP(ts)")
