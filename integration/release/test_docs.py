@@ -19,6 +19,7 @@ from tests.harness.slotfiles import make_slot
 
 REPO = Path(__file__).resolve().parents[2]
 READING = REPO / "docs/reading.md"
+CATALOG = REPO / "docs/catalog.md"
 WRITING = REPO / "docs/writing.md"
 PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
 TRIPS = (
@@ -51,7 +52,8 @@ def test_every_block_is_run() -> None:
     on_its_own = {
         "README.md": 2,
         "docs/writing.md": 2,
-        "docs/reading.md": 2,
+        "docs/reading.md": 1,
+        "docs/catalog.md": 1,
         "docs/internals/development.md": 1,
     }
     followed = {"README.md", "writing.md", "python.md", "commands.md", "troubleshooting.md"}
@@ -101,7 +103,7 @@ def test_the_readme_and_the_page_on_reading_work_with_the_local_server(
         try:
             next(line for line in process.stdout if '"ready"' in line)
             ((_, write),) = blocks(README)
-            script = write + block(READING, "explain") + block(READING, "QuestDbCatalog")
+            script = write + block(READING, "explain") + block(CATALOG, "QuestDbCatalog")
             # -i reads line by line like the prompt. It continues after an error, so check stderr.
             done = reader.run(["python", "-i"], typed=script.replace("localhost:9000", addr))
             assert not PYTHON_ERROR.search(done.stderr), done.stderr

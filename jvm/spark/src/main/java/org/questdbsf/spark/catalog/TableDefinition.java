@@ -70,7 +70,7 @@ public final class TableDefinition {
       throw OptionRules.missing(
           ("%s needs a designated timestamp, and its timestamp columns are %s. Name one in CREATE"
                   + " TABLE with PARTITIONED BY (days(ts)) or the property timestamp, or set"
-                  + " server_timestamp=on; see `questdb-sf manual reading`.")
+                  + " server_timestamp=on; see `questdb-sf manual catalog`.")
               .formatted(options.target(), times));
     }
     return options.with(SfOption.TIMESTAMP, times.get(0));

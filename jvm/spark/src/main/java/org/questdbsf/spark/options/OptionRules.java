@@ -207,7 +207,7 @@ public final class OptionRules {
     return unsupported(
         "Cannot keep a QuestDB table in Spark's own catalog (CREATE TABLE, saveAsTable, toTable)."
             + " Set spark.sql.catalog.questdb=org.questdbsf.spark.QuestDbCatalog and name it"
-            + " questdb.TABLE (see `questdb-sf manual reading`), or set the table option and call"
+            + " questdb.TABLE (see `questdb-sf manual catalog`), or set the table option and call"
             + " save() or start().");
   }
 
