@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param partitionBy NONE, HOUR, DAY, WEEK, MONTH or YEAR
  * @param dedupKeys columns of DEDUP UPSERT KEYS, the designated timestamp included
  * @param ttl the time to live, such as {@code 3 DAY}
+ * @param id the server's number for the table, which a rename keeps
+ * @param directory where the server keeps it; a rename keeps that only if the table has a log
  */
 public record TableDescription(
     String name,
@@ -24,7 +26,9 @@ public record TableDescription(
     String partitionBy,
     List<String> dedupKeys,
     Optional<String> ttl,
-    boolean walEnabled) {
+    boolean walEnabled,
+    long id,
+    String directory) {
 
   /** What a name stands for. */
   public enum Kind {
@@ -52,6 +56,8 @@ public record TableDescription(
         entry.value("partitionBy") instanceof String by && !by.equals("N/A") ? by : "NONE",
         columns.keys(),
         Optional.of(entry.ttlValue()).filter(n -> n > 0).map(n -> n + " " + entry.ttlUnit()),
-        entry.walEnabled());
+        entry.walEnabled(),
+        entry.value("id") instanceof Long id ? id : 0,
+        String.valueOf(entry.value("directoryName")));
   }
 }

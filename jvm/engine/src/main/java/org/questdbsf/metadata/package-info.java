@@ -4,9 +4,10 @@
  * <p>{@link org.questdbsf.metadata.Sql} quotes names and text. {@link
  * org.questdbsf.metadata.TableEntry} and {@link org.questdbsf.metadata.TableColumns} ask one
  * server. {@link org.questdbsf.metadata.ServerTables} asks the first server that answers, and
- * returns a {@link org.questdbsf.metadata.TableDescription}.
+ * returns a {@link org.questdbsf.metadata.TableDescription}. {@link
+ * org.questdbsf.metadata.RecordedTypes} keeps the Spark types of time columns in the database.
  *
- * <p>May depend on: {@code error}, {@code net}, {@code net.sql}, {@code runtime}.
+ * <p>May depend on: {@code error}, {@code net}, {@code net.sql}, {@code qwp}, {@code runtime}.
  */
 @org.questdbsf.Internal
 package org.questdbsf.metadata;

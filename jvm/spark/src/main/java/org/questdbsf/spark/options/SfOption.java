@@ -110,6 +110,12 @@ public enum SfOption {
       "UTC",
       "Time zone of TimestampNTZ values. A time in a daylight saving gap is refused. An ambiguous"
           + " time resolves to the earlier instant."),
+  RECORD_TYPES(
+      bool(),
+      "on",
+      "Record in the table questdb_sf_types which new columns hold a Date, a TimestampNTZ or"
+          + " nanoseconds, so that reads give these types back. off: neither write nor read that"
+          + " table."),
   DECIMALS_DOUBLE(of(LIST), null, "Decimal columns to write as DOUBLE, which may lose precision."),
 
   // Tables

@@ -1,0 +1,45 @@
+package org.questdbsf.spark.plan;
+
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/** Finds the columns whose Spark types a read cannot tell from their types in QuestDB. */
+public final class TypesToRecord {
+  private static final String UTC = "UTC";
+
+  private TypesToRecord() {}
+
+  /**
+   * The entries for new columns, by name; empty with {@code record_types=off}.
+   *
+   * @param schema the columns under their names in QuestDB, as a {@link FlatSchema} has them
+   */
+  public static Map<String, RecordedType> of(StructType schema, SfOptions options) {
+    Map<String, RecordedType> types = new LinkedHashMap<>();
+    for (StructField field : schema.fields()) {
+      of(field.dataType(), options).ifPresent(type -> types.put(field.name(), type));
+    }
+    return types;
+  }
+
+  /** The entry for a new column of this type, if it needs one. */
+  public static Optional<RecordedType> of(DataType type, SfOptions options) {
+    String zone =
+        switch (SparkType.of(type)) {
+          case DATE, TIMESTAMP_LTZ_NANOS -> UTC;
+          case TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS -> options.get(SfOption.NTZ_ZONE);
+          default -> null;
+        };
+    return zone == null || !options.on(SfOption.RECORD_TYPES)
+        ? Optional.empty()
+        : Optional.of(new RecordedType(type.typeName().toUpperCase(Locale.ROOT), zone));
+  }
+}
