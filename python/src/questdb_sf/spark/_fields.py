@@ -133,6 +133,12 @@ class OptionFields:
     time resolves to the earlier instant. Default: UTC.
     """
 
+    record_types: bool | None = None
+    """Record in the table questdb_sf_types which new columns hold a Date, a TimestampNTZ or
+    nanoseconds, so that reads give these types back. off: neither write nor read that table.
+    Default: on.
+    """
+
     decimals_double: str | Sequence[str] | None = None
     """Decimal columns to write as DOUBLE, which may lose precision."""
 
