@@ -11,6 +11,27 @@ from questdb_sf.spark import jar_path
 
 PROGRAMS = sorted(Path(__file__).parent.glob("java/*/Program.java"))
 SPARK_HOME = Path(pyspark.__file__).parent
+SENDER_AND_SINK = [
+    "refused=true",
+    "rows=3",
+    "state=OK",
+    "sized=true",
+    "event=VALUE_INVALID numbers",
+    "dropped=0",
+]
+RESULTS = {
+    "82070a7": SENDER_AND_SINK,
+    "fb678d5": SENDER_AND_SINK,
+    "3535b3ed": [
+        "rows=3",
+        "dropped=0",
+        "sum=3",
+        "type=SYMBOL",
+        "found=[v2,2.5]",
+        "query=[20]",
+        "missing=true",
+    ],
+}
 
 
 def run(*command, directory):
@@ -39,14 +60,7 @@ def test_the_program_compiles_and_writes_its_rows(program, server, tmp_path):
         *(server.addr, tmp_path / "sf"),
         directory=tmp_path,
     )
-    assert printed.splitlines() == [
-        "refused=true",
-        "rows=3",
-        "state=OK",
-        "sized=true",
-        "event=VALUE_INVALID numbers",
-        "dropped=0",
-    ]
+    assert printed.splitlines() == RESULTS[program.parent.name]
     quotes = [[i, f"v{i}", 10 * i, i + 0.5] for i in range(3)]
     server.assert_rows("quotes", "timestamp::long, venue, size, price", quotes)
     server.assert_rows("numbers", "ts::long, n", [[i * 1_000_000, i] for i in range(3)])

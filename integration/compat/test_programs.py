@@ -31,10 +31,23 @@ PYTHON_RESULTS = {
         "drained": True,
         "acks_rejected": 0,
     },
+    "3535b3ed": {
+        "created": True,
+        "drained": True,
+        "schema": [["ts", "timestamp", "TIMESTAMP"], ["n", "long", "LONG"]],
+        "filtered": [2, 3],
+        "unpushed": 2,
+        "nanos": [3_000_000_000, 3],
+        "refused": "TABLE_MISSING",
+        "catalog": [["new", 1.5, None], ["new", 1.5, None]],
+        "keys": "ts,pair",
+        "tables": [True],
+    },
 }
 SHELL_RESULTS = {
     "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
     "fb678d5": ["questdb-sf", "{}", "true", "0", "13", "status 1", "status 2", '"USAGE"'],
+    "3535b3ed": ['"clean"', "true", '"clean"', "true", "0", "13", "status 2"],
 }
 
 

@@ -31,7 +31,8 @@ def test_python_names_and_parameters():
 def test_options_metrics_codes_and_commands(release):
     broken = offers.breakages(offers_of(release, printed=False), offers.declared(REPOSITORY))
     # The format of new slots is no part of a program. test_stored_data.py opens those of each release.
-    assert broken == {f"{way} sf_format: lacks default=1" for way in ("sink", "sender")}
+    old_format = {f"{way} sf_format: lacks default=1" for way in ("sink", "sender")}
+    assert broken == (old_format if release in ("82070a7", "fb678d5") else set())
 
 
 def test_exit_statuses_and_json_keys(server, table, tmp_path):
@@ -81,7 +82,7 @@ def test_the_guard_judges_words_and_ranges(new, breaks):
     assert bool(offers.breakages(["sink n: INT off 1..9"], [new])) == breaks
 
 
-@pytest.mark.parametrize("release", ["82070a7", "fb678d5"])
+@pytest.mark.parametrize("release", ["82070a7", "fb678d5", "3535b3ed"])
 def test_a_record_exists_and_is_not_replaced(release):
     before = stub_of(release)
     assert record.main([release]) == 1
