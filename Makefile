@@ -1,6 +1,6 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills soak drops fit interop torture hostile \
+.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills soak drops fit reads interop torture hostile \
   selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
@@ -71,6 +71,10 @@ drops: build ## drop, rename, truncate and alter tables under full load; SERVER=
 
 fit: build ## write every pair of source type and column type through every way in; SERVER=real; ARGS="--cases 300 --seed 7"
 	@.venv/bin/python -m integration.fit.run $(ARGS)
+
+reads: build ## compare reads of many kinds of table, and TPC-H, with Parquet; SERVER=real; ARGS="--tables 'parquet*' --seed 7"
+	@tools/install.sh .venv/bin/python -r tools/requirements-reads.txt
+	@.venv/bin/python -m integration.reads.run $(ARGS)
 
 interop: build ## drain the released client's slots, and let it drain ours; SERVER=real; ARGS="--only killed"
 	@.venv/bin/python -m integration.interop.run $(ARGS)

@@ -164,7 +164,7 @@ def create_tables(server: ServerProcess) -> None:
             values = [column.values[n % len(column.values)] for n in range(ROWS)]
             if name != "ts":
                 chance.shuffle(values)
-            cells[name] = [_stored(value) for value in values]
+            cells[name] = [stored(value) for value in values]
         names = [name for name in columns if not name.startswith("late")]
         listed = ", ".join(f'"{name}" {columns[name].type}' for name in names)
         server.sql(f"CREATE TABLE {table} (n INT, {listed}) TIMESTAMP(ts) PARTITION BY DAY WAL")
@@ -179,7 +179,7 @@ def create_tables(server: ServerProcess) -> None:
         server.assert_count(table, ROWS)
 
 
-def _stored(value: Any) -> str:
+def stored(value: Any) -> str:
     """A literal in QuestDB's SQL. Floating-point values are text, because a cast makes null of an infinity."""
     if value is None:
         return "null"
@@ -205,6 +205,7 @@ class Generator:
     def predicate(self) -> str:
         """A tree over few columns, because a server merges the conditions on one column."""
         pool = [*self._columns, *["ts"] * 5, *("indexed", "sym", "text") * 2]
+        pool = [name for name in pool if name in self._columns]
         names = self._chance.choices(pool, k=self._chance.choice((1, 2, 3)))
         if self._chance.random() < 0.005:
             tree = self._leaf(names[0])

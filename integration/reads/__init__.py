@@ -1,0 +1,1 @@
+"""``make reads``: a read gives the same answer as the same rows in Parquet."""

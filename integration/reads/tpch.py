@@ -1,0 +1,72 @@
+"""TPC-H through the catalog and from Parquet. Its data and queries come from ``tools/requirements-reads.txt``."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from collections import Counter
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from importlib import resources
+from pathlib import Path
+from typing import Any
+
+from integration.reads.sources import CATALOG
+from integration.reads.trial import THREADS, ZONES, new_session, reason
+from tests.harness.database import QuestDb
+
+TABLES = 8
+QUERIES = 22
+SCALE = "0.01"
+
+
+def run(spark: Any, server: QuestDb, work: Path, say: Callable[[str], None]) -> tuple[int, int]:
+    """Returns how many tables were loaded, and how many queries have Parquet's answer in every zone."""
+    command = [Path(sys.executable).with_name("tpchgen-cli"), "parquet", "--scale-factor", SCALE]
+    subprocess.run([*command, "--output-dir", work], check=True, capture_output=True)
+    parquet = new_session(spark, server)
+    sessions = {zone: new_session(spark, server, zone) for zone in ZONES}
+
+    def load(file: Path) -> bool:
+        table, select = f"{CATALOG}.{file.stem}", f"SELECT * FROM parquet.`{file}`"
+        given = parquet.sql(select)
+        given.createOrReplaceTempView(file.stem)
+        try:
+            parquet.sql(f"CREATE TABLE {table} AS {select}")
+            found = parquet.table(table)
+            shapes = [(frame.count(), frame.dtypes) for frame in (found, given)]
+        except Exception as error:
+            say(f"TPC-H table {file.stem}: {reason(error)}")
+            return False
+        if shapes[0] != shapes[1]:
+            say(f"TPC-H table {file.stem}: {shapes[0]}, not {shapes[1]}")
+        return shapes[0] == shapes[1]
+
+    def compare(number: int, query: str) -> bool:
+        expected = Counter(parquet.sql(query).collect())
+        for zone, session in sessions.items():
+            try:
+                found = Counter(session.sql(query).collect())
+            except Exception as error:
+                say(f"TPC-H query {number} in {zone}: {reason(error)}")
+                return False
+            if found != expected:
+                wrong, lost = list(found - expected)[:1], list(expected - found)[:1]
+                say(f"TPC-H query {number} in {zone}: first wrong {wrong}, first lost {lost}")
+                return False
+        return True
+
+    with ThreadPoolExecutor(THREADS) as pool:
+        loaded = sum(pool.map(load, sorted(work.glob("*.parquet"))))
+        for session in sessions.values():
+            session.sql(f"USE {CATALOG}")
+        return loaded, sum(pool.map(lambda query: compare(*query), _queries()))
+
+
+def _queries() -> list[tuple[int, str]]:
+    import duckdb
+
+    folder = resources.files("duckdb_extension_tpch") / "extensions" / f"v{duckdb.__version__}"
+    with duckdb.connect(config={"autoinstall_known_extensions": False}) as connection:
+        connection.load_extension(str(folder / "tpch.duckdb_extension"))
+        return connection.sql("SELECT query_nr, query FROM tpch_queries()").fetchall()
