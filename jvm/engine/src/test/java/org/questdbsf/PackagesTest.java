@@ -37,9 +37,9 @@ class PackagesTest {
       slot.recovery  error slot.files slot.io slot.log
       slot.dir       error runtime slot.files slot.io slot.log slot.recovery
       net            runtime
-      net.sql        net runtime
       net.ws         net runtime
       net.query      net net.ws runtime
+      net.sql        error net net.query qwp qwp.result runtime
       config         error net qwp runtime slot.log
       metadata       error net net.sql runtime
       table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime

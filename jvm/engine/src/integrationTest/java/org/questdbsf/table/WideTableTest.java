@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
@@ -94,8 +95,8 @@ class WideTableTest extends WithTestServer {
   @Test
   void aLongStatementIsCutInMessages() {
     String statement = "CREATE TABLE " + "x".repeat(5_000);
-    assertEquals(TableDdl.abbreviate("SELECT 1"), "SELECT 1");
-    assertTrue(TableDdl.abbreviate(statement).length() < 250);
-    assertTrue(TableDdl.abbreviate(statement).endsWith("… (5013 characters)"));
+    assertEquals(Sql.abbreviate("SELECT 1"), "SELECT 1");
+    assertTrue(Sql.abbreviate(statement).length() < 250);
+    assertTrue(Sql.abbreviate(statement).endsWith("… (5013 characters)"));
   }
 }

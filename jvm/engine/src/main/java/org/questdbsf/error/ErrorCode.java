@@ -42,8 +42,9 @@ public enum ErrorCode {
       "Make the row smaller, raise `sf_max_segment_bytes`, or raise the server's receive buffer"
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
-      "The data exceeds a limit of the wire format: columns, rows, dimensions or name length.",
-      "Select fewer columns, or split the rows."),
+      "The data exceeds a limit of the wire format: columns, rows, dimensions or name length. Or an"
+          + " SQL statement has more than 1 MiB.",
+      "Select fewer columns, split the rows, or shorten the statement."),
   MESSAGE_MALFORMED(
       "A QWP message or a dead letter is malformed.",
       "Only tools that decode frames and dead letters raise it. To inspect a slot, run `questdb-sf"

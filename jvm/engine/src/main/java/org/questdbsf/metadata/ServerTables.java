@@ -87,7 +87,8 @@ public final class ServerTables {
             }
             throw new SfException(
                 ErrorCode.CONNECT_FAILED,
-                "%s. Check whether this statement ran: %s".formatted(e.describe(), statement),
+                "%s. Check whether this statement ran: %s"
+                    .formatted(e.describe(), Sql.abbreviate(statement)),
                 e);
           }
         });

@@ -5,6 +5,8 @@ import org.questdbsf.error.SfException;
 
 /** Quotes names and text for QuestDB's SQL. */
 public final class Sql {
+  private static final int SHOWN_CHARACTERS = 200;
+
   private Sql() {}
 
   /**
@@ -34,6 +36,13 @@ public final class Sql {
     }
     String number = Long.toString(time);
     return number.length() == "'2599'".length() ? "0" + number : number;
+  }
+
+  /** Abbreviates a long statement for display. */
+  public static String abbreviate(String sql) {
+    return sql.length() <= 2 * SHOWN_CHARACTERS
+        ? sql
+        : sql.substring(0, SHOWN_CHARACTERS) + "… (" + sql.length() + " characters)";
   }
 
   /** Quotes a string as a literal. */

@@ -17,6 +17,9 @@ public final class QwpLimits {
   /** Columns per table block. */
   public static final int MAX_COLUMNS = 2_048;
 
+  /** UTF-8 bytes of an SQL statement. */
+  public static final int MAX_SQL_BYTES = 1024 * 1024;
+
   /** UTF-8 bytes of a table's or column's name. */
   public static final int MAX_NAME_BYTES = 127;
 

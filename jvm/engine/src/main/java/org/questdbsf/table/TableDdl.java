@@ -30,7 +30,8 @@ import org.slf4j.Logger;
 /**
  * Builds and runs the DDL that creates a table, with every name quoted. A statement travels in the
  * request header, whose size is limited. Columns that do not fit are created from the rows or added
- * one by one.
+ * one by one. A longer statement would need {@code /read/v1}, which a gateway for writers may not
+ * route.
  */
 final class TableDdl {
   private static final Logger LOG = ShownLog.of(TableDdl.class);
@@ -40,7 +41,6 @@ final class TableDdl {
    */
   private static final int MAX_BYTES = 12 * 1024;
 
-  private static final int SHOWN_CHARACTERS = 200;
   private static final Set<String> PARTITIONS = Set.of("HOUR", "DAY", "WEEK", "MONTH", "YEAR");
   private static final String TTL =
       "[1-9][0-9]{0,6} ?(H|D|W|M|Y|HOURS?|DAYS?|WEEKS?|MONTHS?|YEARS?)";
@@ -57,7 +57,7 @@ final class TableDdl {
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISSING, endpoint, table, problem, null);
     }
     NewTable.verify(endpoint, spec);
-    String ddl = abbreviate(spec.createDdl());
+    String ddl = Sql.abbreviate(spec.createDdl());
     SqlFailure refused = null;
     try {
       sql.query(endpoint, spec.createDdl());
@@ -212,13 +212,6 @@ final class TableDdl {
   /** The URL-encoded size of a statement fragment, including the preceding comma and space. */
   private static int bytes(CharSequence part) {
     return URLEncoder.encode(part.toString(), StandardCharsets.UTF_8).length() + 4;
-  }
-
-  /** Abbreviates a long statement for display. */
-  static String abbreviate(String sql) {
-    return sql.length() <= 2 * SHOWN_CHARACTERS
-        ? sql
-        : sql.substring(0, SHOWN_CHARACTERS) + "… (" + sql.length() + " characters)";
   }
 
   private static void checkKeys(TableSpec.Builder spec, List<String> dedupKeys) {

@@ -35,7 +35,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
   private static final int MAX_DIMENSIONS = 32;
 
   /** Ample for the expected responses: lists of tables and columns. */
-  private static final int MAX_BODY_BYTES = 16 << 20;
+  static final int MAX_BODY_BYTES = 16 << 20;
 
   /** The statuses from 300 to 499 that may pass by themselves. */
   private static final Set<Integer> PASSING = Set.of(408, 421, 425, 429);
@@ -72,6 +72,13 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     super(endpoint, settings, authorization, MAX_BODY_BYTES);
     this.request = request;
     this.keepAlive = keepAlive;
+  }
+
+  /** The length of a statement in a URL. */
+  static int urlBytes(String sql) {
+    QueryStringEncoder uri = new QueryStringEncoder("");
+    uri.addParam("query", sql);
+    return uri.toString().length();
   }
 
   @Override
@@ -181,7 +188,11 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     if (status == 200 || status == 400) {
       return own ? Source.QUESTDB : response.complete() ? Source.NO_SQL : Source.TRANSPORT;
     }
-    return status >= 500 || PASSING.contains(status) ? Source.TRANSPORT : Source.NO_SQL;
+    return mayPass(status) ? Source.TRANSPORT : Source.NO_SQL;
+  }
+
+  static boolean mayPass(int status) {
+    return status >= 500 || PASSING.contains(status);
   }
 
   private SqlFailure refused(Response response) {

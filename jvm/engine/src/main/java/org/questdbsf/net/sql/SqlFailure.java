@@ -115,7 +115,8 @@ public final class SqlFailure extends Exception {
     return source == Source.QUESTDB && rawText().startsWith("table does not exist");
   }
 
-  private String rawText() {
+  /** The server's text, which may hold a credential. */
+  String rawText() {
     return rawMessage == null ? getMessage() : rawMessage;
   }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
@@ -19,9 +20,20 @@ import org.questdbsf.runtime.PerContext;
  * SQL over {@code GET /exec}, or another path, on the same port as the WebSocket, with the same
  * TLS, credentials and time-outs; uses no proxy and follows no redirects. Blocking, interruptible,
  * one connection per query. Thread-safe.
+ *
+ * <p>A statement that is too long for a URL goes to {@link SqlOverQwp} instead.
  */
 public final class SqlOverHttp {
   private static final PerContext<KeptConnections> KEPT = PerContext.of(KeptConnections::new);
+
+  /** A server reads 64 KiB of a request's head by default. The rest is left to the headers. */
+  private static final int MAX_URL_BYTES = 48 << 10;
+
+  /** Any proxy takes a URL of this length, so it refuses such a request for its other headers. */
+  private static final int SHORT_URL_BYTES = 2 << 10;
+
+  /** The statuses with which a proxy refuses a long URL. */
+  private static final Set<Integer> URL_TOO_LONG = Set.of(414, 431);
 
   private interface Fetch {
     Page page(Request request) throws SqlFailure, InterruptedException;
@@ -55,6 +67,7 @@ public final class SqlOverHttp {
    * Runs one statement. The answer must come within the auth time-out and have at most 16 MiB.
    *
    * @throws SqlFailure when it cannot be sent, is refused, or the answer cannot be read
+   * @throws org.questdbsf.error.SfException LIMIT_EXCEEDED if it has more than 1 MiB
    * @throws InterruptedException when interrupted; whether the statement ran is then unknown
    */
   public SqlResult query(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
@@ -64,8 +77,34 @@ public final class SqlOverHttp {
     KeptConnections kept = KEPT.in(context);
     kept.makeRoom(endpoint);
     try {
-      return whole(
+      return route(
           endpoint, sql, request -> dial(endpoint, authorization(endpoint), request, false).read());
+    } finally {
+      kept.release(endpoint);
+    }
+  }
+
+  /** Sends a statement in a URL if it fits, and otherwise over QWP. */
+  private SqlResult route(Endpoint endpoint, String sql, Fetch fetch)
+      throws SqlFailure, InterruptedException {
+    if (path().equals(ConnectSettings.SQL_OFF)) {
+      throw new SqlFailure(
+          SqlFailure.Source.NO_SQL, 0, "SQL is turned off (sql_path=off)", null, null);
+    }
+    int bytes = SqlExchange.urlBytes(sql);
+    if (bytes <= MAX_URL_BYTES) {
+      try {
+        return whole(endpoint, sql, fetch);
+      } catch (SqlFailure e) {
+        if (bytes <= SHORT_URL_BYTES || !URL_TOO_LONG.contains(e.httpStatus())) {
+          throw e;
+        }
+      }
+    }
+    KeptConnections kept = KEPT.in(context);
+    kept.makeRoom(endpoint);
+    try {
+      return new SqlOverQwp(new QwpStatement(endpoint, settings, context)).query(sql);
     } finally {
       kept.release(endpoint);
     }
@@ -130,10 +169,6 @@ public final class SqlOverHttp {
   private SqlExchange dial(
       Endpoint endpoint, String authorization, Request request, boolean keepAlive)
       throws SqlFailure, InterruptedException {
-    if (path().equals(ConnectSettings.SQL_OFF)) {
-      throw new SqlFailure(
-          SqlFailure.Source.NO_SQL, 0, "SQL is turned off (sql_path=off)", null, null);
-    }
     Supplier<SqlExchange> exchanges =
         () -> new SqlExchange(endpoint, settings, authorization, request, keepAlive);
     try {
@@ -166,7 +201,7 @@ public final class SqlOverHttp {
      */
     public SqlResult query(String statement, long dialedSince)
         throws SqlFailure, InterruptedException {
-      return whole(endpoint, statement, request -> page(request, dialedSince));
+      return route(endpoint, statement, request -> page(request, dialedSince));
     }
 
     private Page page(Request request, long dialedSince) throws SqlFailure, InterruptedException {

@@ -6,7 +6,8 @@ import java.util.List;
  * The answer of {@code /exec}.
  *
  * @param columns names of the columns; empty for a statement that returns no rows
- * @param types QuestDB's names of their types, in the same order
+ * @param types QuestDB's names of their types, in the same order. With rows of a statement that is
+ *     too long for a URL, STRING is called VARCHAR
  * @param rows the values as JSON has them: String, Long (a whole number that fits), Double (any
  *     other number), Boolean, null, List of these for arrays
  */

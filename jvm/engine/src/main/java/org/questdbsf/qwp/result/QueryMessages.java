@@ -1,7 +1,10 @@
 package org.questdbsf.qwp.result;
 
 import java.nio.charset.StandardCharsets;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.LittleEndian;
+import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.Varint;
 
 /** The client's messages. A connection runs one query, so the request id is constant. */
@@ -14,9 +17,20 @@ public final class QueryMessages {
 
   private QueryMessages() {}
 
-  /** Starts a query. The server pauses after the batch that uses up the credit, in bytes. */
+  /**
+   * Starts a query. The server pauses after the batch that uses up the credit, in bytes.
+   *
+   * @throws SfException LIMIT_EXCEEDED if the statement is too long
+   */
   public static byte[] request(String sql, long credit) {
     byte[] text = sql.getBytes(StandardCharsets.UTF_8);
+    if (text.length > QwpLimits.MAX_SQL_BYTES) {
+      throw new SfException(
+          ErrorCode.LIMIT_EXCEEDED,
+          ("the SQL statement is too long: it has %s bytes as it is sent, and the limit is %s"
+                  + " (1 MiB). Shorten it, for example by moving a list of values into a table.")
+              .formatted(text.length, QwpLimits.MAX_SQL_BYTES));
+    }
     int noBinds = 1; // a zero byte
     int size = Varint.size(text.length) + text.length + Varint.size(credit) + noBinds;
     byte[] message = message(QUERY_REQUEST, size);

@@ -1,0 +1,148 @@
+package org.questdbsf.net.sql;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectFailure;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.query.QueryConnection;
+import org.questdbsf.net.sql.SqlFailure.Source;
+import org.questdbsf.qwp.result.QueryMessages;
+import org.questdbsf.qwp.result.ResultBatch;
+import org.questdbsf.qwp.result.ResultDecoder;
+import org.questdbsf.qwp.result.ResultDecoder.Kind;
+import org.questdbsf.qwp.result.ResultSchema;
+import org.questdbsf.runtime.EngineContext;
+
+/** Runs statements on {@code /read/v1}, and fails in the terms of {@code /exec}. */
+final class QwpStatement {
+  private static final long NO_CREDIT_LIMIT = 0;
+  private static final int STATUS_NOT_ALLOWED = 0x08;
+  private static final String TOO_BIG = "close code 1009";
+
+  /** The number is a position in the statement, or an error code of the server's system. */
+  private static final Pattern NUMBERED = Pattern.compile("\\[-?\\d+] ");
+
+  /** A result with its types as they were on the wire. */
+  record Answer(ResultSchema schema, List<List<Object>> rows) {}
+
+  private final Endpoint endpoint;
+  private final ConnectSettings settings;
+  private final EngineContext context;
+
+  QwpStatement(Endpoint endpoint, ConnectSettings settings, EngineContext context) {
+    this.endpoint = endpoint;
+    this.settings = settings;
+    this.context = context;
+  }
+
+  /**
+   * Runs one statement on a connection of its own.
+   *
+   * @throws SfException LIMIT_EXCEEDED if the statement is too long
+   */
+  Answer run(String sql) throws SqlFailure, InterruptedException {
+    byte[] request = QueryMessages.request(sql, NO_CREDIT_LIMIT);
+    QueryConnection connection = open();
+    try {
+      connection.send(request);
+      Answer answer = receive(connection);
+      connection.close();
+      return answer;
+    } catch (IOException e) {
+      connection.abort();
+      if (e.getMessage().contains(TOO_BIG)) {
+        throw new SfException(
+            ErrorCode.LIMIT_EXCEEDED,
+            ("the SQL statement is too long for %s: its request has %s bytes. Shorten it, or raise"
+                    + " the server's http.recv.buffer.size.")
+                .formatted(endpoint, request.length));
+      }
+      throw new SqlFailure(0, "cannot run SQL on " + endpoint + ": " + e.getMessage(), e);
+    } catch (SfException e) {
+      connection.abort();
+      throw unreadable(connection.clean(e.getMessage()));
+    } catch (SqlFailure | InterruptedException e) {
+      connection.abort();
+      throw e;
+    }
+  }
+
+  private QueryConnection open() throws SqlFailure, InterruptedException {
+    try {
+      return QueryConnection.open(endpoint, settings, SqlExchange.MAX_BODY_BYTES, context);
+    } catch (ConnectFailure e) {
+      int status = e.httpStatus();
+      String message = "a long SQL statement needs /read/v1: " + e.getMessage();
+      if (status == 0 || SqlExchange.mayPass(status)) {
+        throw new SqlFailure(status, message, e);
+      }
+      throw new SqlFailure(Source.NO_SQL, status, message, null, null);
+    }
+  }
+
+  private Answer receive(QueryConnection connection)
+      throws IOException, SqlFailure, InterruptedException {
+    long start = context.clock().nanoTime();
+    ResultDecoder decoder = new ResultDecoder();
+    ResultSchema schema = null;
+    ResultBatch batch = new ResultBatch(List.of());
+    List<List<Object>> rows = new ArrayList<>();
+    for (long bytes = 0; bytes <= SqlExchange.MAX_BODY_BYTES; ) {
+      byte[] message = next(connection, start);
+      bytes += message.length;
+      if (schema == null && (schema = ResultSchema.of(message).orElse(null)) != null) {
+        if (schema.names().isEmpty()) {
+          return new Answer(schema, List.of());
+        }
+        batch = QwpValues.batchFor(schema);
+      }
+      Kind kind = decoder.decode(message, batch);
+      if (kind == Kind.BATCH) {
+        rows.addAll(QwpValues.rows(schema, batch));
+      } else if (kind == Kind.ERROR) {
+        throw refused(decoder, connection);
+      } else if (kind == Kind.END) {
+        if (schema == null) {
+          throw unreadable("it has no columns");
+        }
+        return new Answer(schema, List.copyOf(rows));
+      }
+    }
+    throw unreadable("it is larger than " + SqlExchange.MAX_BODY_BYTES + " bytes");
+  }
+
+  private byte[] next(QueryConnection connection, long start)
+      throws IOException, InterruptedException {
+    long left =
+        settings.authTimeoutMillis()
+            - TimeUnit.NANOSECONDS.toMillis(context.clock().nanoTime() - start);
+    byte[] message = left > 0 ? connection.poll(left) : null;
+    if (message == null) {
+      throw new IOException(
+          "no answer within " + settings.authTimeoutMillis() + " ms (auth_timeout_ms)");
+    }
+    return message;
+  }
+
+  private SqlFailure refused(ResultDecoder decoder, QueryConnection connection) {
+    Matcher number = NUMBERED.matcher(decoder.error());
+    String raw = decoder.error().substring(number.lookingAt() ? number.end() : 0);
+    String clean = connection.clean(raw);
+    String message = endpoint + " refused the SQL: " + clean;
+    return decoder.status() == STATUS_NOT_ALLOWED
+        ? new SqlFailure(Source.NO_SQL, 403, message, raw, clean)
+        : new SqlFailure(Source.QUESTDB, 400, message, raw, clean);
+  }
+
+  private SqlFailure unreadable(String reason) {
+    return new SqlFailure(
+        200, "the SQL response from " + endpoint + " cannot be read: " + reason, null);
+  }
+}
