@@ -325,6 +325,11 @@ public final class ColumnFit {
     return time(TextValues.time(utf8, off, len));
   }
 
+  /** The time that ISO 8601 text with an offset names. */
+  public static Instant instantOfText(byte[] utf8) {
+    return TextValues.time(utf8, 0, utf8.length);
+  }
+
   /** As {@link #time(long, QwpType)}, from a number in the unit that the rules give. */
   public long timeOfNumber(long number) {
     String plausible = unitGiven ? null : TimeValues.plausibleUnit(number, numberUnit);

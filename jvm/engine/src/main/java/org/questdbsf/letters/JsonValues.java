@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.questdbsf.fit.ColumnFit.invalid;
 
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -23,13 +24,16 @@ import org.questdbsf.fit.ValueKind;
 import org.questdbsf.net.JsonString;
 import org.questdbsf.net.sql.JsonReader.Digits;
 import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.table.RecordedFit;
 
 /**
  * Gives a value of a dead letter to a column's fit as what it was before it became JSON. The kind
  * that the line records is a hint: older lines have none, and an operator may have edited the
  * value. Without one, the value and the column decide.
+ *
+ * @param cast null unless the column has a recorded Spark type
  */
-record JsonValues(ColumnFit fit, ColumnBuffer out, ZoneId zone) {
+record JsonValues(ColumnFit fit, ColumnBuffer out, ZoneId zone, RecordedFit cast) {
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
   private static final Pattern WHOLE = Pattern.compile("-?\\d+");
   private static final Pattern BASE64_OF_16_OR_32 = Pattern.compile(".{22}==|.{43}=");
@@ -120,6 +124,8 @@ record JsonValues(ColumnFit fit, ColumnBuffer out, ZoneId zone) {
     Instant time = kind.equals("TIME") ? time(text) : null;
     if (time != null) {
       fit.putTime(time, out);
+    } else if (cast != null) {
+      fit.putTime(cast.ofInstant(ColumnFit.instantOfText(text.getBytes(StandardCharsets.UTF_8))), out);
     } else if (kind.equals("BINARY")) {
       fit.putBinary(base64(text), out);
     } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE")) && NOT_FINITE.contains(text)) {
@@ -133,7 +139,10 @@ record JsonValues(ColumnFit fit, ColumnBuffer out, ZoneId zone) {
   private Instant time(String text) {
     try {
       if (text.endsWith("Z")) {
-        return Instant.parse(text);
+        return cast == null ? Instant.parse(text) : cast.ofInstant(Instant.parse(text));
+      }
+      if (cast != null && cast.isLocal()) {
+        return cast.ofWallClock(LocalDateTime.parse(text.contains("T") ? text : text + "T00:00"));
       }
       return text.contains("T")
           ? inZone(LocalDateTime.parse(text))

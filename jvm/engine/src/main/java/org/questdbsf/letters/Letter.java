@@ -21,6 +21,7 @@ import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
  * @param fields the values that go to the table, by name
  * @param types the kind of each field; empty in older lines
  * @param zone of times without an offset
+ * @param session the time zone of the write's session; null if the write ignored recorded types
  */
 record Letter(
     int index,
@@ -30,7 +31,8 @@ record Letter(
     Map<String, Object> fields,
     Map<String, String> types,
     FitRules rules,
-    ZoneId zone) {
+    ZoneId zone,
+    ZoneId session) {
 
   /**
    * Reads a line of {@link ReplayCommand}'s input.
@@ -69,7 +71,8 @@ record Letter(
         fields,
         types,
         rules,
-        ZoneId.of(line.get("ntz_zone") instanceof String zone ? zone : "Z"));
+        ZoneId.of(line.get("ntz_zone") instanceof String zone ? zone : "Z"),
+        line.get("session_zone") instanceof String session ? ZoneId.of(session) : null);
   }
 
   private static String option(String key, Map<?, ?> flags, Map<?, ?> line) {

@@ -10,10 +10,12 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnFit;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.table.RecordedFit;
 import org.questdbsf.table.TableFacts;
 
 /** A table as the server has it now. Writes the fields of letters in the types of its columns. */
@@ -25,11 +27,13 @@ final class LiveTable {
   private record FitKey(String field, String column, FitRules rules) {}
 
   private final TableFacts facts;
+  private final Map<String, RecordedType> recorded;
   private final String designated;
   private final Map<String, String> columnsByFoldedName = new HashMap<>();
   private final Map<FitKey, ColumnFit> fits = new HashMap<>();
 
-  LiveTable(TableFacts facts) {
+  LiveTable(TableFacts facts, Map<String, RecordedType> recorded) {
+    this.recorded = recorded;
     this.facts = facts;
     this.designated = facts.designated().orElse(null);
     facts.columns().keySet().forEach(name -> columnsByFoldedName.put(Names.fold(name), name));
@@ -99,7 +103,11 @@ final class LiveTable {
     // As text, symbols need no dictionary, so a frame's size depends on its own rows alone.
     QwpType type = fit.target().type() == QwpType.SYMBOL ? QwpType.VARCHAR : fit.target().type();
     ColumnBuffer out = isTime ? block.designated(type) : block.column(column, type);
-    new JsonValues(fit, out, letter.zone()).put(value, letter.types().get(field));
+    RecordedFit cast =
+        letter.session() == null || !recorded.containsKey(column)
+            ? null
+            : new RecordedFit(recorded.get(column), letter.session());
+    new JsonValues(fit, out, letter.zone(), cast).put(value, letter.types().get(field));
   }
 
   private ColumnFit fit(FitKey key) {

@@ -13,7 +13,9 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Shown;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -21,6 +23,7 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
 
 /**
@@ -112,7 +115,14 @@ final class RowReplay implements AutoCloseable {
         continue;
       }
       if (check.facts(name).isPresent()) {
-        return new LiveTable(check.facts(name).get());
+        TableFacts facts = check.facts(name).get();
+        try {
+          return new LiveTable(
+              facts, RecordedTypes.visible(sql, endpoint, facts.recorded(), facts.columns()));
+        } catch (SqlFailure e) {
+          String why = "the types of table %s cannot be read: %s".formatted(name, e.describe());
+          error = new SfException(ErrorCode.CONNECT_FAILED, why, e);
+        }
       }
     }
     throw error;

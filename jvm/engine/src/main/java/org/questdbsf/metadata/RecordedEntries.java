@@ -8,11 +8,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.runtime.Clock;
 
 /**
  * The rows of the table of recorded types on one server. This is a stored format, which
@@ -30,65 +32,100 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
           + " column_name SYMBOL, column_type SYMBOL, spark_type SYMBOL, ntz_zone SYMBOL)"
           + " TIMESTAMP(table_key) PARTITION BY HOUR WAL DEDUP UPSERT KEYS(table_key, column_name)";
 
-  /** The first row counts the transactions that wait in the log, which saves a request. */
+  /** One row counts the transactions that wait in the log, which saves a request. */
   private static final String SELECT =
-      ("SELECT sequencerTxn - writerTxn waiting, '' table_directory, '' table_name, '' column_name,"
+      ("SELECT sequencerTxn - writerTxn waiting, '' table_directory, '' column_name,"
               + " '' column_type, '' spark_type, '' ntz_zone FROM wal_tables() WHERE name = '%1$s'"
-              + " UNION ALL SELECT 0, table_directory, table_name, column_name, column_type,"
-              + " spark_type, ntz_zone FROM %1$s WHERE spark_type IS NOT NULL AND table_key = ")
+              + " UNION ALL SELECT 0, table_directory, column_name, column_type, spark_type,"
+              + " ntz_zone FROM %1$s WHERE spark_type IS NOT NULL AND table_key = ")
           .formatted(TABLE);
 
   /** With the longest names, a statement of so many rows still fits a request's header. */
   private static final int ROWS_PER_STATEMENT = 32;
 
+  /** How long a change waits for the server to apply the log. */
+  private static final long APPLY_MILLIS = 2000;
+
   private static final int ATTEMPTS = 20;
-  private static final long PAUSE_MILLIS = 25;
+  private static final long PAUSE_MILLIS = 10;
   private static final int FORBIDDEN = 403;
 
   /**
    * One row.
    *
-   * @param table the table's name when the column was recorded; no reader relies on it
    * @param column the column's name, which is stored in lower case
    * @param columnType the column's type on the server
    * @param type null for a column that is forgotten
    */
-  record Entry(String table, String column, String columnType, RecordedType type) {
+  record Entry(String column, String columnType, RecordedType type) {
     Entry {
       column = Names.fold(column);
     }
+
+    Entry forgotten() {
+      return new Entry(column, columnType, null);
+    }
+  }
+
+  /** The entries of a table that the server has applied. */
+  List<Entry> visible(RecordedTable table) throws SqlFailure, InterruptedException {
+    return entries(table, select(table));
   }
 
   /**
    * The entries of a table, with all that was stored before the call.
    *
-   * @param patienceMillis how long the server may apply nothing of the log
+   * @throws SfException TABLE_SUSPENDED
    */
-  List<Entry> of(TableDescription table, long patienceMillis)
-      throws SqlFailure, InterruptedException {
-    String query = SELECT + literal(key(table.id()));
-    SqlResult found;
-    try {
-      found = sql.query(host, query);
-      if (found.rows().stream().anyMatch(row -> (Long) row.get(0) > 0)) {
-        awaitApplied(patienceMillis);
-        found = sql.query(host, query);
+  List<Entry> complete(RecordedTable table) throws SqlFailure, InterruptedException {
+    List<List<Object>> rows = select(table);
+    if (isBehind(rows)) {
+      ServerTables.awaitApplied(sql, host, TABLE, ServerTables.PATIENCE_MILLIS);
+      rows = select(table);
+    }
+    return entries(table, rows);
+  }
+
+  /** As {@link #complete}, but after a short wait it takes what is visible. */
+  List<Entry> recent(RecordedTable table) throws SqlFailure, InterruptedException {
+    List<List<Object>> rows = select(table);
+    if (isBehind(rows)) {
+      awaitBriefly(TABLE, APPLY_MILLIS);
+      rows = select(table);
+    }
+    return entries(table, rows);
+  }
+
+  private List<List<Object>> select(RecordedTable table) throws SqlFailure, InterruptedException {
+    return table.mayHaveEntries() ? rows(SELECT + literal(key(table.id()))) : List.of();
+  }
+
+  private static boolean isBehind(List<List<Object>> rows) {
+    return rows.stream().anyMatch(row -> row.get(0) instanceof Long waiting && waiting > 0);
+  }
+
+  private static List<Entry> entries(RecordedTable table, List<List<Object>> rows) {
+    List<Entry> entries = new ArrayList<>();
+    for (List<Object> row : rows) {
+      // A table without a log moves to another directory when it is renamed.
+      if (table.directory().equals(row.get(1)) || !table.walEnabled() && !"".equals(row.get(1))) {
+        RecordedType type = new RecordedType((String) row.get(4), (String) row.get(5));
+        entries.add(new Entry((String) row.get(2), (String) row.get(3), type));
       }
+    }
+    return entries;
+  }
+
+  /** The rows of a query; none if there is no record, or if this user may not read it. */
+  private List<List<Object>> rows(String query) throws SqlFailure, InterruptedException {
+    try {
+      return sql.query(host, query).rows();
     } catch (SqlFailure e) {
       if (e.isTableMissing() || isDenied(e)) {
         return List.of();
       }
       throw e;
     }
-    List<Entry> entries = new ArrayList<>();
-    for (List<Object> row : found.rows()) {
-      // A table without a log moves to another directory when it is renamed.
-      if (!"".equals(row.get(1)) && (table.directory().equals(row.get(1)) || !table.walEnabled())) {
-        RecordedType type = new RecordedType((String) row.get(5), (String) row.get(6));
-        entries.add(new Entry((String) row.get(2), (String) row.get(3), (String) row.get(4), type));
-      }
-    }
-    return entries;
   }
 
   private static boolean isDenied(SqlFailure e) {
@@ -96,23 +133,36 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         || e.isStatementError() && String.valueOf(e.serverMessage()).contains("Access denied");
   }
 
-  /** Adds entries, or replaces those of the same columns. Creates the table if it is missing. */
-  void put(TableDescription table, List<Entry> entries) throws SqlFailure, InterruptedException {
+  /**
+   * Adds entries, or replaces those of the same columns. Creates the table if it is missing.
+   *
+   * @throws SfException TABLE_SUSPENDED if they are stored in a log that the server does not apply
+   */
+  void put(RecordedTable table, List<Entry> entries) throws SqlFailure, InterruptedException {
+    if (entries.isEmpty()) {
+      return;
+    }
     for (int from = 0; from < entries.size(); from += ROWS_PER_STATEMENT) {
       insert(
           entries.subList(from, Math.min(entries.size(), from + ROWS_PER_STATEMENT)).stream()
               .map(entry -> values(table, entry))
               .collect(joining(", ", "INSERT INTO " + TABLE + " VALUES ", "")));
     }
+    removePredecessors(table);
+    if (awaitBriefly(TABLE, APPLY_MILLIS) == WalProgress.SUSPENDED) {
+      throw new SfException(
+          ErrorCode.TABLE_SUSPENDED,
+          "table %1$s is suspended; run ALTER TABLE %1$s RESUME WAL.".formatted(TABLE));
+    }
   }
 
-  private static String values(TableDescription table, Entry entry) {
+  private static String values(RecordedTable table, Entry entry) {
     return "(%s, %s, %s, %s, %s, %s, %s, %s)"
         .formatted(
             literal(key(table.id())),
             table.id(),
             literal(table.directory()),
-            literal(entry.table),
+            literal(table.name()),
             literal(entry.column),
             literal(entry.columnType),
             entry.type == null ? "NULL" : literal(entry.type.sparkType()),
@@ -130,46 +180,37 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         sql.query(host, statement);
         return;
       } catch (SqlFailure e) {
-        if (e.isUnanswered() || e.isNoSql() || isDenied(e) || attempt == ATTEMPTS) {
+        missing |= e.isTableMissing();
+        boolean lasts = e.isUnanswered() || e.isNoSql() || isDenied(e);
+        if (lasts || e.isStatementError() && !missing || attempt == ATTEMPTS) {
           throw e;
         }
-        if (attempt > 1) {
-          Thread.sleep(PAUSE_MILLIS);
-        }
-        missing |= e.isTableMissing();
+        Thread.sleep((attempt - 1) * PAUSE_MILLIS);
       }
     }
   }
 
-  /** Removes all rows of the table with this id, if it has any. */
-  void remove(long id) throws SqlFailure, InterruptedException {
-    String any = "SELECT table_id FROM %s WHERE table_key = %s LIMIT 1";
-    if (!ids(any.formatted(TABLE, literal(key(id)))).isEmpty()) {
-      drop(id);
+  /** Removes all rows of a table. Its partition stays if another table with its id has it. */
+  void remove(RecordedTable table) throws SqlFailure, InterruptedException {
+    String own = table.walEnabled() ? " AND table_directory = " + literal(table.directory()) : "";
+    String any = "SELECT table_id FROM %s WHERE table_key = %s%s LIMIT 1";
+    if (table.mayHaveEntries()
+        && !rows(any.formatted(TABLE, literal(key(table.id())), own)).isEmpty()) {
+      drop(table.id());
+      awaitBriefly(TABLE, APPLY_MILLIS);
     }
   }
 
   /**
    * Removes the rows of earlier tables of this name, which others have dropped. Other names are
-   * left alone, because {@code tables()} hides what this user may not see.
+   * left alone, because {@code tables()} may hide what this user may not see.
    */
-  void removePredecessors(TableDescription table) throws SqlFailure, InterruptedException {
+  private void removePredecessors(RecordedTable table) throws SqlFailure, InterruptedException {
     String earlier = "SELECT DISTINCT table_id FROM %s WHERE table_name = %s AND table_id < %s";
-    for (long id : ids(earlier.formatted(TABLE, literal(table.name()), table.id()))) {
-      if (ids("SELECT id FROM tables() WHERE id = " + id).isEmpty()) {
-        drop(id);
+    for (List<Object> row : rows(earlier.formatted(TABLE, literal(table.name()), table.id()))) {
+      if (sql.query(host, "SELECT id FROM tables() WHERE id = " + row.get(0)).rows().isEmpty()) {
+        drop((Long) row.get(0));
       }
-    }
-  }
-
-  private List<Long> ids(String query) throws SqlFailure, InterruptedException {
-    try {
-      return sql.query(host, query).rows().stream().map(row -> (Long) row.get(0)).toList();
-    } catch (SqlFailure e) {
-      if (e.isTableMissing() || isDenied(e)) {
-        return List.of();
-      }
-      throw e;
     }
   }
 
@@ -178,9 +219,25 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     sql.query(host, "ALTER TABLE %s DROP PARTITION LIST %s".formatted(TABLE, literal(hour)));
   }
 
-  /** Waits until plain SQL sees what was stored. */
-  void awaitApplied(long patienceMillis) throws SqlFailure, InterruptedException {
-    ServerTables.awaitApplied(sql, host, TABLE, patienceMillis);
+  /** Unlike {@link WalProgress#await}, gives up after this time even if the server advances. */
+  WalProgress awaitBriefly(String table, long millis) throws SqlFailure, InterruptedException {
+    String query =
+        "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = " + literal(table);
+    Clock clock = sql.context().clock();
+    long end = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    long target = Long.MAX_VALUE;
+    for (long pause = PAUSE_MILLIS; clock.nanoTime() - end < 0; pause += PAUSE_MILLIS) {
+      List<List<Object>> wal = sql.query(host, query).rows();
+      target = wal.isEmpty() ? target : Math.min(target, (Long) wal.get(0).get(2));
+      if (wal.isEmpty() || (Long) wal.get(0).get(1) >= target) {
+        return WalProgress.APPLIED;
+      }
+      if (Boolean.TRUE.equals(wal.get(0).get(0))) {
+        return WalProgress.SUSPENDED;
+      }
+      Thread.sleep(pause);
+    }
+    return WalProgress.STALLED;
   }
 
   private static String key(long id) {

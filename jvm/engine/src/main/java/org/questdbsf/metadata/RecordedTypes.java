@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.error.ErrorCode;
@@ -32,8 +33,16 @@ public final class RecordedTypes {
   private static final Logger LOG = ShownLog.of(RecordedTypes.class);
   private static final Set<String> TIMES = Set.of("TIMESTAMP", "TIMESTAMP_NS", "DATE");
 
-  /** How long a change waits for a server that applies nothing. */
-  private static final long PATIENCE_MILLIS = 2000;
+  /** How long a write waits to see whether a column that it lacks is in the table's log. */
+  private static final long SETTLE_MILLIS = 500;
+
+  /**
+   * A column that a write creates.
+   *
+   * @param columnType its type on the server
+   * @param type null if it needs no entry
+   */
+  public record NewColumn(String name, String columnType, RecordedType type) {}
 
   private interface Change {
     void on(RecordedEntries entries) throws SqlFailure, InterruptedException;
@@ -51,15 +60,28 @@ public final class RecordedTypes {
    */
   public static Map<String, RecordedType> of(SqlOverHttp sql, Endpoint host, TableDescription table)
       throws SqlFailure, InterruptedException {
-    Map<String, RecordedType> types = new LinkedHashMap<>();
     if (table.kind() != TableDescription.Kind.TABLE || !hasTimes(table)) {
-      return types;
+      return Map.of();
     }
-    Map<String, Entry> entries = new HashMap<>();
-    for (Entry entry : new RecordedEntries(sql, host).of(table, ServerTables.PATIENCE_MILLIS)) {
-      entries.put(entry.column(), entry);
-    }
-    for (Map.Entry<String, String> column : table.columns().entrySet()) {
+    RecordedEntries entries = new RecordedEntries(sql, host);
+    return applying(entries.complete(RecordedTable.of(table)), table.columns());
+  }
+
+  /**
+   * As {@link #of}, for a write, which does not wait: it gets what the server has applied.
+   *
+   * @param columns the table's types by column name
+   */
+  public static Map<String, RecordedType> visible(
+      SqlOverHttp sql, Endpoint host, RecordedTable table, Map<String, String> columns)
+      throws SqlFailure, InterruptedException {
+    return applying(new RecordedEntries(sql, host).visible(table), columns);
+  }
+
+  private static Map<String, RecordedType> applying(List<Entry> rows, Map<String, String> columns) {
+    Map<String, Entry> entries = byColumn(rows);
+    Map<String, RecordedType> types = new LinkedHashMap<>();
+    for (Map.Entry<String, String> column : columns.entrySet()) {
       Entry entry = entries.get(Names.fold(column.getKey()));
       if (entry != null && column.getValue().equals(entry.columnType())) {
         types.put(column.getKey(), entry.type());
@@ -81,30 +103,55 @@ public final class RecordedTypes {
         notRecorded(table, types.keySet()),
         entries -> {
           TableDescription found = describe(entries, table);
-          if (!types.keySet().stream().allMatch(name -> typeOf(found, name).isPresent())) {
+          if (!hasAll(found, types.keySet())) {
             // A new column shows only when the server has applied the table's log.
             ServerTables.awaitApplied(
                 entries.sql(), entries.host(), found.name(), ServerTables.PATIENCE_MILLIS);
-            put(entries, describe(entries, table), types);
-          } else {
-            put(entries, found, types);
+            found = describe(entries, table);
           }
+          List<Entry> rows = new ArrayList<>();
+          for (Map.Entry<String, RecordedType> type : types.entrySet()) {
+            typeOf(found, type.getKey())
+                .filter(TIMES::contains)
+                .ifPresent(stored -> rows.add(new Entry(type.getKey(), stored, type.getValue())));
+          }
+          entries.put(RecordedTable.of(found), rows);
         });
   }
 
-  private static void put(
-      RecordedEntries entries, TableDescription table, Map<String, RecordedType> types)
-      throws SqlFailure, InterruptedException {
+  /**
+   * Records the columns of a table that a write has just created, or those that its rows are about
+   * to add. Stale entries of their names are forgotten. The same failure is logged once a process,
+   * because every connection of the write calls this.
+   *
+   * @param exist false if the table was seen without the columns
+   */
+  public static void recordForWrite(
+      SqlOverHttp sql, Endpoint host, RecordedTable table, List<NewColumn> columns, boolean exist)
+      throws InterruptedException {
+    RecordedEntries entries = new RecordedEntries(sql, host);
     List<Entry> rows = new ArrayList<>();
-    types.forEach(
-        (name, type) ->
-            typeOf(table, name)
-                .filter(TIMES::contains)
-                .ifPresent(stored -> rows.add(new Entry(table.name(), name, stored, type))));
-    if (!rows.isEmpty()) {
+    for (NewColumn column : columns) {
+      if (TIMES.contains(column.columnType) && (column.type != null || !exist)) {
+        rows.add(new Entry(column.name, column.columnType, column.type));
+      }
+    }
+    try {
+      Map<String, Entry> stored = rows.isEmpty() ? Map.of() : byColumn(entries.visible(table));
+      rows.removeIf(row -> Objects.equals(stored.get(row.column()), row.type() == null ? null : row));
+      if (!rows.isEmpty() && !exist) {
+        // The log may hold an ALTER TABLE that added one of them before this write.
+        entries.awaitBriefly(table.name(), SETTLE_MILLIS);
+        TableDescription now = describe(entries, table.name());
+        rows.removeIf(row -> now.id() != table.id() || typeOf(now, row.column()).isPresent());
+      }
       entries.put(table, rows);
-      entries.removePredecessors(table);
-      entries.awaitApplied(PATIENCE_MILLIS);
+    } catch (SqlFailure | SfException e) {
+      List<String> names = rows.stream().map(Entry::column).toList();
+      String key = host + " " + table.directory() + " " + names;
+      if (sql.context().warnOnce().isFirst(RecordedTypes.class, key)) {
+        LOG.warn("{}. The cause: {}", notRecorded(table.name(), names), e.getMessage());
+      }
     }
   }
 
@@ -120,12 +167,12 @@ public final class RecordedTypes {
         entries -> {
           Map<String, Entry> rows = new LinkedHashMap<>();
           for (Entry old : named(entries, table, List.of(from, to))) {
-            rows.putIfAbsent(old.column(), forgotten(old));
+            rows.putIfAbsent(old.column(), old.forgotten());
             if (old.column().equals(Names.fold(from))) {
-              rows.put(Names.fold(to), new Entry(old.table(), to, old.columnType(), old.type()));
+              rows.put(Names.fold(to), new Entry(to, old.columnType(), old.type()));
             }
           }
-          store(entries, table, List.copyOf(rows.values()));
+          entries.put(RecordedTable.of(table), List.copyOf(rows.values()));
         });
   }
 
@@ -146,63 +193,72 @@ public final class RecordedTypes {
             .formatted(columns, table.name(), TABLE),
         entries -> {
           List<Entry> old = named(entries, table, columns);
-          store(entries, table, old.stream().map(RecordedTypes::forgotten).toList());
+          entries.put(RecordedTable.of(table), old.stream().map(Entry::forgotten).toList());
         });
   }
 
   /** Removes the entries of a table that was dropped, as it was described before. */
   public static void forget(ServerTables server, TableDescription dropped) {
+    forget(server, RecordedTable.of(dropped));
+  }
+
+  /** As {@link #forget(ServerTables, TableDescription)}. */
+  public static void forget(ServerTables server, RecordedTable dropped) {
     change(
         server,
         "Rows about the dropped table '%s' may remain in table %s. They affect no read"
             .formatted(dropped.name(), TABLE),
-        entries -> entries.remove(dropped.id()));
+        entries -> entries.remove(dropped));
   }
 
-  /** Gives a table the entries of another, whose columns it has. */
+  /** Gives a table the entries of another, whose columns it has and whose name it will take. */
   public static void copy(ServerTables server, TableDescription from, String to) {
-    if (!hasTimes(from)) {
-      return;
-    }
+    copy(server, RecordedTable.of(from), to);
+  }
+
+  /** As {@link #copy(ServerTables, TableDescription, String)}. */
+  public static void copy(ServerTables server, RecordedTable from, String to) {
     change(
         server,
         notRecorded(from.name(), List.of()),
         entries -> {
-          List<Entry> rows = entries.of(from, PATIENCE_MILLIS);
+          List<Entry> rows = entries.recent(from);
           if (!rows.isEmpty()) {
-            store(entries, describe(entries, to), rows);
+            TableDescription heir = describe(entries, to);
+            entries.put(
+                new RecordedTable(from.name(), heir.id(), heir.directory(), heir.walEnabled(), true),
+                rows);
           }
         });
-  }
-
-  private static void store(RecordedEntries entries, TableDescription table, List<Entry> rows)
-      throws SqlFailure, InterruptedException {
-    if (!rows.isEmpty()) {
-      entries.put(table, rows);
-      entries.awaitApplied(PATIENCE_MILLIS);
-    }
   }
 
   private static List<Entry> named(
       RecordedEntries entries, TableDescription table, Collection<String> columns)
       throws SqlFailure, InterruptedException {
     List<String> names = columns.stream().map(Names::fold).toList();
-    return entries.of(table, PATIENCE_MILLIS).stream()
+    return entries.recent(RecordedTable.of(table)).stream()
         .filter(entry -> names.contains(entry.column()))
         .toList();
   }
 
-  private static Entry forgotten(Entry entry) {
-    return new Entry(entry.table(), entry.column(), entry.columnType(), null);
+  private static Map<String, Entry> byColumn(List<Entry> rows) {
+    Map<String, Entry> entries = new HashMap<>();
+    rows.forEach(entry -> entries.put(entry.column(), entry));
+    return entries;
   }
 
   private static boolean hasTimes(TableDescription table) {
     return table.columns().values().stream().anyMatch(TIMES::contains);
   }
 
+  private static boolean hasAll(TableDescription table, Collection<String> columns) {
+    return columns.stream().allMatch(name -> typeOf(table, name).isPresent());
+  }
+
   private static Optional<String> typeOf(TableDescription table, String column) {
+    String name = Names.fold(column);
     return table.columns().entrySet().stream()
-        .filter(own -> Names.fold(own.getKey()).equals(Names.fold(column)))
+        .filter(own -> Names.fold(own.getKey()).equals(name))
         .map(Map.Entry::getValue)
         .findAny();
   }

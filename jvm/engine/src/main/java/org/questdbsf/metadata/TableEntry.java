@@ -59,9 +59,22 @@ public final class TableEntry {
 
   private static Optional<TableEntry> named(SqlOverHttp sql, Endpoint endpoint, String table)
       throws SqlFailure, InterruptedException {
+    // The same request tells whether the server has recorded types at all.
     String query =
-        "SELECT * FROM tables() WHERE lower(table_name) = lower(" + Sql.literal(table) + ")";
-    return all(sql.query(endpoint, query)).stream().findFirst();
+        "SELECT * FROM tables() WHERE lower(table_name) = lower(%s) OR table_name = '%s'"
+            .formatted(Sql.literal(table), RecordedTypes.TABLE);
+    return all(sql.query(endpoint, query)).stream()
+        .filter(entry -> !entry.isRecord() || RecordedTypes.TABLE.equalsIgnoreCase(table))
+        .findFirst();
+  }
+
+  private boolean isRecord() {
+    return RecordedTypes.TABLE.equals(name());
+  }
+
+  /** Whether the same result lists the table of {@link RecordedTypes}. */
+  boolean isBesideRecord() {
+    return all(tables).stream().anyMatch(TableEntry::isRecord);
   }
 
   /** The name as the server spells it. */

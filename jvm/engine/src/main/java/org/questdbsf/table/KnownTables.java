@@ -4,6 +4,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -32,9 +34,12 @@ public final class KnownTables {
    */
   public record Entry(TableFacts facts, long at) {}
 
+  private record Recorded(TableFacts table, Map<String, RecordedType> types) {}
+
   private final SqlOverHttp sql;
   private final Clock clock;
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
+  private final Map<String, Recorded> recorded = new ConcurrentHashMap<>();
   private volatile Endpoint server;
   private volatile long silentUntil;
 
@@ -82,6 +87,40 @@ public final class KnownTables {
     }
   }
 
+  /**
+   * The recorded Spark types of a table's columns. Asks the server, briefly, once for each state of
+   * the table.
+   *
+   * @return null if there was no answer
+   */
+  public Map<String, RecordedType> recordedTypes(TableFacts table) throws InterruptedException {
+    Recorded known = recorded.get(Names.fold(table.table()));
+    if (known != null
+        && known.table.identity().equals(table.identity())
+        && known.table.columns().equals(table.columns())) {
+      return known.types;
+    }
+    Endpoint endpoint = server;
+    if (endpoint == null || clock.nanoTime() - silentUntil < 0) {
+      return null;
+    }
+    try {
+      var types = RecordedTypes.visible(sql, endpoint, table.recorded(), table.columns());
+      recorded.put(Names.fold(table.table()), new Recorded(table, types));
+      return types;
+    } catch (SqlFailure e) {
+      if (sql.context().warnOnce().isFirst(KnownTables.class, endpoint + " " + table.table())) {
+        LOG.warn("{}", RecordedFit.unread(table, e));
+      }
+      if (e.isPermanent()) {
+        recorded.put(Names.fold(table.table()), new Recorded(table, Map.of()));
+      } else {
+        silentUntil = clock.nanoTime() + SILENCE_NANOS;
+      }
+      return null;
+    }
+  }
+
   Entry put(String table, TableFacts facts) {
     Entry entry = new Entry(facts, clock.nanoTime());
     entries.put(Names.fold(table), entry);
@@ -90,5 +129,6 @@ public final class KnownTables {
 
   void clear() {
     entries.clear();
+    recorded.clear();
   }
 }

@@ -280,6 +280,8 @@ public final class TableCheck implements AdmissionCheck {
     floor.update(ttl.value(), ttl.unit(), ttl.newestMicros());
     known.put(spec.table(), current);
     TableCompatibility.verify(endpoint, spec, current);
+    boolean remade = repaired || replaced && sameRun && isByServer(endpoint, spec, before, current);
+    TypeRecorder.update(sql, endpoint, spec, current, found.isEmpty() || remade);
     changes.checked(endpoint, spec.table(), current);
     checkedInRun.put(key(spec.table()), thisRun);
     repair.remember(endpoint, spec, current, thisRun);
@@ -307,10 +309,7 @@ public final class TableCheck implements AdmissionCheck {
       Endpoint endpoint, TableSpec spec, TableFacts before, TableFacts found)
       throws AdmissionDenied {
     boolean lostKeys = !before.dedupKeys().isEmpty() && found.dedupKeys().isEmpty();
-    boolean byServer =
-        found.mayBeAutoCreated()
-            && (changes.failedAudit(endpoint, spec.table()) || !before.mayBeAutoCreated());
-    if (lostKeys || byServer) {
+    if (lostKeys || isByServer(endpoint, spec, before, found)) {
       String keys =
           lostKeys ? ", without the dedup keys " + String.join(", ", before.dedupKeys()) : "";
       String problem =
@@ -321,6 +320,13 @@ public final class TableCheck implements AdmissionCheck {
       throw AdmissionDenied.of(
           true, ErrorCode.TABLE_MISSING, endpoint, found.table(), problem, null);
     }
+  }
+
+  /** Whether the server seems to have recreated a dropped table from rows in flight. */
+  private boolean isByServer(
+      Endpoint endpoint, TableSpec spec, TableFacts before, TableFacts found) {
+    return found.mayBeAutoCreated()
+        && (changes.failedAudit(endpoint, spec.table()) || !before.mayBeAutoCreated());
   }
 
   private TableFacts.Ttl retention(Endpoint endpoint, TableSpec spec, TableFacts table)

@@ -3,6 +3,7 @@ package org.questdbsf.table;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.questdbsf.metadata.RecordedTable;
 import org.questdbsf.metadata.TableColumns;
 
 /**
@@ -17,6 +18,7 @@ import org.questdbsf.metadata.TableColumns;
  * @param walEnabled whether it is a WAL table
  * @param suspended whether its WAL is suspended
  * @param ttl the input of its {@link RetentionFloor}
+ * @param recorded its key in the record of Spark types
  */
 public record TableFacts(
     String table,
@@ -27,7 +29,8 @@ public record TableFacts(
     List<String> dedupKeys,
     boolean walEnabled,
     boolean suspended,
-    Ttl ttl) {
+    Ttl ttl,
+    RecordedTable recorded) {
 
   /** A time to live, 0 for none, and the time of the table's newest row. */
   public record Ttl(int value, String unit, long newestMicros) {}
@@ -43,7 +46,8 @@ public record TableFacts(
         later.keys(),
         walEnabled,
         suspended,
-        ttl);
+        ttl,
+        recorded);
   }
 
   /** Whether a later lookup shows the same columns and keys. */

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.RecordedTable;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableEntry;
@@ -134,7 +135,8 @@ final class TableLookup {
         columns.keys(),
         wal,
         suspended,
-        new TableFacts.Ttl(ttl, entry.ttlUnit(), newest));
+        new TableFacts.Ttl(ttl, entry.ttlUnit(), newest),
+        RecordedTable.of(entry));
   }
 
   /**

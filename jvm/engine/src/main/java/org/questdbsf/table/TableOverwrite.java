@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.net.Endpoint;
@@ -36,7 +38,7 @@ public final class TableOverwrite {
   private final long patienceMillis;
   private Endpoint host;
   private TableFacts original;
-  private String stagingIdentity;
+  private TableFacts staged; // null until the staging table exists, and once it is the table
   private boolean keepStaging;
 
   /**
@@ -74,7 +76,8 @@ public final class TableOverwrite {
         awaitApplied(original.table()); // LIKE does not see an ALTER that is still in the log
         original = find(table).orElseThrow(() -> missing(table));
         run("CREATE TABLE %s (LIKE %s)", staging, original.table());
-        stagingIdentity = find(staging).map(TableFacts::identity).orElse("");
+        staged = find(staging).orElse(null);
+        RecordedTypes.copy(server(), original.recorded(), staging);
         LOG.info("New rows of table '{}' go to staging table '{}' on {}", table, staging, host);
         return;
       } catch (SqlFailure e) {
@@ -106,15 +109,18 @@ public final class TableOverwrite {
   public void commit() throws InterruptedException {
     String table = original.table();
     List<String> views;
+    TableFacts replaced;
     try {
       if (!awaitApplied(staging)) {
         throw notReplaced(
             ErrorCode.TABLE_MISMATCH, "the server did not apply the new rows (see its log)", null);
       }
-      if (find(staging).filter(now -> now.identity().equals(stagingIdentity)).isEmpty()) {
+      if (staged == null
+          || find(staging).filter(now -> now.identity().equals(staged.identity())).isEmpty()) {
         throw notReplaced(ErrorCode.TABLE_MISMATCH, "its staging table was dropped", null);
       }
-      if (find(table).filter(this::isUnaltered).isEmpty()) {
+      replaced = find(table).filter(this::isUnaltered).orElse(null);
+      if (replaced == null) {
         throw notReplaced(ErrorCode.TABLE_MISMATCH, "it was altered or dropped meanwhile", null);
       }
       views = validViews(table);
@@ -123,7 +129,10 @@ public final class TableOverwrite {
     }
     String old = staging + "_old";
     swap(table, old);
-    tidy("The old rows are still in table '" + old + "'", "DROP TABLE %s", old);
+    staged = null;
+    if (tidy("The old rows are still in table '" + old + "'", "DROP TABLE %s", old)) {
+      RecordedTypes.forget(server(), replaced.recorded());
+    }
     views.forEach(this::refresh);
     LOG.info("Table '{}' was overwritten on {}", table, host);
   }
@@ -221,13 +230,15 @@ public final class TableOverwrite {
     }
   }
 
-  /** Runs a statement whose failure does not undo the overwrite. */
-  private void tidy(String otherwise, String template, String name) {
+  /** Runs a statement whose failure does not undo the overwrite. Returns whether it ran. */
+  private boolean tidy(String otherwise, String template, String name) {
     try {
       run(template, name);
+      return true;
     } catch (SqlFailure | InterruptedException e) {
       keepInterrupt(e);
       LOG.warn("{} ({}). Run: {}", otherwise, e.toString(), statement(template, name));
+      return false;
     }
   }
 
@@ -246,6 +257,9 @@ public final class TableOverwrite {
         run("DROP TABLE IF EXISTS %s", staging);
         Thread.sleep(DROP_PAUSE_MILLIS);
       }
+      if (staged != null && !isKept(staged)) {
+        RecordedTypes.forget(server(), staged.recorded().withRecord());
+      }
     } catch (SqlFailure | InterruptedException e) {
       keepInterrupt(e);
       String drop = statement("DROP TABLE IF EXISTS %s", staging);
@@ -255,6 +269,16 @@ public final class TableOverwrite {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /** Whether a table still exists, perhaps under another name. */
+  private boolean isKept(TableFacts table) throws SqlFailure, InterruptedException {
+    String query = "SELECT id FROM tables() WHERE id = " + table.recorded().id();
+    return !sql.query(host, query).rows().isEmpty();
+  }
+
+  private ServerTables server() {
+    return new ServerTables(sql, List.of(host));
   }
 
   private static void keepInterrupt(Exception e) {

@@ -3,11 +3,13 @@ package org.questdbsf.table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.ValueKind;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
 
 /**
@@ -26,6 +28,8 @@ import org.questdbsf.qwp.QwpType;
  * @param rules how the values meet the columns
  * @param mustExist whether rows may be sent only if SQL shows the table
  * @param ttl the requested time to live, or null
+ * @param sparkTypes what to record of the columns that the rows create, by folded name; null to
+ *     leave the record alone
  */
 public record TableSpec(
     String table,
@@ -38,7 +42,11 @@ public record TableSpec(
     OnMissingTable onMissing,
     FitRules rules,
     boolean mustExist,
-    String ttl) {
+    String ttl,
+    Map<String, RecordedType> sparkTypes) {
+
+  /** The key of the designated timestamp in {@link #sparkTypes}. The server may choose its name. */
+  public static final String DESIGNATED = "";
 
   /**
    * A column that the rows carry.
@@ -113,6 +121,7 @@ public record TableSpec(
     columns = List.copyOf(columns);
     dedupKeys = List.copyOf(dedupKeys);
     updateKeys = List.copyOf(updateKeys);
+    sparkTypes = sparkTypes == null ? null : Map.copyOf(sparkTypes);
     if (onMissing == OnMissingTable.CREATE && createDdl == null) {
       throw new IllegalArgumentException("CREATE needs a statement, table " + table);
     }
@@ -140,7 +149,8 @@ public record TableSpec(
         onMissing,
         rules,
         mustExist,
-        ttl);
+        ttl,
+        sparkTypes);
   }
 
   /** Returns a copy with other rules. */
@@ -156,7 +166,8 @@ public record TableSpec(
         onMissing,
         other,
         mustExist,
-        ttl);
+        ttl,
+        sparkTypes);
   }
 
   /** Whether the rows are a plain sender's: each may have other columns, and may lack its time. */
@@ -189,6 +200,7 @@ public record TableSpec(
     private OnMissingTable onMissing = OnMissingTable.FAIL;
 
     private FitRules rules = FitRules.STRICT;
+    private Map<String, RecordedType> sparkTypes;
 
     private Builder(String table) {
       this.table = table;
@@ -259,6 +271,11 @@ public record TableSpec(
       return this;
     }
 
+    public Builder sparkTypes(Map<String, RecordedType> types) {
+      this.sparkTypes = types;
+      return this;
+    }
+
     private static String sqlName(QwpType type) {
       return Column.of("", type, Origin.JUDGED).sqlType();
     }
@@ -283,7 +300,8 @@ public record TableSpec(
           onMissing,
           rules,
           mustExist,
-          ttl);
+          ttl,
+          sparkTypes);
     }
 
     /** The statement for exactly these columns in this order. It fails if the table exists. */

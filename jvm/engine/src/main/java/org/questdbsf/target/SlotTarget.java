@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.questdbsf.config.Addresses;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.FitRules;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.table.TableSpec;
@@ -198,6 +200,14 @@ public record SlotTarget(
     if (spec.ttl() != null) {
       map.put(prefix + "ttl", spec.ttl());
     }
+    if (spec.sparkTypes() != null) {
+      List<String> types = new ArrayList<>();
+      new TreeMap<>(spec.sparkTypes())
+          .forEach(
+              (name, type) ->
+                  types.add(encode(name) + ":" + type.sparkType() + ":" + encode(type.zone())));
+      map.put(prefix + "spark_types", String.join(",", types));
+    }
     // A key of its own, because earlier releases read exactly three fields for each column.
     map.put(prefix + "origins", list(spec.columns().stream().map(c -> c.origin().name()).toList()));
     spec.rules().toMap().forEach((key, value) -> map.put(prefix + RULES + key, value));
@@ -233,7 +243,23 @@ public record SlotTarget(
         onMissing,
         readRules(prefix + RULES, map, plain),
         Boolean.parseBoolean(map.get(prefix + "must_exist")),
-        map.get(prefix + "ttl"));
+        map.get(prefix + "ttl"),
+        readSparkTypes(prefix + "spark_types", map));
+  }
+
+  private static Map<String, RecordedType> readSparkTypes(String key, Map<String, String> map) {
+    if (!map.containsKey(key)) {
+      return null;
+    }
+    Map<String, RecordedType> types = new HashMap<>();
+    for (String part : parts(map.get(key))) {
+      String[] fields = part.split(":");
+      if (fields.length != 3) {
+        throw new IllegalArgumentException(key + " has the invalid entry '" + part + "'");
+      }
+      types.put(decode(fields[0]), new RecordedType(fields[1], decode(fields[2])));
+    }
+    return types;
   }
 
   /** Slots of earlier releases record no rules. */

@@ -1,11 +1,14 @@
 package org.questdbsf.spark.driver;
 
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
+import org.apache.spark.sql.catalyst.util.DateTimeUtils;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
@@ -13,8 +16,10 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.FitRules;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
@@ -26,12 +31,14 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.ImpliedOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.RecordedColumns;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.NewTable;
+import org.questdbsf.table.RecordedFit;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableCompatibility;
@@ -65,6 +72,7 @@ public final class StartCheck {
   private TableFacts live;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
+  private RecordedColumns recorded;
   private TableSpec spec; // null if the rows name the tables
   private long ttlFloorMicros = RetentionFloor.NONE;
 
@@ -104,7 +112,8 @@ public final class StartCheck {
         senderId(),
         mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
         ttlFloorMicros,
-        false);
+        false,
+        recorded);
   }
 
   /**
@@ -151,6 +160,7 @@ public final class StartCheck {
     if (plan.designated() == null) {
       OptionRules.checkServerTime(options);
     }
+    fitToRecord();
     collectWarnings();
     if (table == null) {
       note = "rows name the tables";
@@ -161,6 +171,23 @@ public final class StartCheck {
     spec = SenderSettings.table(options, plan, table, onMissing());
     if (answers) {
       admit(reach);
+    }
+  }
+
+  /** If the record cannot be read now, each lane asks for it again. */
+  private void fitToRecord() throws InterruptedException {
+    ZoneId session = DateTimeUtils.getZoneId(SQLConf.get().sessionLocalTimeZone());
+    recorded = new RecordedColumns(session, null);
+    if (live == null || !recorded.mustLookUp(plan, options, live)) {
+      return;
+    }
+    try {
+      SqlOverHttp sql = new SqlOverHttp(connect.bounded(1));
+      var types = RecordedTypes.visible(sql, server, live.recorded(), live.columns());
+      plan = recorded.fit(plan, options, live, types);
+      recorded = recorded.having(live);
+    } catch (SqlFailure e) {
+      warnings.add(RecordedFit.unread(live, e));
     }
   }
 

@@ -36,6 +36,10 @@ public final class FieldWriters {
     if (kind.fitsJson() && column.target().type() == QwpType.VARCHAR) {
       return new JsonText(column.source());
     }
+    if (column.cast() != null) {
+      TimeWriters.InstantReader reader = TimeWriters.cast(kind, column.cast());
+      return (row, i, out) -> fit.putTime(reader.read(row, i), out);
+    }
     if (column.isUnjudged()) {
       return switch (kind) {
         case BOOLEAN -> (row, i, out) -> out.putBoolean(row.getBoolean(i));
@@ -73,7 +77,7 @@ public final class FieldWriters {
           default -> TimeWriters.factor(kind, out.type(), options);
         };
     int bytes = column.source().defaultSize();
-    return factor == 0 ? null : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
+    return factor == 0 || column.cast() != null ? null : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
   }
 
   private static FieldWriter decimal(DecimalType source, ColumnFit fit) {

@@ -53,7 +53,7 @@ public final class RowEncoder {
         time == null
             ? null
             : TimeWriters.designated(
-                SparkType.of(time.source()),
+                time,
                 new ColumnFit(time.name(), time.target(), rules),
                 options);
   }

@@ -14,11 +14,13 @@ import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.table.RecordedFit;
 
 /**
- * Reads times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged; the
- * session time zone is never used. TimestampNTZ is a wall clock in {@code ntz_zone}.
+ * Reads times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged.
+ * TimestampNTZ is a wall clock in {@code ntz_zone}. Only a {@link #cast} uses the session time zone.
  */
 final class TimeWriters {
   private static final long NANOS_IN_MICRO = 1000;
@@ -42,9 +44,10 @@ final class TimeWriters {
   }
 
   /** Reads the designated timestamp in the unit of its column. */
-  static LongReader designated(SparkType kind, ColumnFit fit, SfOptions options) {
-    if (kind.isNanos()) {
-      InstantReader reader = instants(kind, options);
+  static LongReader designated(ColumnPlan column, ColumnFit fit, SfOptions options) {
+    SparkType kind = SparkType.of(column.source());
+    if (kind.isNanos() || column.cast() != null) {
+      InstantReader reader = column.cast() == null ? instants(kind, options) : cast(kind, column.cast());
       return (row, i) -> fit.time(reader.read(row, i));
     }
     LongReader reader = longs(kind, options);
@@ -98,8 +101,30 @@ final class TimeWriters {
   }
 
   @FunctionalInterface
-  private interface InstantReader {
+  interface InstantReader {
     Instant read(SpecializedGetters row, int ordinal);
+  }
+
+  /** Reads the times to store in a column whose recorded Spark type differs from theirs. */
+  static InstantReader cast(SparkType kind, RecordedFit to) {
+    InstantReader given = asInUtc(kind);
+    return switch (kind) {
+      case DATE, TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS ->
+          (row, i) -> to.ofWallClock(LocalDateTime.ofInstant(given.read(row, i), ZoneOffset.UTC));
+      default -> (row, i) -> to.ofInstant(given.read(row, i));
+    };
+  }
+
+  private static InstantReader asInUtc(SparkType kind) {
+    if (kind.isNanos()) {
+      NanosTimestamps.Getter getter = NanosTimestamps.getter(kind);
+      return (row, i) -> NanosTimestamps.instant(getter.get(row, i));
+    }
+    return switch (kind) {
+      case DATE -> (row, i) -> Instant.ofEpochMilli(row.getInt(i) * MILLIS_IN_DAY);
+      case STRING -> (row, i) -> ColumnFit.instantOfText(row.getUTF8String(i).getBytes());
+      default -> (row, i) -> Instant.EPOCH.plus(row.getLong(i), ChronoUnit.MICROS);
+    };
   }
 
   private static InstantReader instants(SparkType kind, SfOptions options) {

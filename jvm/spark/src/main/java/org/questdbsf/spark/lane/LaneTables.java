@@ -8,6 +8,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
@@ -19,8 +21,10 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.table.KnownTables;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableFit;
 import org.questdbsf.table.TableSpec;
+import org.slf4j.Logger;
 
 /**
  * The blocks of one lane, one for each table, with the column types that the table was last seen to
@@ -28,6 +32,8 @@ import org.questdbsf.table.TableSpec;
  * borrower.
  */
 final class LaneTables {
+  private static final Logger LOG = ShownLog.of(LaneTables.class);
+
   /** A table that refuses a row is looked up again, at most this often. */
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -74,13 +80,57 @@ final class LaneTables {
             "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
       }
     }
-    RowPlan plan = seen == null ? task.plan() : task.plan().fittedTo(seen.facts());
+    RowPlan plan = seen == null ? task.plan() : fitted(task, seen.facts());
+    if (plan == null) { // the next task asks for the record again
+      plan = task.plan().fittedTo(seen.facts());
+      seen = null;
+    }
+    if (last != null && last.table == null && task.recorded().seen() == null) {
+      warnOfUncastRows(table, last.binding.encoder().plan(), plan);
+    }
     RowEncoder.Binding binding =
         last != null && plan.equals(last.binding.encoder().plan())
             ? last.binding
             : bind(block == null ? sender.newBlock(table) : block, plan, task);
     bound.put(table, new Bound(binding, seen));
     return binding;
+  }
+
+  /** The plan for a table as it is now; null if its recorded types cannot be read. */
+  private RowPlan fitted(LaneSettings task, TableFacts table) throws InterruptedException {
+    RowPlan plan = task.plan().fittedTo(table);
+    if (table == null || !task.recorded().mustLookUp(plan, task.options(), table)) {
+      return plan;
+    }
+    Map<String, RecordedType> types = check.known().recordedTypes(table);
+    return types == null ? null : task.recorded().fit(plan, task.options(), table, types);
+  }
+
+  /** Looks again at the tables that rows were encoded for in an outage, once they are sent. */
+  void reviewGuesses(LaneSettings task) throws InterruptedException {
+    for (String table : List.copyOf(bound.keySet())) {
+      if (bound.get(table).table == null && task.recorded().isUnknown(task.plan(), task.options())) {
+        KnownTables.Entry seen = check.known().get(table);
+        RowPlan plan = seen == null ? null : fitted(task, seen.facts());
+        if (plan != null) {
+          warnOfUncastRows(table, bound.get(table).binding.encoder().plan(), plan);
+        }
+      }
+    }
+  }
+
+  /** Frames do not say which Spark type a time had, so no refit can make up for a cast. */
+  private static void warnOfUncastRows(String table, RowPlan used, RowPlan right) {
+    List<String> columns =
+        right.inOrder().stream().filter(c -> c.cast() != null).map(ColumnPlan::name).toList();
+    if (!columns.isEmpty() && used.inOrder().stream().allMatch(c -> c.cast() == null)) {
+      LOG.warn(
+          "Rows for table '{}' were written before its recorded Spark types were known, so the"
+              + " times in {} were not converted, and may read back shifted. To be independent of"
+              + " the record, cast them to their columns' types and set ntz_zone.",
+          table,
+          columns);
+    }
   }
 
   /** Rows that may be dropped go on to the send loop, which keeps them as dead letters. */
@@ -96,7 +146,9 @@ final class LaneTables {
 
   private KnownTables.Entry see(String table, LaneSettings task, boolean recheck)
       throws InterruptedException {
-    return recheck || task.plan().hasGuesses()
+    return recheck
+            || task.plan().hasGuesses()
+            || task.recorded().isUnknown(task.plan(), task.options())
         ? check.known().lookUp(table, recheck ? RECHECK_NANOS : Long.MAX_VALUE)
         : check.known().get(table);
   }

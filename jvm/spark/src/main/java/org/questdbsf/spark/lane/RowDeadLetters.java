@@ -3,6 +3,7 @@ package org.questdbsf.spark.lane;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,7 @@ public final class RowDeadLetters {
   private final StructType schema;
   private final TaskRef task;
   private final SfOptions options;
+  private final ZoneId session;
   private final Clock clock;
   private final long maxRows;
   private final Map<String, ColumnType> targets = new HashMap<>();
@@ -49,16 +51,19 @@ public final class RowDeadLetters {
    * Creates the writer for one task attempt.
    *
    * @param options the query's options, which must include {@code dead_letter_dir}
+   * @param session the time zone of the write's session
    * @param attempt a unique id of the attempt, used in the file name
    */
   public RowDeadLetters(
       SfOptions options,
       RowPlan plan,
+      ZoneId session,
       TaskRef task,
       String attempt,
       StructType schema,
       Clock clock) {
     this.clock = clock;
+    this.session = session;
     plan.inOrder().forEach(column -> targets.put(column.name(), column.target()));
     this.name =
         "rows-%s-%s-%s-%s".formatted(task.queryId(), task.batch(), task.partition(), attempt);
@@ -99,6 +104,7 @@ public final class RowDeadLetters {
     }
     SenderSettings.rules(options).toMap().forEach(line.putObject("rules")::put);
     line.put("ntz_zone", options.get(SfOption.NTZ_ZONE));
+    line.put("session_zone", options.on(SfOption.RECORD_TYPES) ? session.getId() : null);
     StringBuilder text = new StringBuilder(256).append(Json.text(line));
     text.setLength(text.length() - 1);
     text.append(",\"row\":");

@@ -108,14 +108,15 @@ public enum SfOption {
   NTZ_ZONE(
       of(STRING),
       "UTC",
-      "Time zone of TimestampNTZ values. A time in a daylight saving gap is refused. An ambiguous"
-          + " time resolves to the earlier instant."),
+      "Time zone in which TimestampNTZ values are stored; a column with a recorded type keeps its"
+          + " own. A time in a daylight saving gap is refused. An ambiguous time resolves to the"
+          + " earlier instant."),
   RECORD_TYPES(
       bool(),
       "on",
       "Record in the table questdb_sf_types which new columns hold a Date, a TimestampNTZ or"
-          + " nanoseconds, so that reads give these types back. off: neither write nor read that"
-          + " table."),
+          + " nanoseconds, so that reads give these types back. off: record nothing, and ignore"
+          + " what is recorded."),
   DECIMALS_DOUBLE(of(LIST), null, "Decimal columns to write as DOUBLE, which may lose precision."),
 
   // Tables

@@ -28,6 +28,7 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  * @param ttlFloorMicros oldest time that the table's TTL kept when the query started; {@code
  *     RetentionFloor.NONE} if there is none or it is not known
  * @param overwrite whether {@code plan} names the staging table of an overwrite
+ * @param recorded fits the plan to a table's recorded Spark types
  */
 public record LaneSettings(
     SfOptions options,
@@ -39,7 +40,8 @@ public record LaneSettings(
     String senderId,
     OnMissingTable onMissing,
     long ttlFloorMicros,
-    boolean overwrite)
+    boolean overwrite,
+    RecordedColumns recorded)
     implements Serializable {
 
   /**
@@ -63,7 +65,8 @@ public record LaneSettings(
         senderId,
         OnMissingTable.FAIL,
         RetentionFloor.NONE,
-        true);
+        true,
+        recorded);
   }
 
   /** Puts the user's table in place of an overwrite's staging table in a name or a message. */

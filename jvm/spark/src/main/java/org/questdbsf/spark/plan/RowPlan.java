@@ -7,11 +7,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.ValueKind;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.table.RecordedFit;
 import org.questdbsf.table.TableFacts;
 
 /**
@@ -50,6 +52,12 @@ public record RowPlan(
   /** Returns the same plan for another table. */
   RowPlan withTable(String other) {
     return new RowPlan(other, tableOrdinal, designated, columns, skipped);
+  }
+
+  /** Returns the plan with each column, the designated timestamp too, changed by a function. */
+  RowPlan withColumns(UnaryOperator<ColumnPlan> change) {
+    ColumnPlan time = designated == null ? null : change.apply(designated);
+    return new RowPlan(table, tableOrdinal, time, columns.stream().map(change).toList(), skipped);
   }
 
   /** Lists the columns and their types in one line. */
@@ -107,10 +115,19 @@ public record RowPlan(
    * @param name its name in QuestDB
    * @param source its type in Spark
    * @param target its type in QuestDB
+   * @param cast converts the values to the column's recorded Spark type; null if they need none
    */
   public record ColumnPlan(
-      int ordinal, String name, DataType source, ColumnType target, Choice choice)
+      int ordinal, String name, DataType source, ColumnType target, Choice choice, RecordedFit cast)
       implements Serializable {
+    ColumnPlan(int ordinal, String name, DataType source, ColumnType target, Choice choice) {
+      this(ordinal, name, source, target, choice, null);
+    }
+
+    ColumnPlan with(RecordedFit other) {
+      return new ColumnPlan(ordinal, name, source, target, choice, other);
+    }
+
     /** Whether values that only another type could store must be kept for a refit. */
     public boolean isUnjudged() {
       SparkType kind = SparkType.of(source);
@@ -127,7 +144,7 @@ public record RowPlan(
               .flatMap(ColumnType::find)
               .filter(type -> SparkType.of(source).fits(type.type()))
               .orElse(target);
-      return new ColumnPlan(ordinal, name, source, found, Choice.FOUND);
+      return new ColumnPlan(ordinal, name, source, found, Choice.FOUND, found.isTime() ? cast : null);
     }
 
     /** Whether an integer is written as a time, in the unit of {@code timestamp_unit}. */

@@ -150,6 +150,7 @@ public final class SenderSettings {
             .requireDedup(options.on(SfOption.REQUIRE_DEDUP))
             .updateKeys(options.list(SfOption.UPDATE_KEYS))
             .onMissing(onMissing)
+            .sparkTypes(TypesToRecord.of(plan, options))
             .build();
     return plan.designated() == null ? built.with(built.columns(), null) : built;
   }

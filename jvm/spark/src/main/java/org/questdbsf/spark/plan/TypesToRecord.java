@@ -8,8 +8,12 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.TableSpec;
 
 /** Finds the columns whose Spark types a read cannot tell from their types in QuestDB. */
 public final class TypesToRecord {
@@ -26,6 +30,24 @@ public final class TypesToRecord {
     Map<String, RecordedType> types = new LinkedHashMap<>();
     for (StructField field : schema.fields()) {
       of(field.dataType(), options).ifPresent(type -> types.put(field.name(), type));
+    }
+    return types;
+  }
+
+  /** The value of {@link TableSpec#sparkTypes} for these rows. */
+  static Map<String, RecordedType> of(RowPlan plan, SfOptions options) {
+    if (!options.on(SfOption.RECORD_TYPES)) {
+      return null;
+    }
+    Map<String, RecordedType> types = new LinkedHashMap<>();
+    for (ColumnPlan column : plan.inOrder()) {
+      String key =
+          column.equals(plan.designated()) ? TableSpec.DESIGNATED : Names.fold(column.name());
+      // A column that is made again keeps the type for which its rows are converted.
+      Optional.ofNullable(column.cast())
+          .map(RecordedFit::type)
+          .or(() -> of(column.source(), options))
+          .ifPresent(type -> types.put(key, type));
     }
     return types;
   }

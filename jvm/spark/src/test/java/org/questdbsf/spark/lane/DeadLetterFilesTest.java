@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -45,7 +46,7 @@ class DeadLetterFilesTest {
     TaskRef task = new TaskRef("q", 5, 3);
     RowDeadLetters letters =
         new RowDeadLetters(
-            options, SchemaCheck.plan(options, schema, null), task, "1", schema, new ManualClock());
+            options, SchemaCheck.plan(options, schema, null), ZoneOffset.UTC, task, "1", schema, new ManualClock());
     SfException reason = new SfException(ErrorCode.VALUE_INVALID, "no");
     letters.add(new GenericInternalRow(new Object[] {7L}), 1, reason);
     assertOwnersOnly(dir);

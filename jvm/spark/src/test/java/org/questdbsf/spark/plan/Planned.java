@@ -1,6 +1,7 @@
 package org.questdbsf.spark.plan;
 
 import java.nio.file.Path;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -30,7 +31,8 @@ public final class Planned {
         senderId,
         OnMissingTable.FAIL,
         RetentionFloor.NONE,
-        false);
+        false,
+        new RecordedColumns(ZoneOffset.UTC, null));
   }
 
   /** A stream's first run; see {@link #run}. */

@@ -1,0 +1,109 @@
+package org.questdbsf.spark.plan;
+
+import java.io.Serializable;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.Map;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
+import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.TableFacts;
+
+/**
+ * Fits a plan to the recorded Spark types of its table's columns.
+ *
+ * @param session the time zone of the session that started the write
+ * @param seen the state of the table whose record the driver has put into the plan; null if none
+ */
+public record RecordedColumns(ZoneId session, String seen) implements Serializable {
+  /** Returns a copy for a plan that has the record of this table. */
+  public RecordedColumns having(TableFacts table) {
+    return new RecordedColumns(session, state(table));
+  }
+
+  /** Whether the record of this table may ask for something that the plan lacks. */
+  public boolean mustLookUp(RowPlan plan, SfOptions options, TableFacts table) {
+    return matters(plan, options) && !state(table).equals(seen);
+  }
+
+  /** Whether the driver has seen no record, although one could change the plan. */
+  public boolean isUnknown(RowPlan plan, SfOptions options) {
+    return seen == null && matters(plan, options);
+  }
+
+  private static boolean matters(RowPlan plan, SfOptions options) {
+    return options.on(SfOption.RECORD_TYPES)
+        && plan.inOrder().stream().anyMatch(RecordedColumns::takesTimes);
+  }
+
+  private static String state(TableFacts table) {
+    return table.identity() + " " + table.columns().hashCode();
+  }
+
+  /** An integer is stored as it is given. */
+  private static boolean takesTimes(ColumnPlan column) {
+    return column.target().isTime() && !column.isNumberAsTime();
+  }
+
+  /**
+   * Returns the plan for a table with these entries.
+   *
+   * @throws org.questdbsf.error.SfException CONFIG_CONFLICT if {@code ntz_zone} is not the zone of
+   *     a column
+   */
+  public RowPlan fit(
+      RowPlan plan, SfOptions options, TableFacts table, Map<String, RecordedType> record) {
+    Map<String, RecordedType> types = new HashMap<>();
+    record.forEach((name, type) -> types.put(Names.fold(name), type));
+    return plan.withColumns(
+        column -> {
+          boolean designated = column.equals(plan.designated());
+          String name = designated ? table.designated().orElse("") : column.name();
+          RecordedType type = takesTimes(column) ? types.get(Names.fold(name)) : null;
+          if (type != null && type.isWallClock()) {
+            checkZone(options, table, name, type);
+          }
+          boolean plain = type == null || isStoredAsUsual(column, options, type);
+          return column.with(plain ? null : new RecordedFit(type, session));
+        });
+  }
+
+  private static void checkZone(
+      SfOptions options, TableFacts table, String column, RecordedType type) {
+    if (options.isSet(SfOption.NTZ_ZONE) && !isIn(type, ntzZone(options))) {
+      throw OptionRules.conflict(
+          ("ntz_zone=%s, but column '%s' of table '%s' keeps its wall-clock times in %s, so reads"
+                  + " would shift these. Remove ntz_zone.")
+              .formatted(options.get(SfOption.NTZ_ZONE), column, table.table(), type.zone()));
+    }
+  }
+
+  /** Whether the values are right without a conversion, which keeps them on the fast path. */
+  private boolean isStoredAsUsual(ColumnPlan column, SfOptions options, RecordedType type) {
+    SparkType kind = SparkType.of(column.source());
+    boolean own = column.source().typeName().equalsIgnoreCase(type.sparkType());
+    return switch (kind) {
+      case DATE -> !type.isWallClock() || isIn(type, ZoneOffset.UTC);
+      case TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS ->
+          type.isWallClock()
+              ? isIn(type, ntzZone(options)) && (own || !kind.isNanos())
+              : !type.isDate();
+      case TIMESTAMP -> type.isWallClock() ? isIn(type, session) : !type.isDate();
+      default -> own;
+    };
+  }
+
+  private static ZoneId ntzZone(SfOptions options) {
+    return ZoneId.of(options.get(SfOption.NTZ_ZONE));
+  }
+
+  private static boolean isIn(RecordedType type, ZoneId zone) {
+    return ZoneId.of(type.zone()).getRules().equals(zone.getRules())
+        || ZoneId.of(type.zone()).normalized().equals(zone.normalized());
+  }
+}
