@@ -68,7 +68,9 @@ def recorded_ids(server: ServerProcess) -> int:
 def test_only_new_time_columns_are_recorded(server, table, write) -> None:
     write(TS, "now() AS old", "id")
     write(TS, DAY, record_types="off")
-    write(TS, DAY, "DATE '2024-01-01' AS old", "current_date() AS text", column_types="text VARCHAR")
+    write(
+        TS, DAY, "DATE '2024-01-01' AS old", "current_date() AS text", column_types="text VARCHAR"
+    )
     assert not has_record(server)
 
     server.sql(f"ALTER TABLE {table} ADD COLUMN by_hand TIMESTAMP")
@@ -130,12 +132,14 @@ def test_values_are_cast_to_the_recorded_type(server, table, write, by_column) -
         (ErrorCode.VALUE_INVALID, "current_date()", "TIMESTAMP '2024-03-31 02:30:00'", {}),
         (ErrorCode.CONFIG_CONFLICT, "current_date()", "localtimestamp()", {"ntz_zone": "UTC"}),
     ]:
-        with pytest.raises(Exception) as refused:  # noqa: PT011
+        with pytest.raises(Exception) as refused:
             add(9, day, wall, **options)
         assert failure(refused.value).code == code
     midnight = "2024-07-01T00:00:00.000000Z"
     noons = [[n, midnight, "2024-07-01T10:00:00.000000Z"] for n in range(4)]
-    server.assert_rows(table, "n, day, wall", [*noons, [4, midnight, "2024-07-01T22:00:00.000000Z"]])
+    server.assert_rows(
+        table, "n, day, wall", [*noons, [4, midnight, "2024-07-01T22:00:00.000000Z"]]
+    )
 
 
 def test_the_designated_timestamp_is_cast_also_in_a_replay(server, table, write, tmp_path) -> None:

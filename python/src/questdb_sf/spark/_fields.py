@@ -129,14 +129,15 @@ class OptionFields:
     """
 
     ntz_zone: str | None = None
-    """Time zone of TimestampNTZ values. A time in a daylight saving gap is refused. An ambiguous
-    time resolves to the earlier instant. Default: UTC.
+    """Time zone in which TimestampNTZ values are stored; a column with a recorded type keeps its
+    own. A time in a daylight saving gap is refused. An ambiguous time resolves to the earlier
+    instant. Default: UTC.
     """
 
     record_types: bool | None = None
     """Record in the table questdb_sf_types which new columns hold a Date, a TimestampNTZ or
-    nanoseconds, so that reads give these types back. off: neither write nor read that table.
-    Default: on.
+    nanoseconds, so that reads give these types back. off: record nothing, and ignore what is
+    recorded. Default: on.
     """
 
     decimals_double: str | Sequence[str] | None = None

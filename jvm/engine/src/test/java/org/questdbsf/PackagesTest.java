@@ -41,11 +41,11 @@ class PackagesTest {
       net.query      net net.ws runtime
       net.sql        error net net.query qwp qwp.result runtime
       config         error net qwp runtime slot.log
-      metadata       error net net.sql runtime
+      metadata       error net net.sql qwp runtime
       table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime
       read           config error fit metadata net net.query net.sql qwp qwp.result runtime
       check          config error net net.sql net.ws runtime table
-      target         config error fit net qwp slot.dir slot.io table
+      target         config error fit metadata net qwp slot.dir slot.io table
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode slot.log
@@ -54,7 +54,7 @@ class PackagesTest {
       orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
       sender         config deliver error fit net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
       arrow          error fit qwp qwp.encode sender status
-      letters        config deliver error fit net net.sql qwp qwp.encode reject sender status table
+      letters        config deliver error fit metadata net net.sql qwp qwp.encode reject sender status table
       """;
 
   private static final JavaClasses ENGINE =

@@ -125,7 +125,8 @@ record JsonValues(ColumnFit fit, ColumnBuffer out, ZoneId zone, RecordedFit cast
     if (time != null) {
       fit.putTime(time, out);
     } else if (cast != null) {
-      fit.putTime(cast.ofInstant(ColumnFit.instantOfText(text.getBytes(StandardCharsets.UTF_8))), out);
+      fit.putTime(
+          cast.ofInstant(ColumnFit.instantOfText(text.getBytes(StandardCharsets.UTF_8))), out);
     } else if (kind.equals("BINARY")) {
       fit.putBinary(base64(text), out);
     } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE")) && NOT_FINITE.contains(text)) {

@@ -222,7 +222,8 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   /** Unlike {@link WalProgress#await}, gives up after this time even if the server advances. */
   WalProgress awaitBriefly(String table, long millis) throws SqlFailure, InterruptedException {
     String query =
-        "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = " + literal(table);
+        "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
+            + literal(table);
     Clock clock = sql.context().clock();
     long end = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
     long target = Long.MAX_VALUE;

@@ -138,7 +138,8 @@ public final class RecordedTypes {
     }
     try {
       Map<String, Entry> stored = rows.isEmpty() ? Map.of() : byColumn(entries.visible(table));
-      rows.removeIf(row -> Objects.equals(stored.get(row.column()), row.type() == null ? null : row));
+      rows.removeIf(
+          row -> Objects.equals(stored.get(row.column()), row.type() == null ? null : row));
       if (!rows.isEmpty() && !exist) {
         // The log may hold an ALTER TABLE that added one of them before this write.
         entries.awaitBriefly(table.name(), SETTLE_MILLIS);
@@ -226,7 +227,8 @@ public final class RecordedTypes {
           if (!rows.isEmpty()) {
             TableDescription heir = describe(entries, to);
             entries.put(
-                new RecordedTable(from.name(), heir.id(), heir.directory(), heir.walEnabled(), true),
+                new RecordedTable(
+                    from.name(), heir.id(), heir.directory(), heir.walEnabled(), true),
                 rows);
           }
         });

@@ -6,8 +6,8 @@
  * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableLookup}, {@code
  * TableCompatibility} and {@link org.questdbsf.table.TableFit} (how rows meet the table); {@link
  * org.questdbsf.table.TableFacts}, {@link org.questdbsf.table.KnownTables} and {@link
- * org.questdbsf.table.RetentionFloor} (the results); {@code TableDdl}; {@code
- * TypeRecorder} and {@link org.questdbsf.table.RecordedFit} for columns with a recorded Spark type; then {@link
+ * org.questdbsf.table.RetentionFloor} (the results); {@code TableDdl}; {@code TypeRecorder} and
+ * {@link org.questdbsf.table.RecordedFit} for columns with a recorded Spark type; then {@link
  * org.questdbsf.table.TableWatch} with {@code SqlTableWatch}, {@code TableChangeDetector}, {@code
  * SharedTableLookup} and {@code DedupKeyRepair} for tables that are dropped while rows are in
  * flight, {@link org.questdbsf.table.SuspendedTables}, and {@link

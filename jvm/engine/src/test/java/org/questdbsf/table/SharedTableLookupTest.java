@@ -321,7 +321,8 @@ class SharedTableLookupTest {
     TableChangeDetector detector = new TableChangeDetector(Clock.SYSTEM);
     Endpoint other = new Endpoint("other", 9000);
     TableFacts snapshot =
-        new TableFacts("t", "1", null, Map.of(), Optional.of("ts"), List.of(), true, false, null, null);
+        new TableFacts(
+            "t", "1", null, Map.of(), Optional.of("ts"), List.of(), true, false, null, null);
     detector.checked(endpoint, "t", snapshot);
     detector.checked(other, "t", snapshot);
     long now = System.nanoTime();

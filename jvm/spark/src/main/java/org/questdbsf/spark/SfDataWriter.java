@@ -95,7 +95,14 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       return null;
     }
     String attempt = taskId + "-" + Long.toHexString(clock.epochMillis());
-    return new RowDeadLetters(settings.options(), settings.plan(), settings.recorded().session(), task, attempt, schema, clock);
+    return new RowDeadLetters(
+        settings.options(),
+        settings.plan(),
+        settings.recorded().session(),
+        task,
+        attempt,
+        schema,
+        clock);
   }
 
   @Override

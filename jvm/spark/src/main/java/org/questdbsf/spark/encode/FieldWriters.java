@@ -77,7 +77,9 @@ public final class FieldWriters {
           default -> TimeWriters.factor(kind, out.type(), options);
         };
     int bytes = column.source().defaultSize();
-    return factor == 0 || column.cast() != null ? null : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
+    return factor == 0 || column.cast() != null
+        ? null
+        : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
   }
 
   private static FieldWriter decimal(DecimalType source, ColumnFit fit) {

@@ -53,9 +53,7 @@ public final class RowEncoder {
         time == null
             ? null
             : TimeWriters.designated(
-                time,
-                new ColumnFit(time.name(), time.target(), rules),
-                options);
+                time, new ColumnFit(time.name(), time.target(), rules), options);
   }
 
   public RowPlan plan() {

@@ -20,7 +20,8 @@ import org.questdbsf.table.RecordedFit;
 
 /**
  * Reads times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged.
- * TimestampNTZ is a wall clock in {@code ntz_zone}. Only a {@link #cast} uses the session time zone.
+ * TimestampNTZ is a wall clock in {@code ntz_zone}. Only a {@link #cast} uses the session time
+ * zone.
  */
 final class TimeWriters {
   private static final long NANOS_IN_MICRO = 1000;
@@ -47,7 +48,8 @@ final class TimeWriters {
   static LongReader designated(ColumnPlan column, ColumnFit fit, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (kind.isNanos() || column.cast() != null) {
-      InstantReader reader = column.cast() == null ? instants(kind, options) : cast(kind, column.cast());
+      InstantReader reader =
+          column.cast() == null ? instants(kind, options) : cast(kind, column.cast());
       return (row, i) -> fit.time(reader.read(row, i));
     }
     LongReader reader = longs(kind, options);

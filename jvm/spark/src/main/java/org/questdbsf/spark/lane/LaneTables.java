@@ -109,7 +109,8 @@ final class LaneTables {
   /** Looks again at the tables that rows were encoded for in an outage, once they are sent. */
   void reviewGuesses(LaneSettings task) throws InterruptedException {
     for (String table : List.copyOf(bound.keySet())) {
-      if (bound.get(table).table == null && task.recorded().isUnknown(task.plan(), task.options())) {
+      if (bound.get(table).table == null
+          && task.recorded().isUnknown(task.plan(), task.options())) {
         KnownTables.Entry seen = check.known().get(table);
         RowPlan plan = seen == null ? null : fitted(task, seen.facts());
         if (plan != null) {

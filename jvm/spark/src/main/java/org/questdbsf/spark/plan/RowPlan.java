@@ -144,7 +144,8 @@ public record RowPlan(
               .flatMap(ColumnType::find)
               .filter(type -> SparkType.of(source).fits(type.type()))
               .orElse(target);
-      return new ColumnPlan(ordinal, name, source, found, Choice.FOUND, found.isTime() ? cast : null);
+      return new ColumnPlan(
+          ordinal, name, source, found, Choice.FOUND, found.isTime() ? cast : null);
     }
 
     /** Whether an integer is written as a time, in the unit of {@code timestamp_unit}. */

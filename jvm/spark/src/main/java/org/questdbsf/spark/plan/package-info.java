@@ -9,6 +9,9 @@
  * org.questdbsf.spark.plan.LaneSettings}, which holds all of it; {@code TaskSlots} (how many tasks
  * run at once on an executor).
  *
+ * <p>{@link org.questdbsf.spark.plan.TypesToRecord} says which new columns get a recorded type, and
+ * {@link org.questdbsf.spark.plan.RecordedColumns} fits a plan to those that have one.
+ *
  * <p>Must not depend on: anything that holds a connection, a file or a thread.
  */
 @org.questdbsf.Internal

@@ -46,7 +46,13 @@ class DeadLetterFilesTest {
     TaskRef task = new TaskRef("q", 5, 3);
     RowDeadLetters letters =
         new RowDeadLetters(
-            options, SchemaCheck.plan(options, schema, null), ZoneOffset.UTC, task, "1", schema, new ManualClock());
+            options,
+            SchemaCheck.plan(options, schema, null),
+            ZoneOffset.UTC,
+            task,
+            "1",
+            schema,
+            new ManualClock());
     SfException reason = new SfException(ErrorCode.VALUE_INVALID, "no");
     letters.add(new GenericInternalRow(new Object[] {7L}), 1, reason);
     assertOwnersOnly(dir);

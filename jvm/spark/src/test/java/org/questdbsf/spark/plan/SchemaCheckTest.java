@@ -53,7 +53,8 @@ class SchemaCheckTest {
     for (int i = 0; i < columns.length; i += 2) {
       types.put(columns[i], columns[i + 1]);
     }
-    return new TableFacts("t", "t~1", null, types, Optional.of("ts"), List.of(), true, false, null, null);
+    return new TableFacts(
+        "t", "t~1", null, types, Optional.of("ts"), List.of(), true, false, null, null);
   }
 
   @Test
