@@ -78,7 +78,6 @@ class Questions:
         names = _quoted(list(self._source.columns))
         cases = [
             self._rows(names, ""),
-            Case([f"typeof({name})" for name in names], limit=1),
             # A server may answer a SELECT in another way if one of its columns is enough.
             *(self._rows([name], "") for name in names if len(names) < 5),
             *(

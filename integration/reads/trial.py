@@ -6,6 +6,7 @@ import random
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
@@ -113,7 +114,10 @@ class _Trial:
         return self._outcome
 
     def _tables(self) -> list[str]:
-        """Returns the source's names in Spark: by format and by catalog, with one task and with several."""
+        """Returns the source's names in Spark: by format and by catalog, with one task and with several.
+
+        Raises if one of them has other columns or types than Parquet.
+        """
         source = self._source
         options = {"addr": self._database.server.addr, **(source.options or {"table": source.name})}
         tables = (
@@ -123,9 +127,11 @@ class _Trial:
             reader = self._spark.read.format("questdb-sf").options(tasks=tasks, **options)
             reader.load().createOrReplaceTempView(view)
             tables.append(view)
+        right = self._spark.table(EXPECTED).dtypes
         for table in tables:
-            if (found := self._spark.table(table).columns) != list(source.columns):
-                raise ValueError(f"{table} has the columns {found}")
+            if (found := self._spark.table(table).dtypes) != right:
+                wrong = [pair for pair in zip_longest(found, right) if pair[0] != pair[1]]
+                raise ValueError(f"{table} has other columns than Parquet: {wrong}")
         return tables
 
     def _compare(self, zone: str, asked: list[tuple[Case, str]]) -> None:
