@@ -9,7 +9,6 @@ import pytest
 
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
-from tests.harness.servers import scriptable
 
 pytestmark = pytest.mark.spark
 
@@ -100,9 +99,12 @@ def test_pushed_parts_show_and_keep_the_result(read: Read) -> None:
 
 def test_queries_views_and_plain_tables(read: Read, server: ServerProcess, table: str) -> None:
     server.sql(f"CREATE VIEW {table}_view AS (SELECT * FROM {table} ORDER BY ts DESC)")
-    found = numbers(read(table=f"{table}_view", tasks=3).where("n < 2"))
-    # The real server's read endpoint does not keep a descending order.
-    assert (found if scriptable() else sorted(found, reverse=True)) == [1, 0]
+    for descending in (
+        read(table=f"{table}_view", tasks=3),
+        read(query=f"SELECT n FROM {table} ORDER BY ts DESC"),
+        read(query=f"SELECT * FROM {table} ORDER BY n DESC"),
+    ):
+        assert numbers(descending.select("n")) == list(range(71, -1, -1))
     server.sql(f"CREATE TABLE {table}_plain AS (SELECT n FROM {table} LIMIT 3)")
     assert tasks(read(table=f"{table}_plain", tasks=3)) == [[0, 1, 2]]
     server.sql(f"CREATE TABLE {table}_whole AS ({table} LIMIT 4) TIMESTAMP(ts)")
@@ -111,6 +113,68 @@ def test_queries_views_and_plain_tables(read: Read, server: ServerProcess, table
     assert [tuple(row) for row in frame.select("n", "a").collect()] == [(71, [1.5])]
     with pytest.raises(Exception, match="TYPE_UNSUPPORTED"):
         frame.collect()
+
+
+def test_a_query_is_the_same_whatever_is_selected(read: Read, table: str) -> None:
+    sampled = f"SELECT ts, avg(n) a, max(n) b FROM {table} WHERE n % 3 = 0 SAMPLE BY 1h"
+    filled = read(query=sampled + " FILL(LINEAR, 0)")
+    rows = filled.collect()
+    assert [row.b for row in filled.select("b").collect()] == [row.b for row in rows]
+    assert filled.count() == len(rows) > 24
+    dotted = read(query=f"SELECT n * 1.5, n FROM {table} LIMIT 2")
+    assert [tuple(row) for row in dotted.collect()] == [(0.0, 0), (1.5, 1)]
+
+
+def test_only_the_tables_of_a_query_are_waited_for(
+    read: Read, server: ServerProcess, table: str
+) -> None:
+    read()
+    for name in ("n", "cpu.load"):
+        server.sql(f'CREATE TABLE "{name}" (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL')
+        server.sql(f'ALTER TABLE "{name}" SUSPEND WAL')
+        server.sql(f'INSERT INTO "{name}" VALUES (0)')
+    assert numbers(read(query=f"SELECT n FROM {table} WHERE n = 3")) == [3]
+    with pytest.raises(Exception, match="TABLE_SUSPENDED"):
+        read(query="SELECT * FROM cpu.load").collect()
+
+
+def test_equal_scans_run_once(read: Read) -> None:
+    def sums(frame: Any) -> Any:
+        return frame.groupBy((frame.n % 3).alias("k")).sum("n")
+
+    same = sums(read()).union(sums(read()))
+    other = sums(read().where("n > 1")).union(sums(read().where("n > 2")))
+    for frame, scans in ((same, 1), (other, 2)):
+        assert len(frame.collect()) == 6
+        assert plan(frame).split("== Initial Plan")[0].count("BatchScan") == scans
+
+
+def test_the_size_is_an_upper_bound(read: Read, server: ServerProcess, table: str) -> None:
+    columns = {
+        "v": "rpad('€', 1000, '€')::varchar",
+        "w": "rpad('€', 1000, '€')",
+        "s": "rpad('€', 1000, '€')::symbol",
+        "b": "rnd_bin(3000, 3000, 0)",
+        "a": "rnd_double_array(2, 0, 0, 15, 25)",
+    }
+    listed = ", ".join(f"{value} {name}" for name, value in columns.items())
+    server.sql(f"CREATE TABLE {table}_long AS (SELECT {listed} FROM long_sequence(100))")
+    for name in columns:
+        assert 300_000 <= estimate(read(table=f"{table}_long").select(name)) < 400_000, name
+    assert estimate(read(query=f"{table}_long").select("v")) > 1 << 40
+
+
+@pytest.mark.real
+def test_compressed_results_are_the_same(read: Read, table: str) -> None:
+    query = "SELECT x n, ('s' || x % 3)::symbol s, 'text ' || x t FROM long_sequence(3000)"
+    packed, plain = read(query=query, compression="zstd"), read(query=query)
+    assert packed.collect() == plain.collect()
+
+    def size(frame: Any) -> int:
+        scan = frame._jdf.queryExecution().executedPlan().collectLeaves().head()
+        return scan.metrics().apply("questdbBytesRead").value()
+
+    assert 0 < size(packed) < size(plain) / 2
 
 
 def test_query_only_reads(read: Read, server: ServerProcess, table: str) -> None:
@@ -137,8 +201,6 @@ def test_options_and_refusals(spark: Any, read: Read, server: ServerProcess, tab
         with pytest.raises(Exception, match=code):
             read(**options)
     options = {"addr": server.addr, "table": table}
-    with pytest.raises(Exception, match="SPARK_UNSUPPORTED"):
-        spark.read.schema("n LONG").format("questdb-sf").options(**options).load().collect()
     with pytest.raises(Exception, match="streamed reading"):
         spark.readStream.format("questdb-sf").options(**options).load()
 
@@ -152,6 +214,15 @@ def test_replica_is_read_only_without_a_primary(
     replica.script(role="REPLICA")
     assert len(numbers(read(addr=f"{replica.addr},{server.addr}"))) == 72
     assert numbers(read(addr=f"127.0.0.1:{free_port()},{replica.addr}")) == [7]
+    both = f"{server.addr},{replica.addr}"
+    assert numbers(read(addr=both, target="replica")) == [7]
+    assert numbers(read(addr=None, connect_string=f"ws::addr={both};target=replica;")) == [7]
+    assert len(numbers(read(addr=f"{replica.addr},{server.addr}", target="any"))) == 72
+    assert len(numbers(read(target="replica"))) == 72
+    with pytest.raises(Exception, match=r"CONNECT_FAILED.*target=primary"):
+        read(addr=replica.addr, target="primary")
+    replica.script(role="PRIMARY_CATCHUP")
+    assert read(addr=replica.addr, target="primary").columns == ["n"]
 
 
 @pytest.mark.scripted

@@ -34,6 +34,8 @@ public record TableDescription(
   public enum Kind {
     TABLE,
     MATERIALIZED_VIEW,
+    /** The stored results of window functions, of which the newest are only in memory. */
+    LIVE_VIEW,
     /** A stored query, or any other object that has no partitions of its own. */
     VIEW;
 
@@ -41,6 +43,7 @@ public record TableDescription(
       return switch (entry.type()) {
         case "T" -> TABLE;
         case "M" -> MATERIALIZED_VIEW;
+        case "L" -> LIVE_VIEW;
         default -> VIEW;
       };
     }

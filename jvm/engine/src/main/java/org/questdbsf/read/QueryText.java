@@ -14,9 +14,9 @@ import org.questdbsf.qwp.Names;
  * parentheses they accept only a query. So the text must not be able to close them.
  *
  * @param subquery the query in parentheses, without comments or a final semicolon
- * @param words its words and quoted texts in lower case; the tables that it reads are among them
+ * @param tables the names, in lower case, that stand where a table can; see {@link TableNames}
  */
-record QueryText(String subquery, List<String> words) {
+record QueryText(String subquery, List<String> tables) {
   /** Only for a clear message: the parentheses stop every such statement. */
   private static final Set<String> CHANGES =
       Set.of("alter", "copy", "create", "drop", "insert", "rename", "truncate", "update");
@@ -25,7 +25,8 @@ record QueryText(String subquery, List<String> words) {
   private static final Pattern HINT =
       Pattern.compile("/\\*\\+[\\w ]*+(?:\\([\\w ]*+\\)[\\w ]*+){0,32}\\*/");
 
-  private static final Pattern WORD = Pattern.compile("[\\w$[^\\p{ASCII}]]++");
+  private static final Pattern OWN_HINT = Pattern.compile("\\s*+/\\*\\+");
+  private static final Pattern WORD = Pattern.compile("[\\w$[^\\p{ASCII}]][\\w$.[^\\p{ASCII}]]*+");
   private static final Pattern LINE_COMMENT = Pattern.compile("--[^\\r\\n]*+");
 
   /**
@@ -35,7 +36,7 @@ record QueryText(String subquery, List<String> words) {
    */
   static QueryText of(String text) {
     StringBuilder sql = new StringBuilder();
-    List<String> words = new ArrayList<>();
+    List<String> tokens = new ArrayList<>();
     int depth = 0;
     boolean ended = false;
     for (int at = 0, end; at < text.length(); at = end) {
@@ -57,21 +58,25 @@ record QueryText(String subquery, List<String> words) {
       if (depth < 0) {
         throw invalid("closes a parenthesis that it did not open, at character " + at);
       }
-      if (isQuote(first)) {
-        words.add(Names.fold(text.substring(at + 1, end - 1)));
-      } else if (endOf(WORD, text, at) > at) {
-        words.add(Names.fold(text.substring(at, end)));
+      if (!Character.isWhitespace(first)) {
+        tokens.add(Names.fold(text.substring(at, end)));
       }
       sql.append(text, at, end);
+      // The hint of an outer SELECT reaches all subqueries but those of a WITH.
+      if (text.substring(at, end).equalsIgnoreCase("select")
+          && tokens.contains("with")
+          && endOf(OWN_HINT, text, end) == end) {
+        sql.append(' ').append(Select.NO_COVERING);
+      }
     }
     if (depth > 0) {
       throw invalid("leaves a parenthesis open");
     }
     String query = sql.toString().strip();
-    if (words.isEmpty() || (CHANGES.contains(words.get(0)) && !isQuote(query.charAt(0)))) {
+    if (tokens.isEmpty() || CHANGES.contains(tokens.get(0))) {
       throw invalid("is not a query, and a read changes nothing");
     }
-    return new QueryText("(" + query + ")", List.copyOf(words));
+    return new QueryText("(" + query + ")", TableNames.in(tokens));
   }
 
   private static int endOfToken(String text, int at) {
@@ -109,7 +114,7 @@ record QueryText(String subquery, List<String> words) {
     return matcher.lookingAt() ? matcher.end() : at;
   }
 
-  private static boolean isQuote(char c) {
+  static boolean isQuote(char c) {
     return c == '\'' || c == '"' || c == '`';
   }
 

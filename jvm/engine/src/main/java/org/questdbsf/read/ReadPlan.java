@@ -16,10 +16,11 @@ import org.questdbsf.net.sql.SqlResult;
  *
  * @param cuts the ascending times at which one range ends and the next begins
  * @param rows how many rows the ranges had when they were planned, before any filter
+ * @param rowBytes the average size of a row on the server's disk; 0 if it is unknown
  */
-public record ReadPlan(List<Long> cuts, OptionalLong rows) {
+public record ReadPlan(List<Long> cuts, OptionalLong rows, long rowBytes) {
   /** The plan for rows that a server computes, as for a view. */
-  public static final ReadPlan UNCUT = new ReadPlan(List.of(), OptionalLong.empty());
+  public static final ReadPlan UNCUT = new ReadPlan(List.of(), OptionalLong.empty(), 0);
 
   /** A cut moves to the edge of a partition that is at most this part of a range away. */
   private static final int NEAR = 8;
@@ -41,7 +42,12 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows) {
    */
   public static ReadPlan of(Server server, Select wanted, LongUnaryOperator ranges)
       throws SqlFailure, InterruptedException {
-    List<Piece> pieces = pieces(server, wanted);
+    String query =
+        "SELECT cast(minTimestamp AS long) oldest, cast(maxTimestamp AS long) newest, numRows,"
+            + " diskSize FROM table_partitions(%s) WHERE attached AND numRows > 0 ORDER BY oldest";
+    List<List<Object>> partitions =
+        server.query(query.formatted(Sql.literal(wanted.table()))).rows();
+    List<Piece> pieces = pieces(server, wanted, partitions);
     long rows = pieces.stream().mapToLong(Piece::rows).sum();
     long count = wanted.designated() == null ? 1 : Math.min(rows, ranges.applyAsLong(rows));
     Set<Long> cuts = new TreeSet<>();
@@ -63,18 +69,24 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows) {
         timeAt(server, wanted, piece.first(), offset).ifPresent(cuts::add);
       }
     }
-    return new ReadPlan(List.copyOf(cuts), OptionalLong.of(rows));
+    return new ReadPlan(
+        List.copyOf(cuts),
+        OptionalLong.of(rows),
+        sum(partitions, 3) / Math.max(1, sum(partitions, 2)));
   }
 
-  private static List<Piece> pieces(Server server, Select wanted)
+  private static long sum(List<List<Object>> rows, int column) {
+    return rows.stream()
+        .mapToLong(row -> row.get(column) instanceof Long n ? Math.max(0, n) : 0)
+        .sum();
+  }
+
+  private static List<Piece> pieces(Server server, Select wanted, List<List<Object>> partitions)
       throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT cast(minTimestamp AS long) oldest, cast(maxTimestamp AS long) newest, numRows"
-            + " FROM table_partitions(%s) WHERE attached AND numRows > 0 ORDER BY oldest";
     long lower = wanted.lower() == null ? Long.MIN_VALUE : wanted.lower();
     long upper = wanted.upper() == null ? Long.MAX_VALUE : wanted.upper();
     List<Piece> pieces = new ArrayList<>();
-    for (List<Object> row : server.query(query.formatted(Sql.literal(wanted.table()))).rows()) {
+    for (List<Object> row : partitions) {
       if (!(row.get(0) instanceof Long oldest && row.get(1) instanceof Long newest)) {
         // A table without partitions lists no times.
         return List.of(new Piece(wanted.lower(), count(server, wanted)));

@@ -12,7 +12,7 @@ import org.questdbsf.qwp.result.ResultColumn;
  */
 final class ReadPosition {
   /** The designated timestamp's position in a batch, or -1 if the rows cannot be continued. */
-  private int column;
+  private final int column;
 
   private final boolean descending;
   private long rows;
@@ -51,9 +51,11 @@ final class ReadPosition {
       return;
     }
     ResultColumn times = batch.columns().get(column);
-    if (times.hasNull()) { // an outer join in a view can do that
-      column = -1;
-      return;
+    if (times.hasNull()) {
+      throw new SfException(
+          ErrorCode.PROTOCOL_VIOLATION,
+          "the server sent a row without its designated timestamp, so its answer is wrong. Read"
+              + " again with pushdown=off.");
     }
     long last = before.rows() > 0 ? lastTime(before) : rows > 0 ? time : times.time(0);
     for (int row = 0; row < batch.rows(); row++) {

@@ -2,7 +2,9 @@ package org.questdbsf.read;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -11,6 +13,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
@@ -32,10 +35,14 @@ final class ReadServers {
   /** A server is silent until a query has its first rows, so this is far above its own limit. */
   private static final long SILENCE_MILLIS = 600_000;
 
-  /** The sequencer counts a transaction before it is visible. A view has no rows of its own. */
+  /** The sequencer counts a transaction before it is visible. */
   private static final String VERSION =
-      "SELECT t.id, w.sequencerTxn FROM wal_tables() w JOIN tables() t ON t.table_name = w.name"
-          + " WHERE w.name = %s AND w.writerTxn = w.sequencerTxn AND t.table_type <> 'V'";
+      "SELECT sequencerTxn FROM wal_tables() WHERE name = %s AND writerTxn = sequencerTxn";
+
+  /** One attempt on one server. */
+  private interface Attempt<T> {
+    T on(Endpoint host) throws ConnectFailure, SqlFailure, InterruptedException;
+  }
 
   private final SenderConfig config;
   private final ConnectSettings settings;
@@ -56,11 +63,24 @@ final class ReadServers {
   }
 
   /**
-   * Connects to the first server that accepts, and retries during an outage.
+   * Connects to the first server that accepts.
    *
    * @param same whether only the last server will do, because another may hold other rows
    */
-  QueryConnection connect(boolean same, long maxQueuedBytes) throws InterruptedException {
+  QueryConnection connect(boolean same, long maxQueuedBytes, Map<String, String> headers)
+      throws InterruptedException {
+    return retried(
+        same, host -> QueryConnection.open(host, settings, maxQueuedBytes, headers, context));
+  }
+
+  /** The identity of the table that has a name now; empty if there is none. */
+  Optional<String> identity(boolean same, String table) throws InterruptedException {
+    SqlOverHttp sql = new SqlOverHttp(settings, context);
+    return retried(same, host -> TableEntry.find(sql, host, table, TableEntry::identity));
+  }
+
+  /** Tries the servers in order, again and again during an outage. */
+  private <T> T retried(boolean same, Attempt<T> attempt) throws InterruptedException {
     long budget =
         config.isSet(ConnectKey.RECONNECT_MAX_DURATION_MILLIS)
             ? config.reconnectMaxDurationMillis()
@@ -68,23 +88,23 @@ final class ReadServers {
     Backoff backoff = backoff();
     long start = now();
     while (true) {
-      List<ConnectFailure> failures = new ArrayList<>();
+      List<Exception> failures = new ArrayList<>();
       for (Endpoint candidate : same ? List.of(endpoint) : settings.endpoints()) {
         checkCancelled();
         try {
-          QueryConnection connection =
-              QueryConnection.open(candidate, settings, maxQueuedBytes, context);
+          T result = attempt.on(candidate);
           endpoint = candidate;
-          return connection;
-        } catch (ConnectFailure e) {
+          return result;
+        } catch (ConnectFailure | SqlFailure e) {
           failures.add(e);
         }
       }
       long left = budget == 0 ? Long.MAX_VALUE : budget - millisSince(start);
       if (left <= 0 || failures.stream().noneMatch(ReadServers::mayPass)) {
-        boolean auth = failures.stream().allMatch(failure -> failure.kind() == Kind.AUTH);
         throw new SfException(
-            auth ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
+            failures.stream().allMatch(ReadServers::isDenial)
+                ? ErrorCode.AUTH_FAILED
+                : ErrorCode.CONNECT_FAILED,
             failures.stream().map(Exception::getMessage).collect(Collectors.joining("; ")),
             failures.get(0));
       }
@@ -92,13 +112,27 @@ final class ReadServers {
     }
   }
 
-  private static boolean mayPass(ConnectFailure failure) {
-    return failure.kind() == Kind.TRANSPORT || failure.kind() == Kind.ROLE_TRANSIENT;
+  private static boolean mayPass(Exception failure) {
+    if (failure instanceof ConnectFailure connect) {
+      return connect.kind() == Kind.TRANSPORT || connect.kind() == Kind.ROLE_TRANSIENT;
+    }
+    return failure.getCause() instanceof ConnectFailure cause
+        ? mayPass(cause)
+        : !((SqlFailure) failure).isPermanent();
+  }
+
+  private static boolean isDenial(Exception failure) {
+    if (failure instanceof ConnectFailure connect) {
+      return connect.kind() == Kind.AUTH;
+    }
+    return failure.getCause() instanceof ConnectFailure cause
+        ? isDenial(cause)
+        : Set.of(401, 403).contains(((SqlFailure) failure).httpStatus());
   }
 
   /**
    * Returns a value that is equal at two times only if the table's rows did not change between
-   * them; empty if the server of the last connection cannot tell.
+   * them; empty if the last server cannot tell.
    */
   Optional<List<Object>> version(String table) throws InterruptedException {
     try {

@@ -26,18 +26,32 @@ import org.questdbsf.qwp.Names;
  *
  * @param name of the table or view; null for a query
  * @param from a quoted name or a parenthesized query
- * @param words in lower case; the tables and views that it reads directly are among them
+ * @param tables the names, in lower case, that may be tables or views which it reads directly
  */
-public record ReadSource(String name, String from, List<String> words) implements Serializable {
+public record ReadSource(String name, String from, List<String> tables) implements Serializable {
 
   /**
    * The columns of a source at one time.
    *
-   * @param table the name as the server spells it; null if the rows are computed, as in a view
    * @param types the server's type by column name, in order
-   * @param designated the designated timestamp of a table; otherwise null
+   * @param stored the table that holds the rows; null if they are computed, as in a view
    */
-  public record Shape(String table, Map<String, String> types, String designated) {}
+  public record Shape(Map<String, String> types, TableDescription stored) {
+    /** The name as the server spells it; null if the rows are computed. */
+    public String table() {
+      return stored == null ? null : stored.name();
+    }
+
+    /** The designated timestamp of a stored table; otherwise null. */
+    public String designated() {
+      return stored == null ? null : stored.designated().orElse(null);
+    }
+
+    /** Whether the server keeps all rows in partitions, unlike those of a view or a live view. */
+    public boolean isOnDisk() {
+      return stored != null && stored.kind() != TableDescription.Kind.LIVE_VIEW;
+    }
+  }
 
   /**
    * A table or a view.
@@ -55,7 +69,7 @@ public record ReadSource(String name, String from, List<String> words) implement
    */
   public static ReadSource query(String text) {
     QueryText query = QueryText.of(text);
-    return new ReadSource(null, query.subquery(), query.words());
+    return new ReadSource(null, query.subquery(), query.tables());
   }
 
   /**
@@ -70,7 +84,7 @@ public record ReadSource(String name, String from, List<String> words) implement
       for (int i = 0; i < header.columns().size(); i++) {
         types.put(header.columns().get(i), header.types().get(i));
       }
-      return new Shape(null, types, null);
+      return new Shape(types, null);
     }
     Optional<TableDescription> found = ServerTables.describe(sql, host, name);
     if (found.isEmpty()) {
@@ -80,9 +94,7 @@ public record ReadSource(String name, String from, List<String> words) implement
               .formatted(name, host));
     }
     TableDescription table = found.get();
-    return table.kind() == TableDescription.Kind.VIEW
-        ? new Shape(null, table.columns(), null)
-        : new Shape(table.name(), table.columns(), table.designated().orElse(null));
+    return new Shape(table.columns(), table.kind() == TableDescription.Kind.VIEW ? null : table);
   }
 
   /**
@@ -102,19 +114,19 @@ public record ReadSource(String name, String from, List<String> words) implement
     }
   }
 
-  /** The words, and those of every view that they name. */
-  private Set<String> throughViews(SqlOverHttp sql, Endpoint host)
+  /** The {@link #tables}, and those of every view among them. */
+  public Set<String> throughViews(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
     Map<String, String> views = new HashMap<>();
     for (List<Object> row : sql.query(host, "SELECT view_name, view_sql FROM views()").rows()) {
       views.put(Names.fold((String) row.get(0)), (String) row.get(1));
     }
     Set<String> all = new HashSet<>();
-    Deque<String> open = new ArrayDeque<>(words);
+    Deque<String> open = new ArrayDeque<>(tables);
     while (!open.isEmpty()) {
       String word = open.pop();
       if (all.add(word) && views.get(word) != null) {
-        open.addAll(QueryText.of(views.get(word)).words());
+        open.addAll(QueryText.of(views.get(word)).tables());
       }
     }
     return all;

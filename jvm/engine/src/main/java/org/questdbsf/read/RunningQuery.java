@@ -5,6 +5,7 @@ import java.util.function.LongConsumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.query.QueryConnection;
+import org.questdbsf.qwp.result.Decompressor;
 import org.questdbsf.qwp.result.QueryMessages;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.qwp.result.ResultDecoder;
@@ -15,10 +16,12 @@ final class RunningQuery implements AutoCloseable {
   private final ReadServers servers;
   private final QueryConnection connection;
   private final LongConsumer bytesRead;
-  private final ResultDecoder decoder = new ResultDecoder();
+  private final ResultDecoder decoder;
   private boolean ended;
 
-  RunningQuery(ReadServers servers, QueryConnection connection, LongConsumer bytesRead) {
+  RunningQuery(
+      ReadServers servers, QueryConnection connection, Decompressor zstd, LongConsumer bytesRead) {
+    this.decoder = new ResultDecoder(zstd);
     this.servers = servers;
     this.connection = connection;
     this.bytesRead = bytesRead;
@@ -70,6 +73,11 @@ final class RunningQuery implements AutoCloseable {
     throw new QueryInterrupted(
         "the server sent nothing for " + servers.silenceMillis() + " ms (ack_timeout_millis)",
         false);
+  }
+
+  /** The size of the last batch's values. */
+  int valueBytes() {
+    return decoder.valueBytes();
   }
 
   /** The memory of the symbol dictionary, which a server never resets within a query. */

@@ -8,7 +8,7 @@ import org.questdbsf.metadata.Sql;
 /**
  * One SELECT, in parts, so that a cursor can continue it from a designated time.
  *
- * @param table the plain name of the table; null for a query
+ * @param table the plain name of the table; null for a view or a query
  * @param columns SQL expressions; none if only the number of rows matters
  * @param from a quoted name or a parenthesized query
  * @param where an SQL condition, or null
@@ -29,6 +29,7 @@ public record Select(
     boolean descending,
     long limit)
     implements Serializable {
+  static final String NO_COVERING = "/*+ no_covering */";
 
   /**
    * Copies the columns.
@@ -50,9 +51,9 @@ public record Select(
   /** The statement without its first rows; the limit counts from there. */
   String sql(long skipped) {
     if (columns.isEmpty()) {
-      return "SELECT count() FROM " + from + conditions();
+      return verb() + "count() FROM " + from + conditions();
     }
-    String sql = "SELECT " + String.join(", ", columns) + " FROM " + from + conditions();
+    String sql = verb() + String.join(", ", columns) + " FROM " + from + conditions();
     if (designated != null) {
       sql += " ORDER BY " + Sql.identifier(designated) + (descending ? " DESC" : "");
     }
@@ -60,8 +61,29 @@ public record Select(
     if (skipped > 0) {
       return sql + " LIMIT " + skipped + ", " + end;
     }
-    // Without a limit, a server copies whole pages, whose rows then ascend despite DESC.
-    return limit < 0 && !descending ? sql : sql + " LIMIT " + end;
+    // Without a limit, a server copies whole pages. Their rows then ascend despite DESC, and those
+    // of a covering index are null. A view or a query may have either.
+    return limit < 0 && !descending && table != null ? sql : sql + " LIMIT " + end;
+  }
+
+  /** A covering index can lose rows of a filter, and give others with wrong values. */
+  private String verb() {
+    return where != null || table == null ? "SELECT " + NO_COVERING + " " : "SELECT ";
+  }
+
+  /** The same rows, reduced to aggregates. */
+  public Select aggregated(List<String> functions) {
+    String conditions = conditions().replaceFirst(" WHERE ", "");
+    return new Select(
+        table,
+        functions,
+        from,
+        conditions.isEmpty() ? null : conditions,
+        null,
+        null,
+        null,
+        false,
+        -1);
   }
 
   private String conditions() {

@@ -2,14 +2,16 @@ package org.questdbsf.read;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.net.Backoff;
+import org.questdbsf.net.query.QueryConnection;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.result.Decompressor;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.qwp.result.ResultColumn;
 import org.questdbsf.qwp.result.ResultType;
@@ -22,6 +24,9 @@ import org.questdbsf.runtime.EngineContext;
  * designated time, and continues from this time with a new query; see {@link ReadPosition}. If the
  * whole batch has the time of rows already handed out, it skips those by their number, which is
  * exact only if the table has not changed.
+ *
+ * <p>A name may pass to another table at any time. So where several queries make up one read, the
+ * table's identity is checked before each query and after the last.
  */
 public final class SelectCursor implements AutoCloseable {
   /** Bytes that the server may send ahead: a few batches. */
@@ -34,10 +39,22 @@ public final class SelectCursor implements AutoCloseable {
   private static final long SYMBOL_BYTES = 8 << 20;
 
   private static final long MAX_SYMBOL_BYTES = 128 << 20;
+
+  /** Above this many bytes that the server keeps, a new query begins if that is safe. */
+  private static final long KEPT_BYTES = 4 << 20;
+
+  private static final long MAX_KEPT_BYTES = 16 << 20;
+
+  /** A smaller batch was not cut to fit a send buffer. */
+  private static final int MIN_CUT_BYTES = 32 << 10;
+
   private static final int BATCH_ROWS = 16_384;
   private static final int MAX_ATTEMPTS_WITHOUT_ROWS = 5;
 
   private final Select select;
+  private final CursorSettings settings;
+  private final Decompressor zstd;
+  private final BatchSize batchSize;
   private final ReadServers servers;
   private final ReadPosition position;
   private final Backoff backoff;
@@ -49,6 +66,8 @@ public final class SelectCursor implements AutoCloseable {
   private ResultBatch held;
 
   private RunningQuery query;
+  private String identity;
+  private int heldBytes;
   private Optional<List<Object>> version = Optional.empty();
   private String interruption;
   private boolean skipping;
@@ -65,16 +84,21 @@ public final class SelectCursor implements AutoCloseable {
    * Prepares a cursor; {@link #next} connects.
    *
    * @param types the types of the select's columns
+   * @param zstd needed only if the settings ask for compression
    * @param cancellation is run often during a wait, and ends the read by throwing
    */
   public SelectCursor(
-      SenderConfig config,
+      CursorSettings settings,
       Select select,
       List<ColumnType> types,
+      Decompressor zstd,
       Runnable cancellation,
       EngineContext context) {
     this.select = select.table() == null ? select : select.withDesignated();
-    this.servers = new ReadServers(config, context, cancellation);
+    this.settings = settings;
+    this.zstd = zstd;
+    this.identity = settings.identity();
+    this.servers = new ReadServers(settings.connection(), context, cancellation);
     int timeColumn = select.table() == null ? -1 : this.select.designatedIndex();
     this.position = new ReadPosition(timeColumn, select.descending());
     this.backoff = servers.backoff();
@@ -85,6 +109,7 @@ public final class SelectCursor implements AutoCloseable {
     } else if (this.select.columns().size() > types.size()) {
       expected.add(ResultType.ANY_TIMESTAMP);
     }
+    this.batchSize = new BatchSize(expected, settings.rowBytes(), settings.maxBatchRows());
     this.spare = new ResultBatch(expected);
     this.held = new ResultBatch(expected);
   }
@@ -98,8 +123,8 @@ public final class SelectCursor implements AutoCloseable {
    * Returns the next rows, which stay valid until the next call; null after the last row. The batch
    * may have more columns than the select. Any failure closes the cursor.
    *
-   * @throws SfException READ_INTERRUPTED, QUERY_FAILED, CONNECT_FAILED, AUTH_FAILED, TABLE_MISMATCH
-   *     or PROTOCOL_VIOLATION
+   * @throws SfException READ_INTERRUPTED, QUERY_FAILED, CONNECT_FAILED, AUTH_FAILED,
+   *     TABLE_MISMATCH, LIMIT_EXCEEDED or PROTOCOL_VIOLATION
    */
   public ResultBatch next() throws InterruptedException {
     if (closed) {
@@ -149,6 +174,12 @@ public final class SelectCursor implements AutoCloseable {
         receive();
       } catch (QueryInterrupted e) {
         recover(e);
+      } catch (SfException e) {
+        if (query != null) { // a dropped or replaced table is the better explanation
+          endQuery();
+          checkIdentity();
+        }
+        throw e;
       }
       if (spare.rows() > 0) {
         return spare;
@@ -164,23 +195,41 @@ public final class SelectCursor implements AutoCloseable {
     long window = position.isOrdered() ? WINDOW : UNORDERED_WINDOW;
     rowsAtStart = position.rows();
     skipping = position.rowsAtTime() > 0;
-    query =
-        new RunningQuery(
-            servers, servers.connect(rowsAtStart > 0, 2 * window), bytes -> bytesRead += bytes);
+    if (identity == null && position.isOrdered()) {
+      identity = servers.identity(false, select.table()).orElse("");
+    } else {
+      checkIdentity();
+    }
     if (position.isOrdered() && !skipping) {
       version = servers.version(select.table());
     }
+    QueryConnection connection = servers.connect(rowsAtStart > 0, 2 * window, headers());
+    query = new RunningQuery(servers, connection, zstd, bytes -> bytesRead += bytes);
     Select rest = rowsAtStart == 0 ? select : select.continuedAt(position.time(), rowsAtStart);
     query.start(rest.sql(position.rowsAtTime()), window);
   }
 
+  private Map<String, String> headers() {
+    String rows = Integer.toString(batchSize.forNewQuery());
+    int level = settings.compressionLevel();
+    String encodings = level > 0 ? "zstd;level=" + level + ", raw" : "raw";
+    return Map.of("X-QWP-Max-Batch-Rows", rows, "X-QWP-Accept-Encoding", encodings);
+  }
+
+  /** Fails if the name now belongs to another table than the one that the read began on. */
+  private void checkIdentity() throws InterruptedException {
+    if (identity != null
+        && !identity.equals(servers.identity(position.rows() > 0, select.table()).orElse(""))) {
+      throw new SfException(
+          ErrorCode.READ_INTERRUPTED,
+          "it was dropped, renamed or overwritten since this read began, and the rows of two"
+              + " tables must not be mixed. Load it again.");
+    }
+  }
+
   /** Holds the next batch back, and leaves the one before it in {@link #spare}. */
   private void receive() throws QueryInterrupted, InterruptedException {
-    if (position.rows() > rowsAtStart
-        && query.symbolBytes() > (position.canStopWithin(held) ? SYMBOL_BYTES : MAX_SYMBOL_BYTES)) {
-      throw new QueryInterrupted(
-          "its symbols take " + query.symbolBytes() + " bytes (cast the column to VARCHAR)", true);
-    }
+    limitSymbols();
     boolean more = query.next(spare);
     // The new query has its snapshot by now, so equal versions enclose both snapshots.
     if (skipping && !version.equals(servers.version(select.table()))) {
@@ -189,14 +238,48 @@ public final class SelectCursor implements AutoCloseable {
     skipping = false;
     if (more) {
       position.inspect(spare, held);
+      if (held.rows() > 0) {
+        batchSize.note(held.rows(), heldBytes);
+        resizeBatches();
+      }
+      heldBytes = query.valueBytes();
     } else {
       spare.setRows(0);
       complete = true;
       endQuery();
+      if (settings.identity() != null || rowsAtStart > 0) {
+        checkIdentity();
+      }
     }
     swap();
     if (spare.rows() > 0) {
       position.advance(spare);
+    }
+  }
+
+  private void limitSymbols() throws QueryInterrupted {
+    if (position.rows() > rowsAtStart
+        && query.symbolBytes() > (position.canStopWithin(held) ? SYMBOL_BYTES : MAX_SYMBOL_BYTES)) {
+      throw new QueryInterrupted(
+          "its symbols take " + query.symbolBytes() + " bytes (cast the column to VARCHAR)", true);
+    }
+  }
+
+  /** Ends a query whose batches have the wrong size; see {@link BatchSize}. */
+  private void resizeBatches() throws QueryInterrupted {
+    long kept = batchSize.keptBytes();
+    boolean canRestart = position.rows() == 0 && heldBytes > MIN_CUT_BYTES;
+    boolean canContinue = position.canStopWithin(held);
+    if (kept > MAX_KEPT_BYTES && !position.isOrdered()) {
+      throw new SfException(
+          ErrorCode.LIMIT_EXCEEDED,
+          ("after %s rows, the rows became so wide that the server keeps them all in memory, which"
+                  + " can crash it. Set max_batch_rows=%s.")
+              .formatted(position.rows(), batchSize.wanted()));
+    }
+    if (kept > (canRestart ? 0 : canContinue ? KEPT_BYTES : MAX_KEPT_BYTES)
+        || (canContinue && batchSize.isTooSmall())) {
+      throw new QueryInterrupted("the rows need max_batch_rows=" + batchSize.wanted(), false);
     }
   }
 

@@ -2,9 +2,10 @@
  * Reads tables, views and queries, without Spark.
  *
  * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
- * {@code QueryText}, and {@link org.questdbsf.read.ReadPlan}, which makes a {@link
- * org.questdbsf.read.Select} for each range. Running one: {@link org.questdbsf.read.SelectCursor}
- * with {@code ReadServers}, {@code RunningQuery} and {@code ReadPosition}.
+ * {@code QueryText} and {@code TableNames}, {@link org.questdbsf.read.TableFeatures}, and {@link
+ * org.questdbsf.read.ReadPlan}, which makes a {@link org.questdbsf.read.Select} for each range.
+ * Running one: {@link org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code
+ * RunningQuery}, {@code BatchSize} and {@code ReadPosition}.
  *
  * <p>Must not depend on: anything that only writes use.
  */

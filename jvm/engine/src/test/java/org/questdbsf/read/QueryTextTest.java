@@ -19,6 +19,7 @@ class QueryTextTest {
             "select /* a /* ) */ ' */1", "(select  1)",
             "select 1 -/**/- 2", "(select 1 - - 2)",
             "select /*+ asof_dense(a b) */ 1", "(select /*+ asof_dense(a b) */ 1)",
+            "with w as (select 1) w", "(with w as (select /*+ no_covering */ 1) w)",
             "select /*+ ) */1", "(select  1)",
             "select 'it''s );--', \"(\", `)`", "(select 'it''s );--', \"(\", `)`)",
             "\"update\"", "(\"update\")")
@@ -46,9 +47,17 @@ class QueryTextTest {
   }
 
   @Test
-  void tablesAreAmongTheWords() {
-    assertEquals(
-        List.of("select", "from", "größe", "join", "my table"),
-        QueryText.of("SELECT * FROM Größe JOIN 'My Table' -- not this").words());
+  void tablesAreFoundAndColumnsAreNot() {
+    Map.of(
+            "SELECT price FROM Größe JOIN 'My Table' ON (k) -- price", "größe,my table",
+            "SELECT a, sum(price), 'price' FROM cpu.load WHERE (price > 1) ORDER BY a, price",
+                "cpu.load",
+            "trades WHERE price IN (SELECT price FROM public.quotes)", "trades,quotes",
+            "SELECT * FROM a x, \"public\".\"b\" y, (c) ASOF JOIN (d LIMIT 1)", "a,public,b,c,d",
+            "WITH w AS (a WHERE k IN (b)) w UNION ALL c", "with,a,b,w,c",
+            "DECLARE @t := trades SELECT price FROM @t", "declare,trades")
+        .forEach(
+            (text, tables) ->
+                assertEquals(tables, String.join(",", QueryText.of(text).tables()), text));
   }
 }

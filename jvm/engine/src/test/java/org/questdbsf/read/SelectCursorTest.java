@@ -35,6 +35,8 @@ class SelectCursorTest extends WithTestServer {
   private final List<SelectCursor> cursors = new ArrayList<>();
   private String options = "reconnect_initial_backoff_millis=1;";
   private String addresses = "127.0.0.1:" + server.port();
+  private String identity;
+  private long rowBytes = 1;
   private Runnable cancellation = () -> {};
 
   @AfterEach
@@ -65,7 +67,9 @@ class SelectCursorTest extends WithTestServer {
   private SelectCursor open(Select select, QwpType... types) {
     SenderConfig config = SenderConfig.parse("ws::addr=" + addresses + ";" + options);
     List<ColumnType> planned = List.of(types).stream().map(ColumnType::of).toList();
-    cursors.add(new SelectCursor(config, select, planned, cancellation, EngineContext.shared()));
+    var settings = new CursorSettings(config, identity, rowBytes, 16_384, 0);
+    cursors.add(
+        new SelectCursor(settings, select, planned, null, cancellation, EngineContext.shared()));
     return cursors.get(cursors.size() - 1);
   }
 
@@ -121,6 +125,41 @@ class SelectCursorTest extends WithTestServer {
   }
 
   @Test
+  void aTableThatIsReplacedIsNotContinued() throws Exception {
+    create(100, "x");
+    server.script().readBatchRows(10).readDrop(3, 1);
+    SelectCursor cursor = open();
+    cursor.next();
+    server.sql("DROP TABLE " + table);
+    create(100, "x");
+    assertEquals(ErrorCode.READ_INTERRUPTED, failure(cursor));
+    identity = "that of another table";
+    assertEquals(ErrorCode.READ_INTERRUPTED, assertThrows(SfException.class, open()::next).code());
+  }
+
+  @Test
+  void aNullDesignatedTimeIsRefused() {
+    create(3, "x");
+    String nulls = "(SELECT x, null::timestamp ts FROM " + table + ")";
+    Select select = new Select(table, List.of("x"), nulls, null, "ts", null, null, false, -1);
+    assertEquals(ErrorCode.PROTOCOL_VIOLATION, failure(open(select, QwpType.LONG)));
+  }
+
+  @Test
+  void batchesGrowWhenRowsAreNarrowerThanExpected() throws Exception {
+    create(20_000, "x");
+    rowBytes = 1 << 20;
+    SelectCursor cursor =
+        open(select("ts", false, -1, "x", "x::varchar"), QwpType.LONG, QwpType.VARCHAR);
+    int batches = 0;
+    while (cursor.next() != null) {
+      batches++;
+    }
+    assertEquals(20_000, cursor.rowsRead());
+    assertTrue(batches > 1000 && batches < 1200, batches + " batches");
+  }
+
+  @Test
   void rowsAgainstTheOrderAreRefused() {
     create(3, "x");
     String disorder = table + " ORDER BY x DESC --"; // hides the cursor's own ORDER BY
@@ -146,8 +185,6 @@ class SelectCursorTest extends WithTestServer {
     cursor.next();
     insertOldRow();
     assertEquals(ErrorCode.READ_INTERRUPTED, failure(cursor));
-    options += "sql_path=off;";
-    assertEquals(ErrorCode.READ_INTERRUPTED, failure(open()));
   }
 
   @Test

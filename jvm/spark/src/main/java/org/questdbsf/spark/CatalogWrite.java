@@ -19,6 +19,11 @@ final class CatalogWrite implements Write, SupportsTruncate, SupportsStreamingUp
   /** Prepares the sink for a write. */
   interface Target {
     SfWrite open(LogicalWriteInfo info, boolean overwrite, boolean streaming);
+
+    /** Gives Spark an append, with what it must know about it before it plans the rows. */
+    default Write planned(Write append, LogicalWriteInfo info) {
+      return append;
+    }
   }
 
   private final String name;
@@ -41,7 +46,7 @@ final class CatalogWrite implements Write, SupportsTruncate, SupportsStreamingUp
 
   @Override
   public Write build() {
-    return this;
+    return overwrite ? this : target.planned(this, info);
   }
 
   @Override

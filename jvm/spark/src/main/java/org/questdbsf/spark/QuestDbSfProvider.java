@@ -19,6 +19,8 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   /** The name for {@code format(..)}. */
   public static final String SHORT_NAME = "questdb-sf";
 
+  private static final int CALLERS = 12;
+
   private ReadTable loaded;
 
   @Override
@@ -40,7 +42,8 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   }
 
   /**
-   * Returns the table whose schema was just inferred, or else the target of a write.
+   * Returns the table whose schema was just inferred, a table to read with a user's schema, or else
+   * the target of a write.
    *
    * @throws SfException for invalid options or an invalid schema of a write
    */
@@ -49,6 +52,27 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
       StructType schema, Transform[] partitioning, Map<String, String> properties) {
     Table read = loaded;
     loaded = null;
-    return read != null ? read : SinkException.raised(() -> new SfTable(schema, properties));
+    if (read != null) {
+      return read;
+    }
+    return SinkException.raised(
+        () ->
+            isLoading()
+                ? ReadTable.of(properties, schema, SinkException::of)
+                : new SfTable(schema, properties));
+  }
+
+  /**
+   * Spark passes a read with {@code schema(...)} exactly like the start of a stream, and both must
+   * report their errors at once. Only the caller tells them apart, in Spark 3.5 to 4.3 by this
+   * name.
+   */
+  private static boolean isLoading() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .limit(CALLERS)
+                    .anyMatch(frame -> frame.getMethodName().equals("loadV2Source")));
   }
 }

@@ -79,15 +79,12 @@ public final class SfTable implements Table, SupportsRead, SupportsWrite, Report
     return new SfWriteBuilder(this, info, false);
   }
 
-  /**
-   * A read gets this table only if it has a schema of its own, which makes it look like a write.
-   */
+  /** A read gets this table only if the provider has mistaken it for a write. */
   @Override
   public ScanBuilder newScanBuilder(CaseInsensitiveStringMap ignored) {
     throw SinkException.of(
         OptionRules.unsupported(
-            "Cannot read with schema(...): the server knows the types. Remove it, and use select()"
-                + " and cast() instead."));
+            "Cannot read with schema(...) here. Remove it, and name the types in column_types."));
   }
 
   SfOptions options() {

@@ -5,6 +5,9 @@ import org.apache.spark.sql.connector.write.SupportsTruncate;
 import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 
 /**
  * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode
@@ -21,7 +24,18 @@ record SfWriteBuilder(SfTable table, LogicalWriteInfo info, boolean overwrite)
 
   @Override
   public Write build() {
-    return new SfWrite(table, info.queryId(), info.schema(), overwrite);
+    Write write = new SfWrite(table, info.queryId(), info.schema(), overwrite);
+    if (overwrite) { // its rows go to a new table
+      return write;
+    }
+    SfOptions options = table.options();
+    return ShuffledWrite.ifItReadsItsTable(
+        write,
+        table.session(),
+        info,
+        options.text(SfOption.TABLE).orElse(null),
+        options.text(SfOption.TIMESTAMP).orElse(null),
+        () -> ReadOptions.connectionOf(options).connectSettings());
   }
 
   @Override

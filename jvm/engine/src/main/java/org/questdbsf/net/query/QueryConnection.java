@@ -3,6 +3,7 @@ package org.questdbsf.net.query;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -13,6 +14,7 @@ import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -59,12 +61,23 @@ public final class QueryConnection {
   public static QueryConnection open(
       Endpoint endpoint, ConnectSettings settings, long maxQueuedBytes, EngineContext context)
       throws ConnectFailure, InterruptedException {
+    return open(endpoint, settings, maxQueuedBytes, Map.of(), context);
+  }
+
+  /** Connects with further request headers, which choose the form of the results. */
+  public static QueryConnection open(
+      Endpoint endpoint,
+      ConnectSettings settings,
+      long maxQueuedBytes,
+      Map<String, String> headers,
+      EngineContext context)
+      throws ConnectFailure, InterruptedException {
     String authorization = settings.credentials().resolve(endpoint);
     return Dialer.of(context)
         .dial(
             endpoint,
             settings,
-            () -> new Upgrade(endpoint, settings, authorization, maxQueuedBytes))
+            () -> new Upgrade(endpoint, settings, authorization, maxQueuedBytes, headers))
         .await();
   }
 
@@ -113,10 +126,23 @@ public final class QueryConnection {
 
   private static final class Upgrade extends WebSocketUpgrade<QueryConnection> {
     private final long maxQueuedBytes;
+    private final Map<String, String> requested;
 
-    Upgrade(Endpoint endpoint, ConnectSettings settings, String authorization, long maxQueued) {
+    Upgrade(
+        Endpoint endpoint,
+        ConnectSettings settings,
+        String authorization,
+        long maxQueued,
+        Map<String, String> requested) {
       super(endpoint, settings, authorization, "/read/v1", MAX_MESSAGE_BYTES);
       this.maxQueuedBytes = maxQueued;
+      this.requested = requested;
+    }
+
+    @Override
+    protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
+      requested.forEach(headers::set);
+      return super.sendRequest(ctx, headers);
     }
 
     @Override

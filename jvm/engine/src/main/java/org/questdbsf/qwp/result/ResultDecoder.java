@@ -18,11 +18,12 @@ public final class ResultDecoder {
   private static final int RESULT_END = 0x12;
   private static final int QUERY_ERROR = 0x13;
   private static final int CACHE_RESET = 0x17;
-  private static final int SERVER_INFO = 0x18;
 
-  /** Compression is not asked for. */
   private static final int BATCH_FLAGS =
       MessageHeader.FLAG_GORILLA | MessageHeader.FLAG_DELTA_SYMBOL_DICT;
+
+  private static final int FLAG_ZSTD = 0x10;
+  private static final int MAX_UNPACKED_BYTES = 64 << 20;
 
   /** Servers send at most 16,384. */
   private static final int MAX_ROWS = 1 << 20;
@@ -39,17 +40,23 @@ public final class ResultDecoder {
     OTHER
   }
 
+  private final Decompressor zstd;
   private final ResultSymbols symbols = new ResultSymbols();
   private final List<String> names = new ArrayList<>();
   private long batches;
   private long rows;
+  private int valueBytes;
   private int status;
   private String error;
 
-  /** Whether a message is the greeting of a standalone server (role 0) or a primary (1). */
-  public static boolean announcesWriter(byte[] message) {
-    int at = MessageHeader.SIZE;
-    return message.length > at + 1 && message[at] == SERVER_INFO && (message[at + 1] & 0xFF) <= 1;
+  /** Creates a decoder for a connection that has not asked for compression. */
+  public ResultDecoder() {
+    this(null);
+  }
+
+  /** Creates a decoder that also takes compressed batches, unless {@code zstd} is null. */
+  public ResultDecoder(Decompressor zstd) {
+    this.zstd = zstd;
   }
 
   /**
@@ -66,7 +73,7 @@ public final class ResultDecoder {
     in.take(MessageHeader.SIZE - Integer.BYTES);
     in.expect("the payload length", in.i32(), message.length - MessageHeader.SIZE);
     int code = in.u8();
-    if (code == SERVER_INFO || (code == CACHE_RESET && batches == 0)) {
+    if (code == ServerInfo.KIND || (code == CACHE_RESET && batches == 0)) {
       return Kind.OTHER;
     }
     Kind kind =
@@ -81,11 +88,16 @@ public final class ResultDecoder {
   }
 
   private Kind readBatch(ResultInput in, ResultBatch into) {
-    in.expect("the flags byte", MessageHeader.flags(in.bytes(), 0), BATCH_FLAGS);
+    int flags = MessageHeader.flags(in.bytes(), 0);
+    in.expect("the flags byte", zstd == null ? flags : flags & ~FLAG_ZSTD, BATCH_FLAGS);
     in.expect("the table count", MessageHeader.tableCount(in.bytes(), 0), 1);
     in.expect("the request id", in.i64(), QueryMessages.REQUEST_ID);
     in.expect("the batch number", in.varint(), batches);
+    if ((flags & FLAG_ZSTD) != 0) {
+      in.continueWith(unpack(in));
+    }
     symbols.read(in);
+    valueBytes = in.left();
     in.take(in.varint()); // the table's name
     long count = in.varint();
     if (count > MAX_ROWS) {
@@ -102,6 +114,14 @@ public final class ResultDecoder {
     batches++;
     rows += count;
     return Kind.BATCH;
+  }
+
+  private byte[] unpack(ResultInput in) {
+    try {
+      return zstd.decompress(in.bytes(), in.at(), MAX_UNPACKED_BYTES);
+    } catch (RuntimeException e) {
+      throw in.fault("its zstd frame cannot be unpacked: " + e.getMessage());
+    }
   }
 
   private void readSchema(ResultInput in, List<ResultColumn> columns) {
@@ -121,7 +141,8 @@ public final class ResultDecoder {
   private Kind readEnd(ResultInput in) {
     in.expect("the request id", in.i64(), QueryMessages.REQUEST_ID);
     in.expect("the number of the last batch", in.varint(), Math.max(0, batches - 1));
-    in.expect("the total of rows", in.varint(), rows);
+    long total = in.varint(); // a server that does not count its rows sends 0
+    in.expect("the total of rows", total, total == 0 ? 0 : rows);
     return Kind.END;
   }
 
@@ -130,6 +151,11 @@ public final class ResultDecoder {
     status = in.u8();
     error = in.text(in.u16());
     return Kind.ERROR;
+  }
+
+  /** The size of the last batch, unpacked and without its new symbols. */
+  public int valueBytes() {
+    return valueBytes;
   }
 
   /** The symbols so far. */

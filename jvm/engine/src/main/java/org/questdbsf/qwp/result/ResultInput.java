@@ -7,11 +7,17 @@ import org.questdbsf.qwp.LittleEndian;
 
 /** A position in a server's message. Every read is checked against the end. */
 final class ResultInput {
-  private final byte[] bytes;
+  private byte[] bytes;
   private int at;
 
   ResultInput(byte[] bytes) {
     this.bytes = bytes;
+  }
+
+  /** Replaces the rest of the message, which was compressed, with its content. */
+  void continueWith(byte[] unpacked) {
+    bytes = unpacked;
+    at = 0;
   }
 
   byte[] bytes() {

@@ -6,6 +6,9 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.execution.QueryExecution;
+import org.apache.spark.sql.execution.SQLExecution;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.sender.BuildInfo;
@@ -70,6 +73,28 @@ public final class SparkRules {
       LOG.warn("Cannot determine the output mode of query {}; assuming append.", queryId, e);
     }
     return new Running(null, null);
+  }
+
+  /**
+   * The analyzed plan of the write that this thread prepares. Empty for {@code explain()}, and for
+   * a stream without micro-batches. Uses internals that exist in Spark 3.5 to 4.3.
+   */
+  public static Optional<LogicalPlan> planOf(SparkSession session, String queryId) {
+    try {
+      Map<?, ?> queries = session.sharedState().activeStreamingQueries();
+      Object query = queries.get(UUID.fromString(queryId));
+      if (query != null) {
+        return invoke(query, "trigger").matches("(Continuous|RealTime).*")
+            ? Optional.empty()
+            : Optional.of((LogicalPlan) query.getClass().getMethod("analyzedPlan").invoke(query));
+      }
+    } catch (ReflectiveOperationException | IllegalArgumentException e) {
+      LOG.warn("Cannot find the plan of query {}.", queryId, e);
+    }
+    String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+    return Optional.ofNullable(id)
+        .map(given -> SQLExecution.getQueryExecution(Long.parseLong(given)))
+        .map(QueryExecution::analyzed);
   }
 
   private static String invoke(Object query, String method) throws ReflectiveOperationException {

@@ -173,7 +173,7 @@ public final class OptionRules {
     }
   }
 
-  private static void zone(SfOptions options) {
+  static void zone(SfOptions options) {
     String zone = options.get(SfOption.NTZ_ZONE);
     try {
       ZoneId.of(zone);

@@ -8,6 +8,7 @@ import static org.questdbsf.config.ValueType.oneOf;
 
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.questdbsf.config.ValueType;
 
@@ -28,12 +29,33 @@ public enum ReadOption {
   PUSHDOWN(
       bool(),
       "on",
-      "Let the server apply filters, limits, count, min and max. If off, it only selects columns."),
+      "Let the server apply filters, limits, count, min and max. If off, it only selects a table's"
+          + " columns."),
   WAIT_FOR_WAL(
       bool(),
       "on",
       "Wait until all acknowledged rows are visible, and fail if the table is suspended. If off,"
-          + " read the rows that are visible now.");
+          + " read the rows that are visible now."),
+  MAX_BATCH_ROWS(
+      ints(1, 1 << 20),
+      "16384",
+      "Maximum number of rows that the server sends at once. Batches of wide rows are smaller."),
+  TARGET(
+      oneOf("primary", "replica", "any"),
+      null,
+      "Which of the servers in addr to read from. primary: fail if there is none. replica: use the"
+          + " primary only if no replica answers. any: zone decides. Default: the primary, or a"
+          + " replica if it is down."),
+  ZONE(of(STRING), null, "Prefer a server that announces this zone, among those that suit target."),
+  COMPRESSION(
+      oneOf("raw", "zstd", "auto"),
+      "raw",
+      "zstd or auto: let the server compress results, which helps on a slow network."),
+  COMPRESSION_LEVEL(ints(1, 22), "1", "The level of zstd. A server uses at most 9.");
+
+  /** The options that QuestDB's own clients have too, and that a connect string may hold. */
+  static final Set<String> IN_CONNECT_STRING =
+      Set.of("max_batch_rows", "target", "zone", "compression", "compression_level");
 
   private final ValueType type;
   private final String defaultValue;

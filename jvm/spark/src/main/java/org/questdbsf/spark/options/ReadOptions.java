@@ -5,8 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.TreeMap;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
@@ -46,9 +45,12 @@ public final class ReadOptions {
 
   private final Map<ReadOption, Object> values = new EnumMap<>(ReadOption.class);
   private final SenderConfig connection;
+  private final Map<String, String> given = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+  private final SfOptions shared;
   private final String table;
 
   private ReadOptions(Map<String, String> given) {
+    this.given.putAll(given);
     Map<String, String> shared = new HashMap<>();
     String path = null;
     for (Map.Entry<String, String> entry : given.entrySet()) {
@@ -61,13 +63,17 @@ public final class ReadOptions {
         values.put(option, option.type().parse(option.key(), entry.getValue()));
       }
     }
-    Set<String> own =
-        Stream.of(ReadOption.values()).map(ReadOption::key).collect(Collectors.toSet());
-    SfOptions options = SfOptions.parse(shared, own);
+    Map<String, String> pasted = new HashMap<>();
+    SfOptions options = SfOptions.parse(shared, pasted);
+    this.shared = options;
+    pasted.forEach(
+        (key, text) -> {
+          ReadOption option = ReadOption.named(key).orElseThrow();
+          values.putIfAbsent(option, option.type().parse(key, text));
+        });
     OptionRules.requireAddr(options);
-    Map<ConnectKey, Setting> keys = options.connectKeys();
-    keys.keySet().retainAll(CONNECTION);
-    connection = SenderConfig.ofParsed(keys, ConfigPreset.ENGINE);
+    OptionRules.zone(options);
+    connection = connectionOf(options);
     table = options.text(SfOption.TABLE).orElse(path);
     if (path != null && !path.equalsIgnoreCase(table)) {
       throw OptionRules.conflict(
@@ -93,6 +99,13 @@ public final class ReadOptions {
     return options;
   }
 
+  /** The servers, TLS, credentials and time-outs among the options of a read or a write. */
+  public static SenderConfig connectionOf(SfOptions options) {
+    Map<ConnectKey, Setting> keys = options.connectKeys();
+    keys.keySet().retainAll(CONNECTION);
+    return SenderConfig.ofParsed(keys, ConfigPreset.ENGINE);
+  }
+
   /** The servers, TLS, credentials and time-outs. */
   public SenderConfig connection() {
     return connection;
@@ -111,6 +124,36 @@ public final class ReadOptions {
     return (String) value(ReadOption.NANOS);
   }
 
+  /** An option that writes have too; its default if it is not set. */
+  public Optional<String> shared(SfOption option) {
+    return shared.text(option);
+  }
+
+  /** Whether the types that are recorded in the database apply. */
+  public boolean usesRecordedTypes() {
+    return shared.on(SfOption.RECORD_TYPES);
+  }
+
+  /** The value of an option that has no default; null if it is not set. */
+  public String text(ReadOption option) {
+    return (String) values.get(option);
+  }
+
+  public int maxBatchRows() {
+    return (Integer) value(ReadOption.MAX_BATCH_ROWS);
+  }
+
+  /** The level of zstd to ask for; 0 for no compression. */
+  public int compressionLevel() {
+    return value(ReadOption.COMPRESSION).equals("raw")
+        ? 0
+        : (Integer) value(ReadOption.COMPRESSION_LEVEL);
+  }
+
+  public boolean isSet(ReadOption option) {
+    return values.containsKey(option);
+  }
+
   public boolean on(ReadOption option) {
     return (Boolean) value(option);
   }
@@ -123,6 +166,24 @@ public final class ReadOptions {
     long fewest = (rows + MAX_TASK_ROWS - 1) / MAX_TASK_ROWS;
     long worthwhile = Math.min(cores, rows / MIN_TASK_ROWS);
     return Math.min(MAX_TASKS, Math.max(1, Math.max(fewest, worthwhile)));
+  }
+
+  /** These options with others laid over them. */
+  public ReadOptions with(Map<String, String> more) {
+    Map<String, String> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    all.putAll(given);
+    all.putAll(more);
+    return all.equals(given) ? this : of(all);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ReadOptions that && given.equals(that.given);
+  }
+
+  @Override
+  public int hashCode() {
+    return given.size();
   }
 
   private Object value(ReadOption option) {

@@ -67,6 +67,9 @@ public final class SfOptions implements Serializable {
   /** The options that a connect string has set. It may have been written for another client. */
   private final EnumSet<SfOption> pasted = EnumSet.noneOf(SfOption.class);
 
+  /** What a connect string says about reads, by key. Null for a write, which ignores those keys. */
+  private transient Map<String, String> ofReads;
+
   private SfOptions() {}
 
   /**
@@ -77,7 +80,7 @@ public final class SfOptions implements Serializable {
    * @throws SfException CONFIG_UNKNOWN_KEY, CONFIG_INVALID_VALUE, CONFIG_CONFLICT, CONFIG_MISSING
    */
   public static SfOptions of(Map<String, String> given) {
-    SfOptions options = parse(given, Set.of());
+    SfOptions options = parse(given, null);
     if (options.on(SfOption.REQUEST_DURABLE_ACK) && !options.isSet(SfOption.COMMIT_ON)) {
       options.put(SfOption.COMMIT_ON, CommitOn.DURABLE.text());
     }
@@ -90,10 +93,16 @@ public final class SfOptions implements Serializable {
   /**
    * Parses each value, without the rules of a write.
    *
-   * @param otherKeys more names to suggest for an unknown one
+   * @param ofReads for a read, receives its options from a connect string; null for a write
    */
-  static SfOptions parse(Map<String, String> given, Set<String> otherKeys) {
+  static SfOptions parse(Map<String, String> given, Map<String, String> ofReads) {
     SfOptions options = new SfOptions();
+    options.ofReads = ofReads;
+    Set<String> otherKeys =
+        Stream.of(ReadOption.values())
+            .filter(any -> ofReads != null)
+            .map(ReadOption::key)
+            .collect(Collectors.toSet());
     Map<String, String> aside = new TreeMap<>();
     given.forEach(
         (name, value) -> {
@@ -219,11 +228,10 @@ public final class SfOptions implements Serializable {
       if (CATALOG_KEYS.contains(lower)) {
         throw OptionRules.catalog();
       }
-      if (ReadOption.named(lower).isPresent()) { // Spark loads a read with a schema like a write
+      if (ReadOption.named(lower).isPresent()) {
         throw new SfException(
             ErrorCode.CONFIG_UNKNOWN_KEY,
-            "option '%s' applies only to reads without schema(...); remove it, or the schema."
-                .formatted(lower));
+            "option '%s' applies only to reads; remove it.".formatted(lower));
       }
       Set<String> known = new HashSet<>(extraKeys());
       known.addAll(otherKeys);
@@ -239,11 +247,17 @@ public final class SfOptions implements Serializable {
 
   /** Adds the keys of a connect string; {@code source} names it in messages. */
   private void paste(SecretRef text, String source) {
-    ConnectString parsed = ConnectString.of(text.resolve(), extraKeys());
+    Set<String> extras = new HashSet<>(extraKeys());
+    extras.addAll(ofReads == null ? Set.of() : ReadOption.IN_CONNECT_STRING);
+    ConnectString parsed = ConnectString.of(text.resolve(), extras);
     parsed.values().forEach((key, value) -> readKey(key, value, source));
     parsed
         .extras()
-        .forEach((name, value) -> merge(SfOption.named(name).orElseThrow(), value, source));
+        .forEach(
+            (name, value) ->
+                SfOption.named(name)
+                    .ifPresentOrElse(
+                        option -> merge(option, value, source), () -> ofReads.put(name, value)));
   }
 
   private void readKey(ConnectKey key, String value, String source) {

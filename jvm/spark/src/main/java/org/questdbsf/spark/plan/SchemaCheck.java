@@ -17,6 +17,7 @@ import org.questdbsf.fit.ColumnType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;

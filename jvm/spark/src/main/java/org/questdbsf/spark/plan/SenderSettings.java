@@ -12,6 +12,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;

@@ -36,8 +36,8 @@ final class Aggregates {
     if (function instanceof Min || function instanceof Max) {
       String name = function instanceof Min ? "min" : "max";
       return column(function.children()[0], columns)
-          .filter(column -> isOf(ORDERED, column))
-          .map(column -> ReadColumn.of(call(name, column), column.serverType(), column.nanos()));
+          .filter(column -> isOf(ORDERED, column) && column.keepsOrder())
+          .map(column -> column.computedBy(call(name, column)));
     }
     return Optional.empty();
   }

@@ -1,15 +1,19 @@
 package org.questdbsf.spark.read;
 
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.qwp.result.ResultBatch;
+import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
 import org.questdbsf.runtime.EngineContext;
@@ -18,19 +22,36 @@ import org.questdbsf.runtime.EngineContext;
 final class BatchReader implements PartitionReader<ColumnarBatch> {
   private final SelectCursor cursor;
   private final ReadVector[] vectors;
+  private final List<Integer> positions;
   private final ColumnarBatch batch;
 
-  BatchReader(SenderConfig config, Select select, List<ReadColumn> columns) {
+  BatchReader(CursorSettings settings, Select select, Projection columns) {
     TaskContext task = TaskContext.get();
     cursor =
         new SelectCursor(
-            config,
+            settings,
             select,
-            columns.stream().map(ReadColumn::requireReadable).toList(),
+            columns.types(),
+            BatchReader::unzstd,
             () -> stopIfKilled(task),
             EngineContext.shared());
-    vectors = columns.stream().map(ReadVector::of).toArray(ReadVector[]::new);
+    positions = columns.positions();
+    vectors = columns.output().stream().map(ReadVector::of).toArray(ReadVector[]::new);
     batch = new ColumnarBatch(vectors);
+  }
+
+  /** Uses the library that Spark has for its shuffles. */
+  private static byte[] unzstd(byte[] message, int offset, int maxBytes) {
+    var packed = new ByteArrayInputStream(message, offset, message.length - offset);
+    try (InputStream in = new ZstdInputStreamNoFinalizer(packed)) {
+      byte[] content = in.readNBytes(maxBytes);
+      if (in.read() >= 0) {
+        throw new IOException("it holds more than " + maxBytes + " bytes");
+      }
+      return content;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** By default, cancelling a job does not interrupt its threads. */
@@ -53,7 +74,7 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
       return false;
     }
     for (int i = 0; i < vectors.length; i++) {
-      vectors[i].load(rows.columns().get(i), rows.rows());
+      vectors[i].load(rows.columns().get(positions.get(i)), rows.rows());
     }
     batch.setNumRows(rows.rows());
     return true;

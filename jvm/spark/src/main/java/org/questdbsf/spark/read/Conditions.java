@@ -8,6 +8,7 @@ import static org.questdbsf.spark.read.Translation.exactly;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -44,7 +45,7 @@ class Conditions {
 
   private Conditions(ReadColumn column) {
     this.name = Sql.identifier(column.name());
-    this.type = column.requireReadable();
+    this.type = column.type().orElseThrow();
   }
 
   /** The conditions on a column; empty if it has none. */
@@ -57,9 +58,11 @@ class Conditions {
         .map(
             type ->
                 switch (type.type()) {
-                  case BYTE, SHORT, INT, LONG, DATE, DECIMAL64, DECIMAL128 ->
-                      new Integral(column, false);
-                  case TIMESTAMP, TIMESTAMP_NANOS -> new Integral(column, designated);
+                  case BYTE, SHORT, INT, LONG, DECIMAL64, DECIMAL128 -> new Integral(column, false);
+                  case DATE, TIMESTAMP, TIMESTAMP_NANOS ->
+                      column.keepsOrder()
+                          ? new Integral(column, designated)
+                          : new WallClock(column, designated);
                   case FLOAT, DOUBLE -> new Floating(column);
                   case BOOLEAN -> new Truth(column);
                   case SYMBOL, VARCHAR -> new Text(column);
@@ -187,9 +190,9 @@ class Conditions {
    * Spark is a span of stored values, which may be empty. Spans are cut to the column's range, so
    * no literal is a server's null.
    */
-  private static final class Integral extends Conditions {
+  private static class Integral extends Conditions {
     private final boolean designated;
-    private final boolean nanosAsMicros;
+    private final ReadColumn column;
     private final BigInteger max;
     private final BigInteger min;
 
@@ -203,8 +206,7 @@ class Conditions {
     Integral(ReadColumn column, boolean designated) {
       super(column);
       this.designated = designated;
-      nanosAsMicros =
-          type.type() == QwpType.TIMESTAMP_NANOS && column.nanos() != ReadColumn.Nanos.LONG;
+      this.column = column;
       max =
           switch (type.type()) {
             case BYTE -> BigInteger.valueOf(Byte.MAX_VALUE);
@@ -260,18 +262,33 @@ class Conditions {
     }
 
     private Span span(Object value) {
+      long step = TimeType.step(column.dataType());
+      if (step > 0) {
+        BigInteger first = TimeType.nanosOf(value, column.dataType());
+        return stored(first, first.add(BigInteger.valueOf(step - 1)));
+      }
       BigDecimal number =
           value instanceof Decimal decimal
               ? decimal.toJavaBigDecimal().movePointRight(type.scale())
               : BigDecimal.valueOf(((Number) value).longValue());
-      if (nanosAsMicros) {
-        BigInteger first = number.movePointRight(3).toBigInteger();
-        return new Span(first, first.add(BigInteger.valueOf(999)));
-      }
-      BigDecimal stored = type.type() == QwpType.DATE ? number.movePointLeft(3) : number;
+      return rounded(number, number);
+    }
+
+    /** The stored times that may show as one of these, which are in nanoseconds. */
+    private Span stored(BigInteger first, BigInteger last) {
+      boolean fixed = column.keepsOrder();
+      long earliest = (fixed ? (ZoneOffset) column.zone() : ZoneOffset.MAX).getTotalSeconds();
+      long latest = (fixed ? (ZoneOffset) column.zone() : ZoneOffset.MIN).getTotalSeconds();
+      BigDecimal unit = BigDecimal.valueOf(TimeType.unit(type.type()));
+      return rounded(
+          new BigDecimal(first).subtract(BigDecimal.valueOf(earliest, -9)).divide(unit),
+          new BigDecimal(last).subtract(BigDecimal.valueOf(latest, -9)).divide(unit));
+    }
+
+    private static Span rounded(BigDecimal first, BigDecimal last) {
       return new Span(
-          stored.setScale(0, RoundingMode.CEILING).toBigInteger(),
-          stored.setScale(0, RoundingMode.FLOOR).toBigInteger());
+          first.setScale(0, RoundingMode.CEILING).toBigInteger(),
+          last.setScale(0, RoundingMode.FLOOR).toBigInteger());
     }
 
     private Span cut(BigInteger first, BigInteger last) {
@@ -292,7 +309,7 @@ class Conditions {
       return spans.size() > 1
           && spans.size() <= MAX_LISTED
           && !isDecimal()
-          && !nanosAsMicros
+          && spans.stream().allMatch(span -> span.first.equals(span.last))
           && type.type() != QwpType.DATE
           && canWrite(spans.get(0).first);
     }
@@ -355,6 +372,36 @@ class Conditions {
 
     private boolean isDecimal() {
       return ColumnType.digits(type.type()) > 0;
+    }
+  }
+
+  /**
+   * Times that are read on the wall clock of a zone whose offset changes. A value stands for all
+   * times that any offset could show as it, and Spark filters again.
+   */
+  private static final class WallClock extends Integral {
+    WallClock(ReadColumn column, boolean designated) {
+      super(column, designated);
+    }
+
+    @Override
+    Translation below(Object value, boolean orEqual) {
+      return super.below(value, true).widened();
+    }
+
+    @Override
+    Translation above(Object value, boolean orEqual) {
+      return super.above(value, true).widened();
+    }
+
+    @Override
+    Translation in(List<Object> values) {
+      return super.in(values).widened();
+    }
+
+    @Override
+    Translation notIn(List<Object> values) {
+      return DECLINED;
     }
   }
 

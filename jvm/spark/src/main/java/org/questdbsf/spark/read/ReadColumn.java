@@ -1,6 +1,8 @@
 package org.questdbsf.spark.read;
 
 import java.io.Serializable;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Locale;
 import java.util.Optional;
 import org.apache.spark.sql.types.DataType;
@@ -16,18 +18,23 @@ import org.questdbsf.qwp.QwpType;
 /**
  * A column of a table or query, and how Spark sees it.
  *
- * @param name the column's name
+ * @param name the column's name on the server
  * @param serverType its type as the server spells it, for example {@code DECIMAL(9,3)}
- * @param nanos how it is read if it is a TIMESTAMP_NS
+ * @param label its name in Spark, which a user's schema may spell in another case
+ * @param dataType its type in Spark; Binary if it cannot be read
+ * @param zone the zone whose wall clock shows its times; UTC for all but timestamps without a zone
+ * @param truncates whether digits that the Spark type lacks are dropped instead of refused
  */
-public record ReadColumn(String name, String serverType, Nanos nanos) implements Serializable {
+public record ReadColumn(
+    String name, String serverType, String label, DataType dataType, ZoneId zone, boolean truncates)
+    implements Serializable {
   private static final String TYPE_METADATA = "questdb.type";
   private static final String UNIT_METADATA = "questdb.unit";
 
   /** A server cannot send decimals of up to this many digits. */
   private static final int MAX_SMALL_DIGITS = 9;
 
-  /** How a TIMESTAMP_NS is read. Spark's Timestamp has microseconds. */
+  /** How a TIMESTAMP_NS is read if nothing else says so. Spark's Timestamp has microseconds. */
   public enum Nanos {
     /** As a Long of nanoseconds since 1970, which loses nothing. The default. */
     LONG,
@@ -42,9 +49,13 @@ public record ReadColumn(String name, String serverType, Nanos nanos) implements
     }
   }
 
-  /** A column of any type; one that cannot be read fails only {@link #requireReadable}. */
+  /** A column with its default Spark type. One that cannot be read fails only when it is used. */
   public static ReadColumn of(String name, String serverType, Nanos nanos) {
-    return new ReadColumn(name, serverType, nanos);
+    Optional<ColumnType> type = ColumnType.find(serverType);
+    DataType dataType = type.map(known -> byDefault(known, nanos)).orElse(DataTypes.BinaryType);
+    boolean truncates =
+        nanos == Nanos.TRUNCATE && type.equals(Optional.of(ColumnType.of(QwpType.TIMESTAMP_NANOS)));
+    return new ReadColumn(name, serverType, name, dataType, ZoneOffset.UTC, truncates);
   }
 
   /** A column whose nanoseconds, if any, are read as a Long. */
@@ -52,40 +63,7 @@ public record ReadColumn(String name, String serverType, Nanos nanos) implements
     return of(name, serverType, Nanos.LONG);
   }
 
-  /** The parsed type, in which STRING is VARCHAR; empty if the column cannot be read. */
-  public Optional<ColumnType> type() {
-    return ColumnType.find(serverType);
-  }
-
-  /**
-   * Returns the type of a column that can be read.
-   *
-   * @throws SfException TYPE_UNSUPPORTED for any other column
-   */
-  public ColumnType requireReadable() {
-    String message =
-        "column '%s' of type %s cannot be read. Select the other columns, or cast it in the option"
-            + " query; see `questdb-sf manual reading`.";
-    return type()
-        .orElseThrow(
-            () -> new SfException(ErrorCode.TYPE_UNSUPPORTED, message.formatted(name, serverType)));
-  }
-
-  /** The Spark column, with {@code questdb.type} so that the sink writes the same type. */
-  public StructField field() {
-    MetadataBuilder metadata = new MetadataBuilder().putString(TYPE_METADATA, serverType);
-    if (nanos == Nanos.LONG && type().equals(Optional.of(ColumnType.of(QwpType.TIMESTAMP_NANOS)))) {
-      metadata.putString(UNIT_METADATA, "ns");
-    }
-    return DataTypes.createStructField(name, dataType(), true, metadata.build());
-  }
-
-  /** The Spark type. A column that cannot be read is listed as Binary. */
-  public DataType dataType() {
-    return type().map(this::dataType).orElse(DataTypes.BinaryType);
-  }
-
-  private DataType dataType(ColumnType type) {
+  private static DataType byDefault(ColumnType type, Nanos nanos) {
     return switch (type.type()) {
       case BOOLEAN -> DataTypes.BooleanType;
       case BYTE -> DataTypes.ByteType;
@@ -109,16 +87,87 @@ public record ReadColumn(String name, String serverType, Nanos nanos) implements
         : DataTypes.createArrayType(arrayType(dimensions - 1));
   }
 
-  /** The column in a select list. */
-  public String expression() {
-    return expression(Sql.identifier(name));
+  /** The same column with another Spark type; the zone counts only for wall-clock times. */
+  ReadColumn as(DataType wanted, ZoneId wallClock) {
+    ZoneId shown = TimeType.isWallClock(wanted) ? wallClock.normalized() : ZoneOffset.UTC;
+    boolean cuts = truncates && !wanted.equals(DataTypes.DateType);
+    return new ReadColumn(name, serverType, label, wanted, shown, cuts);
   }
 
-  /** An SQL expression of this column's type, in a form that a server can send. */
-  public String expression(String value) {
+  /** The same column under another name in Spark. */
+  ReadColumn labelled(String other) {
+    return new ReadColumn(name, serverType, other, dataType, zone, truncates);
+  }
+
+  /** An SQL expression whose values are read like those of this column. */
+  ReadColumn computedBy(String sql) {
+    return new ReadColumn(sql, serverType, sql, dataType, zone, truncates);
+  }
+
+  /** The parsed type, in which STRING is VARCHAR; empty if the column cannot be read. */
+  public Optional<ColumnType> type() {
+    return ColumnType.find(serverType);
+  }
+
+  /** Whether the server's type is this one. */
+  boolean is(QwpType wanted) {
+    return type().filter(type -> type.type() == wanted).isPresent();
+  }
+
+  /** Whether Spark's values have the order of the stored ones. A wall clock may be set back. */
+  boolean keepsOrder() {
+    return zone instanceof ZoneOffset;
+  }
+
+  /** Whether the column is a number that is read as another type of number. */
+  boolean isConvertedNumber() {
     return type()
-        .filter(type -> type.type() == QwpType.DECIMAL64 && type.precision() <= MAX_SMALL_DIGITS)
-        .map(type -> "cast(" + value + " AS DECIMAL(18," + type.scale() + "))")
-        .orElse(value);
+        .filter(type -> !type.isTime() && !dataType.equals(byDefault(type, Nanos.LONG)))
+        .isPresent();
+  }
+
+  /**
+   * Returns the type in which the values of {@link #expression} arrive.
+   *
+   * @throws SfException TYPE_UNSUPPORTED if the column cannot be read
+   */
+  public ColumnType requireReadable() {
+    String message =
+        "column '%s' of type %s cannot be read. Select the other columns, or cast it in the option"
+            + " query; see `questdb-sf manual reading`.";
+    return type()
+        .map(type -> type.type() == QwpType.IPV4 ? ColumnType.of(QwpType.VARCHAR) : type)
+        .orElseThrow(
+            () -> new SfException(ErrorCode.TYPE_UNSUPPORTED, message.formatted(name, serverType)));
+  }
+
+  /** The Spark column, with {@code questdb.type} so that the sink writes the same type. */
+  public StructField field() {
+    MetadataBuilder metadata = new MetadataBuilder().putString(TYPE_METADATA, serverType);
+    if (dataType.equals(DataTypes.LongType) && type().filter(ColumnType::isTime).isPresent()) {
+      metadata.putString(
+          UNIT_METADATA, is(QwpType.DATE) ? "ms" : is(QwpType.TIMESTAMP) ? "us" : "ns");
+    }
+    return DataTypes.createStructField(label, dataType, true, metadata.build());
+  }
+
+  /** The column in a select list, in a form that a server sends correctly. */
+  public String expression() {
+    String value = Sql.identifier(name);
+    if (is(QwpType.IPV4)) { // a server sends some null addresses as 128.0.0.0
+      return "cast(" + value + " AS VARCHAR)";
+    }
+    return isSmallDecimal()
+        ? "cast(" + value + " AS DECIMAL(18," + requireReadable().scale() + "))"
+        : value;
+  }
+
+  /** Whether the column can be sent as it is, so that {@code SELECT *} would do. */
+  boolean needsNoCast() {
+    return type().isPresent() && !is(QwpType.IPV4) && !isSmallDecimal();
+  }
+
+  private boolean isSmallDecimal() {
+    return is(QwpType.DECIMAL64) && requireReadable().precision() <= MAX_SMALL_DIGITS;
   }
 }

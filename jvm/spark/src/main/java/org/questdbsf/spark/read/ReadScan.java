@@ -19,10 +19,10 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.Select;
-import org.questdbsf.read.ServerChoice;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
@@ -34,46 +34,43 @@ final class ReadScan implements Batch, SupportsReportStatistics {
   /** One task reads a limit of up to this many rows. */
   private static final long SMALL_LIMIT = 1_000_000;
 
-  /** What Spark's own estimates add to each row. */
-  private static final int ROW_OVERHEAD_BYTES = 8;
-
   /**
    * The outcome of planning.
    *
+   * @param identity of the table that the ranges were planned on; null for a single range
    * @param execution the id of the SQL execution that waited for the WAL; null outside of one
    */
-  private record Planned(Endpoint host, ReadPlan plan, String execution) {}
-
-  private record Estimate(OptionalLong sizeInBytes, OptionalLong numRows) implements Statistics {}
+  private record Planned(Endpoint host, ReadPlan plan, String identity, String execution) {}
 
   private final ReadTable table;
   private final ReadOptions options;
   private final Select select;
-  private final List<ReadColumn> output;
-  private final Set<String> used;
+  private final Projection projection;
+  private final Set<ReadColumn> used;
   private final Translation filter;
   private final boolean aggregated;
   private final SparkContext spark = SparkSession.active().sparkContext();
   private Planned planned;
+  private Statistics estimate;
 
   /**
    * Touches no server yet.
    *
    * @param select all rows of the read, without bounds
-   * @param used the names of the table's columns that it depends on
+   * @param used the table's columns that it depends on
    */
   ReadScan(
       ReadTable table,
       ReadOptions options,
       Select select,
-      List<ReadColumn> output,
-      Set<String> used,
+      Projection projection,
+      Set<ReadColumn> used,
       Translation filter,
       boolean aggregated) {
     this.table = table;
     this.options = options;
     this.select = select;
-    this.output = output;
+    this.projection = projection;
     this.used = used;
     this.filter = filter;
     this.aggregated = aggregated;
@@ -81,7 +78,7 @@ final class ReadScan implements Batch, SupportsReportStatistics {
 
   @Override
   public StructType readSchema() {
-    return ReadTable.schemaOf(output);
+    return ReadTable.schemaOf(projection.output());
   }
 
   /** Shown by {@code explain()}. Each task adds its range. */
@@ -114,61 +111,99 @@ final class ReadScan implements Batch, SupportsReportStatistics {
 
   @Override
   public PartitionReaderFactory createReaderFactory() {
-    SenderConfig pinned = options.connection().with(ConnectKey.ADDR, planned().host().toString());
-    ReaderFactory readers = table.raised(() -> new ReaderFactory(pinned, output));
-    return options.on(ReadOption.WAIT_FOR_WAL)
-        ? new WaitingReaderFactory(readers, table.source(), planned().execution())
-        : readers;
+    Planned made = planned();
+    CursorSettings settings =
+        new CursorSettings(
+            pinned(),
+            made.identity(),
+            made.plan().rowBytes(),
+            options.maxBatchRows(),
+            options.compressionLevel());
+    boolean waits = options.on(ReadOption.WAIT_FOR_WAL);
+    return new ReaderFactory(table.source(), settings, projection, waits, made.execution());
+  }
+
+  private SenderConfig pinned() {
+    return options.connection().with(ConnectKey.ADDR, planned().host().toString());
   }
 
   /** An upper bound: it allows for the time range and the limit, but for no other filter. */
   @Override
-  public Statistics estimateStatistics() {
-    OptionalLong rows = aggregated ? OptionalLong.of(1) : planned().plan().rows();
+  public synchronized Statistics estimateStatistics() {
+    if (estimate == null) {
+      estimate = table.raised(this::estimate);
+    }
+    return estimate;
+  }
+
+  private Statistics estimate() {
+    OptionalLong stored = table.shape().isOnDisk() ? planned().plan().rows() : OptionalLong.empty();
+    OptionalLong rows = aggregated ? OptionalLong.of(1) : stored;
     if (select.limit() >= 0) {
       rows = OptionalLong.of(Math.min(select.limit(), rows.orElse(Long.MAX_VALUE)));
     }
-    long width = ROW_OVERHEAD_BYTES + (long) readSchema().defaultSize();
-    return new Estimate(rows.stream().map(count -> count * width).findAny(), rows);
+    ServerTables server = new ServerTables(pinned().connectSettings());
+    return SizeEstimate.of(projection.output(), rows, timeRange(), stored, server);
   }
 
   private synchronized Planned planned() {
     if (planned == null) {
-      ServerTables servers = ServerChoice.of(options.connection().connectSettings());
-      planned = table.raised(() -> servers.run(this::plan));
+      planned = table.raised(() -> ReadTable.serverOf(options).run(this::plan));
     }
     return planned;
   }
 
   private Planned plan(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    String execution = spark.getLocalProperty(WaitingReaderFactory.EXECUTION_ID);
+    String execution = spark.getLocalProperty(ReaderFactory.EXECUTION_ID);
     if (options.on(ReadOption.WAIT_FOR_WAL)) {
       table.source().awaitApplied(sql, host);
     }
     ReadSource.Shape now = table.source().describe(sql, host);
-    table.checkUnchanged(now, used);
+    table.checkUnchanged(sql, host, now, used);
     if (aggregated || now.table() == null) {
-      return new Planned(host, ReadPlan.UNCUT, execution);
+      return new Planned(host, ReadPlan.UNCUT, null, execution);
     }
-    if (filter.equals(Translation.NONE)) {
-      return new Planned(host, new ReadPlan(List.of(), OptionalLong.of(0)), execution);
+    if (filter.keepsNone()) {
+      return new Planned(host, new ReadPlan(List.of(), OptionalLong.of(0), 0), null, execution);
     }
-    Select times =
-        new Select(
-            now.table(),
-            List.of(),
-            select.from(),
-            null,
-            select.designated(),
-            filter.lower(),
-            filter.upper(),
-            false,
-            -1);
     boolean few = select.limit() >= 0 && select.limit() <= SMALL_LIMIT;
     LongUnaryOperator tasks = rows -> few ? 1 : options.tasks(rows, spark.defaultParallelism());
     SqlOverHttp.Session session = sql.session(host);
     long begin = sql.context().clock().nanoTime();
-    ReadPlan plan = ReadPlan.of(statement -> session.query(statement, begin), times, tasks);
-    return new Planned(host, plan, execution);
+    ReadPlan plan = ReadPlan.of(statement -> session.query(statement, begin), timeRange(), tasks);
+    return new Planned(
+        host, plan, plan.cuts().isEmpty() ? null : now.stored().identity(), execution);
+  }
+
+  /** All rows in the filter's range of time. */
+  private Select timeRange() {
+    Long lower = aggregated ? null : filter.lower();
+    Long upper = aggregated ? null : filter.upper();
+    return new Select(
+        select.table(),
+        List.of(),
+        select.from(),
+        null,
+        select.designated(),
+        lower,
+        upper,
+        false,
+        -1);
+  }
+
+  /**
+   * Spark runs equal scans of one statement only once, so that all their uses see the same rows.
+   */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ReadScan that
+        && select.equals(that.select)
+        && projection.equals(that.projection)
+        && options.equals(that.options);
+  }
+
+  @Override
+  public int hashCode() {
+    return select.hashCode();
   }
 }

@@ -1,6 +1,7 @@
 package org.questdbsf.spark.read;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,17 +21,18 @@ import org.apache.spark.sql.connector.read.SupportsPushDownRequiredColumns;
 import org.apache.spark.sql.connector.read.SupportsPushDownTopN;
 import org.apache.spark.sql.connector.read.SupportsPushDownV2Filters;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.Select;
+import org.questdbsf.read.TableFeatures;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /**
  * Takes the parts of a Spark query that the server can do with the same result.
  *
- * <p>A view or a query gets only columns and a limit. The server's optimizer may move a filter into
- * it, and what it does with computed columns is not what is tested for stored ones.
+ * <p>What is pushed was compared with Spark on tables with each known feature. A table with an
+ * unknown one gets only the time range. A view or a query gets only a limit, because the server's
+ * optimizer may move a filter or a projection into it and change its rows.
  */
 final class ReadScanBuilder
     implements SupportsPushDownRequiredColumns,
@@ -41,12 +43,12 @@ final class ReadScanBuilder
 
   private final ReadTable table;
   private final ReadOptions options;
-  private final Map<String, ReadColumn> columns;
+  private final Map<String, ReadColumn> columns = new HashMap<>();
   private final String designated;
-  private final boolean pushesAll;
   private final List<Predicate> pushed = new ArrayList<>();
   private final List<Translation> conditions = new ArrayList<>();
-  private final Set<String> used = new LinkedHashSet<>();
+  private final Set<ReadColumn> used = new LinkedHashSet<>();
+  private TableFeatures features; // asked for when they first matter
   private List<ReadColumn> output;
   private boolean aggregated;
   private boolean descending;
@@ -55,10 +57,45 @@ final class ReadScanBuilder
   ReadScanBuilder(ReadTable table, ReadOptions options) {
     this.table = table;
     this.options = options;
-    columns = table.columnsByName();
+    table.readSchema().shown().forEach(column -> columns.put(column.label(), column));
     designated = table.shape().designated();
-    pushesAll = options.on(ReadOption.PUSHDOWN) && table.shape().table() != null;
-    output = List.copyOf(columns.values());
+    output = table.readSchema().shown();
+  }
+
+  private boolean pushesToTable() {
+    return options.on(ReadOption.PUSHDOWN) && table.shape().table() != null;
+  }
+
+  private boolean pushesAll() {
+    return pushesToTable() && !features().unknown();
+  }
+
+  /**
+   * A DataFrame may be older than its table's indexes and Parquet partitions, so each scan asks.
+   */
+  private TableFeatures features() {
+    if (features == null) {
+      features = table.raised(() -> table.features(options));
+    }
+    return features;
+  }
+
+  /** The columns that the server compares as Spark does. */
+  private Map<String, ReadColumn> comparable() {
+    Map<String, ReadColumn> proven = new HashMap<>(columns);
+    proven.values().removeIf(ReadColumn::isConvertedNumber);
+    if (features().parquet()) { // their statistics omit the zeros of rows older than the column
+      proven.values().removeIf(column -> column.is(QwpType.BYTE) || column.is(QwpType.SHORT));
+    }
+    return proven;
+  }
+
+  private Optional<Translation> translate(Predicate predicate) {
+    if (!pushesToTable()) {
+      return Optional.empty();
+    }
+    Optional<Translation> whole = PredicateSql.translate(predicate, comparable(), designated);
+    return pushesAll() ? whole : whole.flatMap(made -> made.timeRange(designated));
   }
 
   @Override
@@ -72,8 +109,7 @@ final class ReadScanBuilder
   public Predicate[] pushPredicates(Predicate[] predicates) {
     List<Predicate> left = new ArrayList<>();
     for (Predicate predicate : predicates) {
-      Optional<Translation> translation =
-          pushesAll ? PredicateSql.translate(predicate, columns, designated) : Optional.empty();
+      Optional<Translation> translation = translate(predicate);
       if (translation.isPresent()) {
         pushed.add(predicate);
         conditions.add(translation.get());
@@ -93,7 +129,7 @@ final class ReadScanBuilder
 
   @Override
   public boolean pushLimit(int rows) {
-    if (!options.on(ReadOption.PUSHDOWN) || aggregated) {
+    if (!options.on(ReadOption.PUSHDOWN) || aggregated || (pushesToTable() && !pushesAll())) {
       return false;
     }
     limit = rows;
@@ -106,7 +142,7 @@ final class ReadScanBuilder
     boolean byTime =
         orders.length == 1
             && Aggregates.column(orders[0].expression(), columns)
-                .filter(column -> column.name().equals(designated))
+                .filter(column -> column.name().equals(designated) && column.keepsOrder())
                 .isPresent();
     if (!byTime || !pushLimit(rows)) {
       return false;
@@ -127,15 +163,15 @@ final class ReadScanBuilder
    */
   @Override
   public boolean pushAggregation(Aggregation aggregation) {
+    if (limit >= 0 || aggregation.groupByExpressions().length > 0 || !pushesAll()) {
+      return false;
+    }
+    Map<String, ReadColumn> proven = comparable();
     List<Optional<ReadColumn>> results =
         Stream.of(aggregation.aggregateExpressions())
-            .map(function -> Aggregates.translate(function, columns))
+            .map(function -> Aggregates.translate(function, proven))
             .toList();
-    if (!pushesAll
-        || limit >= 0
-        || aggregation.groupByExpressions().length > 0
-        || results.isEmpty()
-        || results.contains(Optional.empty())) {
+    if (results.isEmpty() || results.contains(Optional.empty())) {
       return false;
     }
     Stream.of(aggregation.aggregateExpressions()).forEach(this::use);
@@ -146,7 +182,7 @@ final class ReadScanBuilder
 
   private void use(Expression expression) {
     for (NamedReference reference : expression.references()) {
-      Aggregates.column(reference, columns).ifPresent(column -> used.add(column.name()));
+      Aggregates.column(reference, columns).ifPresent(column -> used.add(column));
     }
   }
 
@@ -156,15 +192,23 @@ final class ReadScanBuilder
   }
 
   private Scan scan() {
-    Set<String> needed = new LinkedHashSet<>(used);
-    if (!aggregated) {
-      output.forEach(column -> needed.add(column.name()));
+    boolean prunes = table.shape().isOnDisk();
+    Set<ReadColumn> needed = new LinkedHashSet<>(used);
+    needed.addAll(aggregated ? List.of() : output);
+    needed.forEach(table.readSchema()::warnAboutDays);
+    needed.addAll(prunes ? List.of() : table.readSchema().all());
+    Projection projection;
+    if (aggregated) {
+      projection = Projection.ofAggregates(output);
+    } else {
+      projection =
+          prunes ? Projection.of(output) : Projection.whole(table.readSchema().all(), output);
     }
     Translation filter = Translation.allOf(conditions);
     Select select =
         new Select(
             table.shape().table(),
-            output.stream().map(aggregated ? ReadColumn::name : this::expression).toList(),
+            projection.selectList(),
             table.source().from(),
             filter.keepsAll() ? null : filter.sql(),
             aggregated ? null : designated,
@@ -172,16 +216,6 @@ final class ReadScanBuilder
             null,
             descending,
             limit);
-    return new ReadScan(table, options, select, output, needed, filter, aggregated);
-  }
-
-  private String expression(ReadColumn column) {
-    if (column.name().matches("(?s).*[.\"].*")) { // only a query can have such a column
-      throw new SfException(
-          ErrorCode.NAME_INVALID,
-          "the server cannot select a column named '%s'; give it a plain name with AS."
-              .formatted(column.name()));
-    }
-    return column.expression();
+    return new ReadScan(table, options, select, projection, needed, filter, aggregated);
   }
 }

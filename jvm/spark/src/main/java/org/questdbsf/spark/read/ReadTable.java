@@ -1,12 +1,9 @@
 package org.questdbsf.spark.read;
 
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
@@ -17,37 +14,46 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ServerChoice;
+import org.questdbsf.read.TableFeatures;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
-public final class ReadTable implements SupportsRead {
-  private final Map<String, String> given = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+public final class ReadTable implements SupportsRead, OwnReads.Readable {
+  private record Loaded(ReadSource.Shape shape, Map<String, RecordedType> recorded) {}
+
   private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
   private final ReadSource source;
   private final ReadSource.Shape shape;
-  private final Map<String, ReadColumn> columns = new LinkedHashMap<>();
+  private final Map<String, RecordedType> recorded;
+  private final ReadSchema columns;
 
-  private ReadTable(Map<String, String> given, Function<SfException, RuntimeException> forSpark) {
+  private ReadTable(
+      Map<String, String> given,
+      StructType schema,
+      Function<SfException, RuntimeException> forSpark) {
     this.forSpark = forSpark;
-    this.given.putAll(given);
     options = ReadOptions.of(given);
     source =
         options
             .table()
             .map(ReadSource::named)
             .orElseGet(() -> ReadSource.query(options.query().orElseThrow()));
-    shape = ServerChoice.of(options.connection().connectSettings()).run(this::describe);
-    ReadColumn.Nanos nanos = ReadColumn.Nanos.of(options.nanos());
-    shape.types().forEach((name, type) -> columns.put(name, ReadColumn.of(name, type, nanos)));
+    Loaded loaded = serverOf(options).run(this::load);
+    shape = loaded.shape();
+    recorded = loaded.recorded();
+    columns = new ReadSchema(source, shape.types(), recorded, options, schema);
   }
 
   /**
@@ -58,7 +64,21 @@ public final class ReadTable implements SupportsRead {
    */
   public static ReadTable of(
       Map<String, String> options, Function<SfException, RuntimeException> forSpark) {
-    return new ReadTable(options, forSpark);
+    return new ReadTable(options, null, forSpark);
+  }
+
+  /** As {@link #of(Map, Function)}, with the columns and types that a user has asked for. */
+  public static ReadTable of(
+      Map<String, String> options,
+      StructType schema,
+      Function<SfException, RuntimeException> forSpark) {
+    return new ReadTable(options, schema, forSpark);
+  }
+
+  /** The server that a read with these options goes to now. */
+  static ServerTables serverOf(ReadOptions options) {
+    return new ServerChoice(options.text(ReadOption.TARGET), options.text(ReadOption.ZONE))
+        .among(options.connection().connectSettings());
   }
 
   /** Runs a step that Spark has called. */
@@ -70,18 +90,49 @@ public final class ReadTable implements SupportsRead {
     }
   }
 
-  private ReadSource.Shape describe(SqlOverHttp sql, Endpoint host)
+  private Loaded load(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    awaitUnlessSuspended(options, sql, host);
+    ReadSource.Shape found = source.describe(sql, host);
+    return new Loaded(found, recordedTypes(sql, host, found));
+  }
+
+  private Map<String, RecordedType> recordedTypes(
+      SqlOverHttp sql, Endpoint host, ReadSource.Shape of) throws SqlFailure, InterruptedException {
+    return of.stored() != null && options.usesRecordedTypes()
+        ? RecordedTypes.of(sql, host, of.stored())
+        : Map.of();
+  }
+
+  /** How the table is stored now. */
+  TableFeatures features(ReadOptions ofScan) {
+    if (!shape.isOnDisk()) {
+      return TableFeatures.UNKNOWN;
+    }
+    return serverOf(ofScan)
+        .run(
+            (sql, host) -> {
+              awaitUnlessSuspended(ofScan, sql, host);
+              return TableFeatures.of(sql, host, shape.table());
+            });
+  }
+
+  /** An acknowledged change may add a column or an index. */
+  private void awaitUnlessSuspended(ReadOptions given, SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
     try {
-      if (options.on(ReadOption.WAIT_FOR_WAL)) {
-        source.awaitApplied(sql, host); // an acknowledged write may have added a column
+      if (given.on(ReadOption.WAIT_FOR_WAL)) {
+        source.awaitApplied(sql, host);
       }
     } catch (SfException e) {
       if (e.code() != ErrorCode.TABLE_SUSPENDED) { // it still has a schema; its scans fail
         throw e;
       }
     }
-    return source.describe(sql, host);
+  }
+
+  @Override
+  public ReadTable readTable() {
+    return this;
   }
 
   @Override
@@ -92,7 +143,7 @@ public final class ReadTable implements SupportsRead {
   @Override
   @SuppressWarnings("deprecation")
   public StructType schema() {
-    return schemaOf(List.copyOf(columns.values()));
+    return schemaOf(columns.shown());
   }
 
   static StructType schemaOf(List<ReadColumn> columns) {
@@ -113,19 +164,27 @@ public final class ReadTable implements SupportsRead {
   }
 
   private ReadOptions optionsWith(Map<String, String> more) {
-    Map<String, String> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    all.putAll(given);
-    all.putAll(more);
-    if (all.equals(given)) {
-      return options;
-    }
-    ReadOptions merged = ReadOptions.of(all);
-    if (!merged.table().equals(options.table()) || !merged.nanos().equals(options.nanos())) {
+    ReadOptions merged = options.with(more);
+    if (merged != options
+        && (!merged.table().equals(options.table())
+            || !new ReadSchema(
+                    source,
+                    shape.types(),
+                    merged.usesRecordedTypes() ? recorded : Map.of(),
+                    merged,
+                    null)
+                .all()
+                .equals(columns.all()))) {
       throw OptionRules.conflict(
-          "the options table and nanos cannot be changed for one read of a catalog's table; set"
-              + " nanos for the catalog, or read with format(\"questdb-sf\").");
+          "one read of a catalog's table cannot change the table or the types of its columns. Set"
+              + " nanos or column_types for the catalog, or read with format(\"questdb-sf\").");
     }
     return merged;
+  }
+
+  /** The servers that it may read from. */
+  public ConnectSettings servers() {
+    return options.connection().connectSettings();
   }
 
   ReadSource source() {
@@ -136,18 +195,32 @@ public final class ReadTable implements SupportsRead {
     return shape;
   }
 
-  Map<String, ReadColumn> columnsByName() {
-    return Collections.unmodifiableMap(columns);
+  ReadSchema readSchema() {
+    return columns;
   }
 
   /** Refuses to scan if one of these columns is not what Spark was told. */
-  void checkUnchanged(ReadSource.Shape now, Set<String> used) {
+  void checkUnchanged(SqlOverHttp sql, Endpoint host, ReadSource.Shape now, Set<ReadColumn> used)
+      throws SqlFailure, InterruptedException {
+    boolean replaced =
+        now.stored() != null
+            && shape.stored() != null
+            && !now.stored().identity().equals(shape.stored().identity());
+    Map<String, RecordedType> recordedNow = replaced ? recordedTypes(sql, host, now) : recorded;
     String change =
         used.stream()
-            .filter(name -> !shape.types().get(name).equals(now.types().get(name)))
+            .map(ReadColumn::name)
+            .filter(
+                name ->
+                    !shape.types().get(name).equals(now.types().get(name))
+                        || (recorded.containsKey(name)
+                            && !recorded.get(name).equals(recordedNow.get(name))))
             .map(name -> "column '" + name + "' is gone or has another type")
             .findFirst()
             .orElse(null);
+    if ((now.table() == null) != (shape.table() == null)) {
+      change = "a view has taken the place of a table, or the reverse";
+    }
     if (!Objects.equals(now.designated(), shape.designated())) {
       change = "it has another designated timestamp";
     }

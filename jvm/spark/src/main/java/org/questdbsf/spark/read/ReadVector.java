@@ -22,9 +22,12 @@ abstract class ReadVector extends ColumnVector {
 
   static ReadVector of(ReadColumn column) {
     ColumnType type = column.requireReadable();
+    if (column.isConvertedNumber()) {
+      return new NumberVector(column);
+    }
     return switch (type.type()) {
       case TIMESTAMP, TIMESTAMP_NANOS, DATE -> new TimeVector(column);
-      case CHAR, UUID, LONG256, IPV4, GEOHASH, DECIMAL256 -> new TextVector(column);
+      case CHAR, UUID, LONG256, GEOHASH, DECIMAL256 -> new TextVector(column);
       case DOUBLE_ARRAY -> new ArrayVector(column.dataType(), 0);
       default -> new PlainVector(column.dataType());
     };

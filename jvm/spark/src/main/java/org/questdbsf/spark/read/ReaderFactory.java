@@ -1,27 +1,31 @@
 package org.questdbsf.spark.read;
 
-import java.util.List;
+import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
-import org.questdbsf.config.SenderConfig;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.read.CursorSettings;
+import org.questdbsf.read.ReadSource;
 
 /**
  * Opens the reader of a {@link ReadPartition} on an executor.
  *
- * @param config the connection; its secrets are resolved on the executor
- * @param columns the columns of every partition's select, in order; may be empty
+ * @param columns the columns that Spark gets
+ * @param waitsForWal whether a task must see all acknowledged rows. Spark plans a DataFrame once,
+ *     but may run it again after more rows were acknowledged
+ * @param execution the id of the SQL execution in which the driver has waited; null outside of one
  */
-public record ReaderFactory(SenderConfig config, List<ReadColumn> columns)
+record ReaderFactory(
+    ReadSource source,
+    CursorSettings settings,
+    Projection columns,
+    boolean waitsForWal,
+    String execution)
     implements PartitionReaderFactory {
-
-  /** Copies the columns, and refuses one that cannot be read. */
-  public ReaderFactory {
-    columns = List.copyOf(columns);
-    columns.forEach(ReadColumn::requireReadable);
-  }
+  static final String EXECUTION_ID = "spark.sql.execution.id";
 
   @Override
   public boolean supportColumnarReads(InputPartition partition) {
@@ -30,7 +34,18 @@ public record ReaderFactory(SenderConfig config, List<ReadColumn> columns)
 
   @Override
   public PartitionReader<ColumnarBatch> createColumnarReader(InputPartition partition) {
-    return new BatchReader(config, ((ReadPartition) partition).select(), columns);
+    TaskContext task = TaskContext.get();
+    OwnReads.refuseRecomputation(task, source);
+    if (waitsForWal
+        && (execution == null || !execution.equals(task.getLocalProperty(EXECUTION_ID)))) {
+      new ServerTables(settings.connection().connectSettings())
+          .run(
+              (sql, host) -> {
+                source.awaitApplied(sql, host);
+                return host;
+              });
+    }
+    return new BatchReader(settings, ((ReadPartition) partition).select(), columns);
   }
 
   @Override

@@ -27,14 +27,18 @@ final class TextVector extends ReadVector {
     super(planned.dataType());
     name = planned.name();
     target = planned.requireReadable();
-    maxLength =
-        switch (target.type()) {
-          case CHAR -> 3;
-          case IPV4 -> 15;
-          case UUID -> 36;
-          case GEOHASH -> target.precision();
-          default -> 80; // a sign, a zero, a point and 77 digits
-        };
+    maxLength = maxLength(target);
+  }
+
+  /** The most bytes that the text of a value can have. */
+  static int maxLength(ColumnType type) {
+    return switch (type.type()) {
+      case CHAR -> 3;
+      case IPV4 -> 15;
+      case UUID -> 36;
+      case GEOHASH -> type.precision();
+      default -> 80; // a sign, a zero, a point and 77 digits
+    };
   }
 
   @Override
@@ -67,7 +71,6 @@ final class TextVector extends ReadVector {
     end = start;
     switch (target.type()) {
       case CHAR -> putChar((char) LittleEndian.getShort(bytes, at));
-      case IPV4 -> putAddress(bytes, at);
       case UUID -> putUuid(bytes, at);
       case LONG256 -> putLong256(bytes, at);
       case GEOHASH -> putGeohash(bytes, at);
@@ -95,18 +98,6 @@ final class TextVector extends ReadVector {
       put(0x80 | (unit >> 6 & 0x3F));
     }
     put(0x80 | (unit & 0x3F));
-  }
-
-  private void putAddress(byte[] bytes, int at) {
-    for (int i = 3; i >= 0; i--) {
-      int part = bytes[at + i] & 0xFF;
-      for (int unit = part >= 100 ? 100 : part >= 10 ? 10 : 1; unit > 0; unit /= 10) {
-        put('0' + part / unit % 10);
-      }
-      if (i > 0) {
-        put('.');
-      }
-    }
   }
 
   private void putUuid(byte[] bytes, int at) {

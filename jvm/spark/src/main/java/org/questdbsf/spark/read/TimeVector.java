@@ -1,54 +1,102 @@
 package org.questdbsf.spark.read;
 
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneRules;
+import org.apache.spark.sql.vectorized.ColumnVector;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.qwp.QwpType;
-import org.questdbsf.spark.read.ReadColumn.Nanos;
 
-/** Times, in Spark's microseconds or as a Long of nanoseconds. */
+/** Times, as one of Spark's types for times or as a Long in the column's own unit. */
 final class TimeVector extends ReadVector {
-  private static final long THOUSAND = 1000;
+  private static final long MICRO = TimeType.MICRO;
+  private static final long MICROS_IN_SECOND = 1_000_000;
 
   private final ReadColumn planned;
-  private final boolean fromMillis;
-  private final boolean fromNanos;
+  private final long unit;
+
+  /** The stored units between two values of the Spark type; at most 1 if each time has a value. */
+  private final long step;
+
+  private final boolean asStored;
+  private final ZoneRules wallClock; // null for UTC
 
   TimeVector(ReadColumn planned) {
     super(planned.dataType());
     this.planned = planned;
-    QwpType type = planned.requireReadable().type();
-    fromMillis = type == QwpType.DATE;
-    fromNanos = type == QwpType.TIMESTAMP_NANOS && planned.nanos() != Nanos.LONG;
+    long sparkStep = TimeType.step(planned.dataType());
+    unit = TimeType.unit(planned.requireReadable().type());
+    step = sparkStep / unit;
+    wallClock = planned.zone().equals(ZoneOffset.UTC) ? null : planned.zone().getRules();
+    asStored = sparkStep == 0 || (unit == MICRO && step <= 1 && wallClock == null);
   }
 
+  /** A date, in days. */
+  @Override
+  public int getInt(int row) {
+    long time = whole(row);
+    if (time / step != (int) (time / step)) {
+      throw invalid(time, "is beyond Spark's Date");
+    }
+    return (int) (time / step);
+  }
+
+  /** The microseconds of a timestamp, or the stored number. */
   @Override
   public long getLong(int row) {
+    if (asStored) {
+      return column.time(row);
+    }
+    long time = whole(row);
+    try {
+      long micros = unit == 1 ? Math.floorDiv(time, MICRO) : Math.multiplyExact(time, unit / MICRO);
+      return wallClock == null ? micros : Math.addExact(micros, offsetMicros(time));
+    } catch (ArithmeticException e) {
+      throw invalid(time, "is beyond Spark's timestamps");
+    }
+  }
+
+  /** The nanoseconds that follow the microseconds of a timestamp with 7 to 9 digits. */
+  @Override
+  public short getShort(int row) {
+    return unit == 1 ? (short) Math.floorMod(whole(row), MICRO) : 0;
+  }
+
+  /** Spark takes the two parts of a timestamp with 7 to 9 digits from two children. */
+  @Override
+  public ColumnVector getChild(int ordinal) {
+    return this;
+  }
+
+  /** The stored time, which must be a value of the Spark type unless it may be rounded down. */
+  private long whole(int row) {
     long time = column.time(row);
-    return fromMillis ? ofMillis(time) : fromNanos ? ofNanos(time) : time;
-  }
-
-  private long ofMillis(long millis) {
-    if (millis > Long.MAX_VALUE / THOUSAND || millis < Long.MIN_VALUE / THOUSAND) {
-      throw invalid(
-          Instant.ofEpochMilli(millis),
-          "is beyond Spark's Timestamp. Cast the column to LONG in the option query");
+    long rest = step <= 1 ? 0 : Math.floorMod(time, step);
+    if (rest == 0 || planned.truncates()) {
+      return time - rest;
     }
-    return millis * THOUSAND;
+    throw invalid(
+        time,
+        step * unit == TimeType.DAY
+            ? "is not midnight in UTC, so it is no DATE"
+            : "would lose precision in Spark's %s (nanos=truncate allows that)"
+                .formatted(dataType().sql()));
   }
 
-  private long ofNanos(long nanos) {
-    if (planned.nanos() == Nanos.TIMESTAMP && nanos % THOUSAND != 0) {
-      throw invalid(
-          Instant.EPOCH.plusNanos(nanos),
-          "would lose precision in Spark's Timestamp. Set nanos=long or nanos=truncate");
-    }
-    return Math.floorDiv(nanos, THOUSAND);
+  private long offsetMicros(long time) {
+    return wallClock.getOffset(instant(time)).getTotalSeconds() * MICROS_IN_SECOND;
   }
 
-  private SfException invalid(Instant time, String problem) {
+  private Instant instant(long time) {
+    long perSecond = MICROS_IN_SECOND * MICRO / unit;
+    return Instant.ofEpochSecond(
+        Math.floorDiv(time, perSecond), Math.floorMod(time, perSecond) * unit);
+  }
+
+  private SfException invalid(long time, String problem) {
     return new SfException(
         ErrorCode.VALUE_INVALID,
-        "time %s in column '%s' %s.".formatted(time, planned.name(), problem));
+        "time %s in column '%s' %s. Read the column as another type, such as BIGINT, with column_types."
+            .formatted(instant(time), planned.name(), problem));
   }
 }

@@ -1,11 +1,13 @@
 package org.questdbsf.spark.read;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.questdbsf.metadata.Sql;
 
 /**
  * A predicate in QuestDB's SQL. It keeps every row that Spark's predicate keeps.
@@ -36,8 +38,24 @@ public record Translation(String sql, boolean exact, Long lower, Long upper) {
     return sql.equals(ALL.sql);
   }
 
-  private boolean keepsNone() {
+  boolean keepsNone() {
     return sql.equals(NONE.sql);
+  }
+
+  /** Only the bounds of the designated timestamp; empty if there are none. */
+  Optional<Translation> timeRange(String designated) {
+    List<Translation> bounds = new ArrayList<>();
+    if (lower != null) {
+      bounds.add(
+          new Translation(
+              Sql.identifier(designated) + " >= " + Sql.time(lower), false, lower, null));
+    }
+    if (upper != null) {
+      bounds.add(
+          new Translation(
+              Sql.identifier(designated) + " < " + Sql.time(upper), false, null, upper));
+    }
+    return bounds.isEmpty() ? Optional.empty() : Optional.of(allOf(bounds));
   }
 
   Translation and(Translation other) {

@@ -1,10 +1,12 @@
 /**
  * Spark's interfaces for reading.
  *
- * <p>On the driver: {@link org.questdbsf.spark.read.ReadTable} with its {@link
- * org.questdbsf.spark.read.ReadColumn}s; {@code ReadScanBuilder}, which pushes what {@link
- * org.questdbsf.spark.read.PredicateSql} and {@code Aggregates} translate; and {@code ReadScan}. On
- * executors: {@link org.questdbsf.spark.read.ReaderFactory}, {@code BatchReader} and the vectors.
+ * <p>On the driver: {@link org.questdbsf.spark.read.ReadTable}, whose {@code ReadSchema} chooses
+ * the type of each {@link org.questdbsf.spark.read.ReadColumn}; {@code ReadScanBuilder}, which
+ * pushes what {@link org.questdbsf.spark.read.PredicateSql} and {@code Aggregates} translate; and
+ * {@code ReadScan} with its {@code Projection} and {@code SizeEstimate}. On executors: {@code
+ * ReaderFactory}, {@code BatchReader} and the vectors. {@link org.questdbsf.spark.read.OwnReads}
+ * tells a write whether it reads its own table.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -1,29 +1,33 @@
-package org.questdbsf.spark.plan;
+package org.questdbsf.spark.options;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
-import org.questdbsf.spark.options.OptionRules;
 
 /**
  * Reads the options that give a value for each of some columns: {@code dev UUID, g GEOHASH(6c)}.
  */
-final class ColumnLists {
+public final class ColumnLists {
   private ColumnLists() {}
 
   /** Reads {@code column_types}, by column name as written, in order. */
-  static Map<String, ColumnType> types(String text) {
+  public static Map<String, ColumnType> types(String text) {
     Map<String, ColumnType> types = new LinkedHashMap<>();
-    entries(text, "column_types", "a type, as in \"dev UUID\"")
+    typeNames(text)
         .forEach(
             (column, type) ->
                 types.put(column, ColumnType.parse(type, "column_types, column '" + column + "'")));
     return types;
   }
 
+  /** As {@link #types}, with each type as it is written. */
+  public static Map<String, String> typeNames(String text) {
+    return entries(text, "column_types", "a type, as in \"dev UUID\"");
+  }
+
   /** Reads {@code timestamp_units}, by column name as written. */
-  static Map<String, String> units(String text) {
+  public static Map<String, String> units(String text) {
     Map<String, String> units = entries(text, "timestamp_units", "a unit, as in \"created ms\"");
     units.forEach(
         (column, unit) -> {

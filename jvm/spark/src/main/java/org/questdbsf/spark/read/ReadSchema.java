@@ -1,0 +1,217 @@
+package org.questdbsf.spark.read;
+
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.spark.sql.catalyst.util.DateTimeUtils;
+import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.ArrayType;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.NumericType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.read.ReadSource;
+import org.questdbsf.spark.options.ColumnLists;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.ReadOption;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+import org.slf4j.Logger;
+
+/**
+ * Chooses the Spark type of each column. The first of these decides: the user's schema, {@code
+ * column_types}, {@code nanos}, the type that is recorded in the database, and the default.
+ */
+final class ReadSchema {
+  private static final Logger LOG = ShownLog.of(ReadSchema.class);
+  private static final int MAX_WARNINGS = 1_000;
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
+  private final ReadSource source;
+  private final ReadOptions options;
+  private final Map<String, RecordedType> recorded;
+
+  /** All columns of the source, by their names in lower case. */
+  private final Map<String, ReadColumn> all = new LinkedHashMap<>();
+
+  /** The columns that are read with a type that somebody has chosen. */
+  private final Set<String> chosen = new HashSet<>();
+
+  private final List<ReadColumn> shown = new ArrayList<>();
+
+  /**
+   * Chooses the types.
+   *
+   * @param types the server's type by column name
+   * @param given the argument of {@code schema(...)}, or null
+   * @throws SfException TABLE_MISMATCH, TYPE_UNSUPPORTED or CONFIG_*
+   */
+  ReadSchema(
+      ReadSource source,
+      Map<String, String> types,
+      Map<String, RecordedType> recorded,
+      ReadOptions options,
+      StructType given) {
+    this.source = source;
+    this.options = options;
+    this.recorded = recorded;
+    ReadColumn.Nanos nanos = ReadColumn.Nanos.of(options.nanos());
+    types.forEach((name, type) -> all.put(Names.fold(name), ReadColumn.of(name, type, nanos)));
+    recorded.forEach(this::takeRecorded);
+    options
+        .shared(SfOption.COLUMN_TYPES)
+        .ifPresent(text -> ColumnLists.typeNames(text).forEach(this::takeNamed));
+    if (given == null) {
+      shown.addAll(all.values());
+      return;
+    }
+    for (StructField field : given.fields()) {
+      shown.add(take(require(field.name()), field.dataType()).labelled(field.name()));
+    }
+  }
+
+  /** The columns that Spark sees. */
+  List<ReadColumn> shown() {
+    return shown;
+  }
+
+  /** All columns of the source, in its order. */
+  List<ReadColumn> all() {
+    return List.copyOf(all.values());
+  }
+
+  /**
+   * A session that lacks the recorded type, as Spark 4.2 does for nanoseconds, gets the default.
+   */
+  private void takeRecorded(String name, RecordedType type) {
+    ReadColumn column = all.get(Names.fold(name));
+    if (column == null || column.type().filter(ColumnType::isTime).isEmpty()) {
+      return;
+    }
+    sparkType(type.sparkType())
+        .filter(wanted -> TimeType.step(wanted) > 0)
+        .filter(
+            wanted -> TimeType.step(wanted) >= TimeType.MICRO || !options.isSet(ReadOption.NANOS))
+        .ifPresent(wanted -> take(column, wanted));
+  }
+
+  /**
+   * One set of options may serve a write and a read. So an entry may also name the column's type in
+   * QuestDB, which changes nothing, or a column that this read lacks.
+   */
+  private void takeNamed(String name, String typeName) {
+    ReadColumn column = all.get(Names.fold(name));
+    if (column == null) {
+      LOG.warn("column_types names '{}', but the {} has no such column.", name, source);
+      return;
+    }
+    Optional<ColumnType> ofServer = ColumnType.find(typeName);
+    boolean ownType = ofServer.isPresent() && ofServer.equals(column.type());
+    if (ownType && !column.is(QwpType.DATE) && !column.is(QwpType.TIMESTAMP)) {
+      return;
+    }
+    Optional<DataType> wanted = sparkType(typeName);
+    if (wanted.isEmpty() && ofServer.isEmpty()) {
+      throw OptionRules.invalid(
+          "column_types, column '%s': this Spark session has no type '%s'; name one such as DATE or TIMESTAMP_NTZ."
+              .formatted(name, typeName));
+    }
+    if (ofServer.isEmpty() || wanted.filter(type -> converts(column, type)).isPresent()) {
+      take(column, wanted.orElseThrow());
+    } else {
+      LOG.warn(
+          "column_types has no effect on reading '{}', which is {}.", name, column.serverType());
+    }
+  }
+
+  /** The type with a name in Spark's SQL; empty if this session has none. */
+  private static Optional<DataType> sparkType(String name) {
+    try {
+      return Optional.of(DataType.fromDDL(name));
+    } catch (Exception e) { // Spark throws checked exceptions without declaring them
+      return Optional.empty();
+    }
+  }
+
+  private ReadColumn require(String name) {
+    ReadColumn column = all.get(Names.fold(name));
+    if (column == null) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "the schema names '%s', but the %s has no such column; correct the name, or leave it out."
+              .formatted(name, source));
+    }
+    return column;
+  }
+
+  private ReadColumn take(ReadColumn column, DataType wanted) {
+    if (!converts(column, wanted)) {
+      throw new SfException(
+          ErrorCode.TYPE_UNSUPPORTED,
+          "column '%s' of type %s cannot be read as %s. Read it as %s, and use cast()."
+              .formatted(
+                  column.name(), column.serverType(), wanted.sql(), column.dataType().sql()));
+    }
+    // Arrays keep their own type, in which elements may be null.
+    ReadColumn taken = wanted instanceof ArrayType ? column : column.as(wanted, zoneOf(column));
+    all.put(Names.fold(column.name()), taken);
+    chosen.add(column.name());
+    return taken;
+  }
+
+  private static boolean converts(ReadColumn column, DataType wanted) {
+    if (column.type().filter(ColumnType::isTime).isPresent()) {
+      return TimeType.step(wanted) > 0 || wanted.equals(DataTypes.LongType);
+    }
+    boolean number = column.dataType() instanceof NumericType || column.is(QwpType.DECIMAL256);
+    return (number && wanted instanceof NumericType)
+        || wanted.sql().equals(column.dataType().sql());
+  }
+
+  /** A recorded zone is a fact about the stored times, so it counts more than {@code ntz_zone}. */
+  private ZoneId zoneOf(ReadColumn column) {
+    RecordedType type = recorded.get(column.name());
+    return type != null && type.isWallClock()
+        ? ZoneId.of(type.zone())
+        : options.shared(SfOption.NTZ_ZONE).map(ZoneId::of).orElse(ZoneOffset.UTC);
+  }
+
+  /** Warns, once in a process, if a DATE column would show other days in this session's zone. */
+  void warnAboutDays(ReadColumn column) {
+    String zone = SQLConf.get().sessionLocalTimeZone();
+    if (column.is(QwpType.DATE)
+        && !chosen.contains(column.name())
+        && !isUtc(zone)
+        && WARNED.size() < MAX_WARNINGS
+        && WARNED.add((source + " " + column.name()).toLowerCase(Locale.ROOT))) {
+      LOG.warn(
+          "Column '{}' of the {} is a QuestDB DATE, which is read as a Timestamp. In the session's"
+              + " zone {}, midnight UTC may show as the day before, and equals no date. If it holds"
+              + " days, set column_types='{} DATE'.",
+          column.name(),
+          source,
+          zone,
+          column.name());
+    }
+  }
+
+  private static boolean isUtc(String zone) {
+    return DateTimeUtils.getZoneId(zone).normalized().equals(ZoneOffset.UTC);
+  }
+}

@@ -1,0 +1,92 @@
+package org.questdbsf.spark.read;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.spark.sql.connector.read.Statistics;
+import org.apache.spark.sql.types.DataTypes;
+import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.read.Select;
+
+/**
+ * An upper bound for the size of a scan. Spark broadcasts what seems small, so a size that is not
+ * known is left open and never guessed.
+ */
+record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements Statistics {
+  /** What Spark's own estimates add to each row, and what a text's position and length take. */
+  private static final int OVERHEAD_BYTES = 8;
+
+  /** More rows than this are too many to broadcast by default, so their texts are not measured. */
+  private static final long MAX_MEASURED_ROWS = 2_000_000;
+
+  /**
+   * Estimates a scan, and asks the server for the length of its texts, binaries and arrays.
+   *
+   * @param rows an upper bound for the rows of the scan
+   * @param range a part of the table that holds these rows
+   * @param rangeRows the number of rows in that part; empty if they are computed
+   */
+  static SizeEstimate of(
+      List<ReadColumn> columns,
+      OptionalLong rows,
+      Select range,
+      OptionalLong rangeRows,
+      ServerTables server) {
+    long width = OVERHEAD_BYTES;
+    List<String> sums = new ArrayList<>();
+    for (ReadColumn column : columns) {
+      Optional<String> length = length(column);
+      length.ifPresent(bytes -> sums.add("sum(" + bytes + ")"));
+      width += length.isPresent() ? OVERHEAD_BYTES : fixedWidth(column);
+    }
+    boolean measurable = rangeRows.orElse(Long.MAX_VALUE) <= MAX_MEASURED_ROWS;
+    if (rows.isEmpty() || (!sums.isEmpty() && rows.getAsLong() > 0 && !measurable)) {
+      return new SizeEstimate(OptionalLong.empty(), rows);
+    }
+    long bytes = rows.getAsLong() * width;
+    if (!sums.isEmpty() && rows.getAsLong() > 0) {
+      for (List<Object> row : server.query(range.aggregated(sums).sql()).rows()) {
+        bytes += row.stream().mapToLong(sum -> sum instanceof Number n ? n.longValue() : 0).sum();
+      }
+    }
+    return new SizeEstimate(OptionalLong.of(bytes), rows);
+  }
+
+  private static int fixedWidth(ReadColumn column) {
+    return column.dataType().equals(DataTypes.StringType)
+        ? OVERHEAD_BYTES + TextVector.maxLength(column.type().orElseThrow())
+        : column.dataType().defaultSize();
+  }
+
+  /** SQL for at least the bytes of a value, if they vary. The length of a null is -1. */
+  private static Optional<String> length(ReadColumn column) {
+    String name = Sql.identifier(column.name());
+    String ofUtf16 = "3L * (length(" + name + ") + 1)";
+    return column
+        .type()
+        .map(
+            type ->
+                switch (type.type()) {
+                  case VARCHAR ->
+                      column.serverType().equals("STRING")
+                          ? ofUtf16
+                          : "length_bytes(" + name + ") + 1L";
+                  case SYMBOL -> ofUtf16;
+                  case BINARY -> "length(" + name + ") + 1L";
+                  case DOUBLE_ARRAY, LONG_ARRAY -> ofArray(name, type);
+                  default -> null;
+                });
+  }
+
+  /** Each inner array has a header of its own, which counts as two more elements. */
+  private static String ofArray(String name, ColumnType type) {
+    StringBuilder bytes = new StringBuilder("8L");
+    for (int dimension = 1; dimension <= type.precision(); dimension++) {
+      bytes.append(" * (dim_length(%s, %s) + 2)".formatted(name, dimension));
+    }
+    return bytes.toString();
+  }
+}

@@ -1,0 +1,78 @@
+"""One scan reads one table, and a write never reads its own rows."""
+
+from __future__ import annotations
+
+import pytest
+
+pytestmark = pytest.mark.spark
+DAY = "INTERVAL 24 HOURS"
+
+
+def create(server, table, rows=600):
+    """Six days of rows."""
+    server.sql(
+        f"CREATE TABLE {table} AS (SELECT ((x - 1) * 864000000)::timestamp ts, x n"
+        f" FROM long_sequence({rows})) TIMESTAMP(ts) PARTITION BY DAY WAL"
+    )
+
+
+@pytest.fixture
+def read(spark, server, table):
+    create(server, table)
+
+    def load(**options):
+        chosen = {"addr": server.addr, "table": table, "tasks": 6, **options}
+        return spark.read.format("questdb-sf").options(**chosen).load()
+
+    return load
+
+
+def append(frame, server, table):
+    frame.write.format("questdb-sf").options(addr=server.addr, table=table).mode("append").save()
+
+
+def test_tasks_do_not_mix_two_tables(read, server, table):
+    rows = read().toLocalIterator()
+    whole = read(tasks=1)
+    assert next(rows).n == 1
+    assert len(whole.collect()) == 600
+    server.sql(f"DROP TABLE {table}")
+    create(server, table, 500)
+    with pytest.raises(Exception, match="READ_INTERRUPTED"):
+        list(rows)
+    assert len(whole.collect()) == 500
+
+
+@pytest.mark.parametrize("way", ["format", "other address", "rdd", "catalog", "not adaptive"])
+def test_a_write_gets_the_rows_from_before_it(spark, read, server, table, way):
+    source = read(addr=f"localhost:{server.port}") if way == "other address" else read()
+    if way == "rdd":
+        source = type(source)(
+            spark._jsparkSession.createDataFrame(source._jdf.rdd(), source._jdf.schema()), spark
+        )
+    later = source.selectExpr(f"ts + {DAY} AS ts", "n")
+    if way == "catalog":
+        name = f"spark.sql.catalog.own_{table}"
+        spark.conf.set(name, "org.questdbsf.spark.QuestDbCatalog")
+        spark.conf.set(f"{name}.addr", server.addr)
+        spark.conf.set(f"{name}.tasks", "6")
+        spark.sql(f"INSERT INTO own_{table}.{table} SELECT ts + {DAY}, n FROM own_{table}.{table}")
+    else:
+        spark.conf.set("spark.sql.adaptive.enabled", way != "not adaptive")
+        try:
+            append(later, server, table)
+        finally:
+            spark.conf.unset("spark.sql.adaptive.enabled")
+    server.assert_count(table, 1200)
+
+
+def test_a_copy_to_another_table_gets_no_shuffle(spark, read, server, table):
+    def stages(target):
+        spark.sparkContext.setJobGroup(target, target)
+        append(read().selectExpr(f"ts + {DAY} AS ts", "n"), server, target)
+        spark.sparkContext._jsc.clearJobGroup()
+        spark.sparkContext._jsc.sc().listenerBus().waitUntilEmpty()
+        return len(spark.sparkContext.statusTracker().getJobIdsForGroup(target))
+
+    create(server, f"{table}_copy", 1)
+    assert stages(table) == stages(f"{table}_copy") + 1
