@@ -43,8 +43,8 @@ public enum ErrorCode {
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
       "The data exceeds a limit of the wire format: columns, rows, dimensions or name length. Or an"
-          + " SQL statement has more than 1 MiB.",
-      "Select fewer columns, split the rows, or shorten the statement."),
+          + " SQL statement has more than 1 MiB, or the rows of a query became too wide for the server.",
+      "Select fewer columns, split the rows, shorten the statement, or set `max_batch_rows`."),
   MESSAGE_MALFORMED(
       "A QWP message or a dead letter is malformed.",
       "Only tools that decode frames and dead letters raise it. To inspect a slot, run `questdb-sf"
@@ -133,8 +133,8 @@ public enum ErrorCode {
       "Read the server's error in the message. If the query needs longer than `query.timeout`,"
           + " raise that setting of the server."),
   READ_INTERRUPTED(
-      "A query ended early, and could not be continued without losing or repeating rows.",
-      "Run the job again. If it consumes rows too slowly for the server's `query.timeout`, raise"
+      "A query ended early, and could not be continued without losing or repeating rows. Or the table was replaced during the read.",
+      "Load the DataFrame and run the job again. If it consumes rows too slowly for the server's `query.timeout`, raise"
           + " that setting, or call `localCheckpoint()` on the DataFrame before the slow step."),
 
   // Lifecycle

@@ -1,5 +1,7 @@
 package org.questdbsf.spark.read;
 
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.runtime.EngineContext;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -41,7 +43,7 @@ import org.slf4j.Logger;
 final class ReadSchema {
   private static final Logger LOG = ShownLog.of(ReadSchema.class);
   private static final int MAX_WARNINGS = 1_000;
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+  private static final PerContext<Set<String>> WARNED = PerContext.of(ConcurrentHashMap::newKeySet);
 
   private final ReadSource source;
   private final ReadOptions options;
@@ -195,11 +197,12 @@ final class ReadSchema {
   /** Warns, once in a process, if a DATE column would show other days in this session's zone. */
   void warnAboutDays(ReadColumn column) {
     String zone = SQLConf.get().sessionLocalTimeZone();
+    Set<String> warned = WARNED.in(EngineContext.shared());
     if (column.is(QwpType.DATE)
         && !chosen.contains(column.name())
         && !isUtc(zone)
-        && WARNED.size() < MAX_WARNINGS
-        && WARNED.add((source + " " + column.name()).toLowerCase(Locale.ROOT))) {
+        && warned.size() < MAX_WARNINGS
+        && warned.add((source + " " + column.name()).toLowerCase(Locale.ROOT))) {
       LOG.warn(
           "Column '{}' of the {} is a QuestDB DATE, which is read as a Timestamp. In the session's"
               + " zone {}, midnight UTC may show as the day before, and equals no date. If it holds"
