@@ -100,6 +100,13 @@ HISTORIES: dict[str, Steps] = {
         for name in ("bitmap", "posting", "covering")
     },
 }
+_BROKEN_ON_THE_TEST_SERVER = (
+    "parquet_then_added",
+    "changed_then_parquet",
+    "parquet_then_changed",
+    "bitmap_parquet",
+)
+"""QuestDB 9.3.4 fails on these tables in plain SQL. No release that old can be read by the product."""
 
 
 class Database:
@@ -147,7 +154,7 @@ class Source:
 
 def _table(name: str) -> Source:
     columns = rows.STORED_NANOS if name == "nanos" else STORED
-    real_only = name.startswith(("posting", "covering"))
+    real_only = name.startswith(("posting", "covering")) or name in _BROKEN_ON_THE_TEST_SERVER
     return Source(name, columns, lambda database: database.rows_of(name), real_only=real_only)
 
 
