@@ -52,7 +52,7 @@ def test_every_block_is_run() -> None:
     on_its_own = {
         "README.md": 2,
         "docs/writing.md": 2,
-        "docs/reading.md": 1,
+        "docs/reading.md": 2,
         "docs/catalog.md": 1,
         "docs/internals/development.md": 1,
     }
@@ -103,11 +103,13 @@ def test_the_readme_and_the_page_on_reading_work_with_the_local_server(
         try:
             next(line for line in process.stdout if '"ready"' in line)
             ((_, write),) = blocks(README)
-            script = write + block(READING, "explain") + block(CATALOG, "QuestDbCatalog")
+            script = write + block(READING, "explain") + block(READING, "printSchema")
+            script += block(CATALOG, "QuestDbCatalog")
             # -i reads line by line like the prompt. It continues after an error, so check stderr.
             done = reader.run(["python", "-i"], typed=script.replace("localhost:9000", addr))
             assert not PYTHON_ERROR.search(done.stderr), done.stderr
             assert "1000 rows" in done.stdout
+            assert "ts: timestamp_ntz" in done.stdout
             assert "|ETH-USD|2615.54|" in done.stdout
         finally:
             os.killpg(process.pid, signal.SIGTERM)

@@ -43,7 +43,8 @@ public enum ErrorCode {
           + " (`http.recv.buffer.size`)."),
   LIMIT_EXCEEDED(
       "The data exceeds a limit of the wire format: columns, rows, dimensions or name length. Or an"
-          + " SQL statement has more than 1 MiB, or the rows of a query became too wide for the server.",
+          + " SQL statement has more than 1 MiB, or the rows of a query became too wide for the"
+          + " server.",
       "Select fewer columns, split the rows, shorten the statement, or set `max_batch_rows`."),
   MESSAGE_MALFORMED(
       "A QWP message or a dead letter is malformed.",
@@ -133,9 +134,11 @@ public enum ErrorCode {
       "Read the server's error in the message. If the query needs longer than `query.timeout`,"
           + " raise that setting of the server."),
   READ_INTERRUPTED(
-      "A query ended early, and could not be continued without losing or repeating rows. Or the table was replaced during the read.",
-      "Load the DataFrame and run the job again. If it consumes rows too slowly for the server's `query.timeout`, raise"
-          + " that setting, or call `localCheckpoint()` on the DataFrame before the slow step."),
+      "A query ended early, and could not be continued without losing or repeating rows. Or the"
+          + " table was replaced during the read.",
+      "Load the DataFrame and run the job again. If it consumes rows too slowly for the server's"
+          + " `query.timeout`, raise that setting, or call `localCheckpoint()` on the DataFrame"
+          + " before the slow step."),
 
   // Lifecycle
   SENDER_CLOSED("The sender is closed.", "Open a new one."),

@@ -1,7 +1,5 @@
 package org.questdbsf.spark.read;
 
-import org.questdbsf.runtime.PerContext;
-import org.questdbsf.runtime.EngineContext;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -29,6 +27,8 @@ import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.ReadSource;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.options.ColumnLists;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
