@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from decimal import Decimal
+from itertools import takewhile
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,7 @@ from tests.harness.spark import finish
 pytestmark = pytest.mark.spark
 
 AT = "TIMESTAMP'2026-01-05 09:30:00Z'"
+HIDDEN = "_server_timestamp"
 SECRET = "hunter2-of-the-catalog"
 
 
@@ -39,6 +41,16 @@ def names(sql: Any) -> list[str]:
 
 def types(server: ServerProcess, table: str) -> dict[str, str]:
     return dict(server.sql(f"SELECT \"column\", type FROM table_columns('{table}')"))
+
+
+def time_of(sql: Any, table: str) -> tuple[str, str]:
+    properties = dict(sql(f"SHOW TBLPROPERTIES qdb.{table}"))
+    return properties["timestamp"], properties["partition_by"]
+
+
+def spark_types(sql: Any) -> dict[str, str]:
+    """The columns of table ``t``, without the rows on its partitioning."""
+    return {row[0]: row[1] for row in takewhile(lambda row: row[1], sql("DESCRIBE qdb.t"))}
 
 
 def test_the_life_of_a_table(sql: Any, server: ServerProcess) -> None:
@@ -142,7 +154,8 @@ def test_a_stream_to_a_table(sql: Any, spark: Any, tmp_path: Path) -> None:
 
 
 def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess) -> None:
-    sql("CREATE TABLE qdb.t (n BIGINT, f FLOAT, ts TIMESTAMP)")
+    sql("CREATE TABLE qdb.t (n BIGINT, f FLOAT, ts TIMESTAMP) TBLPROPERTIES (dedup_keys 'n')")
+    server.sql("CREATE VIEW v AS (SELECT * FROM t)")
     new = "CREATE TABLE qdb.u (n INT, ts TIMESTAMP)"
     for code, statement in (
         ("SPARK_UNSUPPORTED", f"{new} PARTITIONED BY (n)"),
@@ -158,12 +171,134 @@ def test_what_questdb_cannot_do_changes_nothing(sql: Any, server: ServerProcess)
         ("SPARK_UNSUPPORTED", "CREATE NAMESPACE qdb.other"),
         ("CONFIG_UNKNOWN_KEY", f"{new} TBLPROPERTIES (addr 'x')"),
         ("CONFIG_INVALID_VALUE", f"{new} TBLPROPERTIES (ttl '1 DAY BYPASS WAL')"),
-        ("CONFIG_MISSING", "CREATE TABLE qdb.u (a TIMESTAMP, b TIMESTAMP)"),
+        ("CONFIG_MISSING", "CREATE TABLE qdb.u (a DATE, b DATE) TBLPROPERTIES (ttl '1 DAY')"),
+        ("CONFIG_MISSING", "CREATE TABLE qdb.u (n INT) TBLPROPERTIES (server_timestamp 'off')"),
+        ("NAME_INVALID", "CREATE TABLE qdb.u (_server_timestamp TIMESTAMP)"),
+        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t DROP COLUMN ts"),
+        ("SPARK_UNSUPPORTED", "ALTER TABLE qdb.t DROP COLUMNS (f, N)"),
+        ("SPARK_UNSUPPORTED", "INSERT OVERWRITE qdb.v SELECT * FROM qdb.t"),
         ("TYPE_UNSUPPORTED", "ALTER TABLE qdb.t ADD COLUMN m MAP<INT, INT>"),
         ("NAME_INVALID", 'ALTER TABLE qdb.t RENAME TO `a"b`'),
         ("NAME_INVALID", 'ALTER TABLE qdb.t RENAME COLUMN n TO `a"b`'),
         ("TABLE_OR_VIEW_NOT_FOUND", "SELECT * FROM qdb.`t'`"),
     ):
         refused(code, sql, statement)
-    assert names(sql) == ["t"]
+    assert names(sql) == ["t", "v"]
+    server.sql("DROP VIEW v")
     assert types(server, "t") == {"n": "LONG", "f": "FLOAT", "ts": "TIMESTAMP"}
+
+
+def test_a_table_without_properties_gets_a_time_that_its_rows_allow(sql: Any) -> None:
+    at = "timestamp_seconds(id * 86400)"
+    unfit = (
+        f"if(id = 1, NULL, {at}) AS nulls, timestamp_seconds(id - 1) AS early, "
+        "timestamp_seconds(253402300799 + id) AS late"
+    )
+    for number, (columns, expected) in enumerate(
+        (
+            (f"{unfit}, date_from_unix_date(int(id) * 1200) AS `a day`", ("a day", "YEAR")),
+            ("rand() r, current_date() d, timestamp_seconds(id * 9e6) a, now() b", ("a", "MONTH")),
+            (f"if(id = 1, NULL, {at}) AS `timestamp`", (HIDDEN, "DAY")),
+            ("date_from_unix_date(int(rand() * 9)) AS d", (HIDDEN, "DAY")),
+        )
+    ):
+        sql(f"CREATE TABLE qdb.t{number} AS SELECT id, {columns} FROM range(0, 3, 1, 1)")
+        assert time_of(sql, f"t{number}") == expected
+    assert sql("SELECT * FROM qdb.t2 WHERE id = 1") == [(1, None)]
+
+
+def test_the_servers_time_stays_hidden(sql: Any, spark: Any, server: ServerProcess) -> None:
+    sql("CREATE TABLE qdb.t (`timestamp` TIMESTAMP, other TIMESTAMP)")
+    sql("INSERT OVERWRITE qdb.t VALUES (NULL, NULL)")
+    sql("ALTER TABLE qdb.t RENAME TO u")
+    sql("ALTER TABLE qdb.u ADD COLUMN n INT")
+    sql("INSERT INTO qdb.u VALUES (NULL, NULL, 1)")
+    read = spark.read.format("questdb").options(addr=server.addr, table="u").load()
+    assert [tuple(row) for row in read.collect()] == [(None, None, None), (None, None, 1)]
+    assert [row[0] for row in sql("DESCRIBE qdb.u")] == ["timestamp", "other", "n"]
+    sql(sql("SHOW CREATE TABLE qdb.u")[0][0].replace("CREATE", "REPLACE", 1))
+    assert sql("SELECT * FROM qdb.u") == []
+    sql("CREATE TABLE qdb.shown (n INT) TBLPROPERTIES (server_timestamp 'on')")
+    assert [column.name for column in spark.catalog.listColumns("qdb.shown")] == ["n", "timestamp"]
+
+
+def test_a_replace_can_be_repeated(sql: Any, server: ServerProcess) -> None:
+    def replace(a: str, b: str) -> None:
+        sql(f"CREATE OR REPLACE TABLE qdb.t AS SELECT 'x' AS k, {a} AS a, {b} AS b")
+
+    day, null = "DATE'2026-01-05'", "CAST(NULL AS TIMESTAMP)"
+    replace(AT, day)
+    replace(null, day)
+    assert time_of(sql, "t") == ("b", "DAY")
+    assert spark_types(sql) == {"k": "string", "a": "timestamp", "b": "date"}
+    replace("TIMESTAMP_NTZ'2026-01-05 09:30:00'", AT)
+    assert time_of(sql, "t") == ("b", "DAY")
+    assert spark_types(sql) == {"k": "string", "a": "timestamp_ntz", "b": "timestamp"}
+    refused("VALUE_INVALID", sql, f"REPLACE TABLE qdb.t AS SELECT 'x' k, DATE'-300000-01-01' a, {null} b")
+    assert sql("SELECT count(b) FROM qdb.t") == [(1,)]
+    server.sql("ALTER TABLE t ALTER COLUMN k TYPE SYMBOL")
+    server.settle("t")
+    server.sql("ALTER TABLE t ALTER COLUMN k ADD INDEX")
+    server.settle("t")
+    sql("REPLACE TABLE qdb.t (k STRING, a DATE, b TIMESTAMP) TBLPROPERTIES (symbols 'k')")
+    assert server.sql("SELECT \"column\" FROM table_columns('t') WHERE indexed") == [["k"]]
+    assert sql("SELECT * FROM qdb.t") == []
+    assert names(sql) == ["t"]
+    sql("ALTER TABLE qdb.t RENAME COLUMN a TO c")
+    sql("ALTER TABLE qdb.t ADD COLUMNS (a TIMESTAMP_NTZ, d DATE)")
+    sql("ALTER TABLE qdb.t DROP COLUMN d")
+    server.sql("ALTER TABLE t ADD COLUMN d TIMESTAMP")
+    assert spark_types(sql).items() > {("a", "timestamp_ntz"), ("c", "date"), ("d", "timestamp")}
+    refused("SPARK_UNSUPPORTED", sql, "ALTER TABLE qdb.t ALTER COLUMN c TYPE TIMESTAMP")
+    sql("DROP TABLE qdb.t")
+    server.assert_count("questdb_sf_types", 0)
+
+
+def test_nanoseconds_are_copied(sql: Any, spark: Any, server: ServerProcess) -> None:
+    nanos = 1767605400000000001
+    server.sql("CREATE TABLE t (a TIMESTAMP_NS, b TIMESTAMP_NS) TIMESTAMP(b) PARTITION BY DAY WAL")
+    server.sql(f"INSERT INTO t VALUES (NULL, {nanos}), (1, {nanos + 1})")
+    rows = [(None, nanos), (1, nanos + 1)]
+    sql("CREATE TABLE qdb.copy AS SELECT * FROM qdb.t")
+    sql("INSERT INTO qdb.copy SELECT * FROM qdb.t")
+    assert types(server, "copy") == types(server, "t")
+    sql("CREATE TABLE qdb.numbers (a BIGINT, b BIGINT)")
+    sql("INSERT INTO qdb.numbers SELECT * FROM qdb.t")
+    write = spark.table("qdb.t").write.format("questdb").mode("append")
+    write.options(addr=server.addr, table="numbers").save()
+    for table in ("copy", "numbers"):
+        assert sql(f"SELECT * FROM qdb.{table} ORDER BY b") == [rows[0]] * 2 + [rows[1]] * 2
+
+
+def test_no_name_of_a_table_has_stale_rows(sql: Any, spark: Any) -> None:
+    def after(statement: str, expected: list[tuple[Any]]) -> None:
+        frames = [spark.sql(f"SELECT n FROM {name}").cache() for name in spellings]
+        assert all(frame.collect() for frame in frames)
+        for one in statement.split(";"):
+            sql(one)
+        for name in spellings:
+            assert sorted(sql(f"SELECT n FROM {name}")) == expected, (statement, name)
+
+    spellings = ("qdb.public.t", "qdb.T")
+    sql("CREATE TABLE qdb.t AS SELECT 1 AS n")
+    try:
+        sql("USE qdb")
+        assert [table.name for table in spark.catalog.listTables()] == ["t"]
+        sql("CACHE LAZY TABLE t")
+        assert spark.catalog.isCached("qdb.t")
+        sql("UNCACHE TABLE qdb.t")
+        assert not spark.catalog.isCached("t")
+        after("INSERT INTO t VALUES (2)", [(1,), (2,)])
+        after("REPLACE TABLE t AS SELECT 3 AS n", [(3,)])
+        after("ALTER TABLE t RENAME TO u; INSERT INTO u VALUES (4); ALTER TABLE u RENAME TO t", [(3,), (4,)])
+        after("ALTER TABLE t DROP COLUMN n; ALTER TABLE t ADD COLUMN n INT", [(None,)] * 2)
+    finally:
+        sql("USE spark_catalog.default")
+        spark.catalog.clearCache()
+
+
+def test_a_missing_table_is_called_missing(sql: Any, spark: Any, server: ServerProcess) -> None:
+    """Spark tries the name as a file, because the catalog's usual name is a format's too."""
+    spark.conf.set("spark.sql.catalog.questdb", "org.questdbsf.spark.QuestDbCatalog")
+    spark.conf.set("spark.sql.catalog.questdb.addr", server.addr)
+    refused("TABLE_OR_VIEW_NOT_FOUND", sql, "SELECT * FROM questdb.missing")

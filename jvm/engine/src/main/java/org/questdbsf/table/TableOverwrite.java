@@ -67,6 +67,15 @@ public final class TableOverwrite {
    *     answered
    */
   public void begin(List<Endpoint> hosts, String table) throws InterruptedException {
+    begin(hosts, table, null);
+  }
+
+  /**
+   * As {@link #begin(List, String)}, for a table that also gets a new definition.
+   *
+   * @param create the statement that creates the staging table; null for one like the table
+   */
+  public void begin(List<Endpoint> hosts, String table, String create) throws InterruptedException {
     List<String> failures = new ArrayList<>();
     boolean refused = false;
     for (Endpoint candidate : hosts) {
@@ -75,7 +84,8 @@ public final class TableOverwrite {
         original = find(table).orElseThrow(() -> missing(table));
         awaitApplied(original.table()); // LIKE does not see an ALTER that is still in the log
         original = find(table).orElseThrow(() -> missing(table));
-        run("CREATE TABLE %s (LIKE %s)", staging, original.table());
+        String like = statement("CREATE TABLE %s (LIKE %s)", staging, original.table());
+        sql.query(host, create == null ? like : create);
         staged = find(staging).orElse(null);
         RecordedTypes.copy(server(), original.recorded(), staging);
         LOG.info("New rows of table '{}' go to staging table '{}' on {}", table, staging, host);

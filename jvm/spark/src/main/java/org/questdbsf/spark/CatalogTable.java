@@ -3,6 +3,7 @@ package org.questdbsf.spark;
 import java.util.Map;
 import java.util.Set;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.connector.catalog.SupportsDeleteV2;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
@@ -12,20 +13,25 @@ import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.catalog.CachedTables;
+import org.questdbsf.spark.catalog.Caller;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.Insertion;
+import org.questdbsf.spark.catalog.TableDefinition;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadTable;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 final class CatalogTable
-    implements SupportsRead, SupportsWrite, SupportsDeleteV2, ReportsSinkMetrics {
+    implements SupportsRead, SupportsWrite, SupportsDeleteV2, ReportsSinkMetrics, OwnReads.Readable, CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   private static final Set<TableCapability> CAPABILITIES =
       Set.of(
@@ -35,7 +41,8 @@ final class CatalogTable
           TableCapability.TRUNCATE,
           TableCapability.ACCEPT_ANY_SCHEMA);
 
-  private final String catalog;
+  private final Identifier spelling; // the name by which Spark knows it
+  private final CachedTables cached;
   private final CatalogOptions options;
   private final TableDescription table;
   private final ReadTable read;
@@ -47,18 +54,19 @@ final class CatalogTable
   private volatile SfTable stream; // the micro-batches find their run by it
 
   @SuppressWarnings("deprecation")
-  CatalogTable(String catalog, CatalogOptions options, TableDescription table) {
-    this.catalog = catalog;
+  CatalogTable(CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
+    this.cached = cached;
+    this.spelling = spelling;
     this.options = options;
     this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
     // The read has waited for the log, in which a write may have added a column.
-    boolean current = table.columns().keySet().equals(Set.of(read.schema().fieldNames()));
+    boolean current = TableDefinition.visibleColumns(table).keySet().equals(Set.of(read.schema().fieldNames()));
     this.table = current ? table : QuestDbCatalog.require(options.server(), table.name());
   }
 
   @Override
   public String name() {
-    return catalog + "." + table.name();
+    return cached.catalog() + "." + table.name();
   }
 
   @Override
@@ -69,7 +77,8 @@ final class CatalogTable
 
   @Override
   public Transform[] partitioning() {
-    return TableProperties.partitioning(table);
+    // Spark fails to list the columns of a table that is partitioned by a function.
+    return Caller.listsColumns() ? new Transform[0] : TableProperties.partitioning(table);
   }
 
   @Override
@@ -92,10 +101,23 @@ final class CatalogTable
 
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
-    return new CatalogWrite(table.name(), this::open, info, false);
+    return new CatalogWrite(table.name(), this, info, false);
   }
 
-  private synchronized SfWrite open(LogicalWriteInfo info, boolean overwrite, boolean streaming) {
+  @Override
+  public ReadTable readTable() {
+    return read;
+  }
+
+  @Override
+  public Write planned(Write append, LogicalWriteInfo info) {
+    return ShuffledWrite.ifItReadsItsTable(
+        append, session, info, table.name(), table.designated().orElse(null), read::servers);
+  }
+
+  @Override
+  public synchronized SfWrite open(LogicalWriteInfo info, boolean overwrite, boolean streaming) {
+    QuestDbCatalog.changeable(table);
     if (!streaming) {
       StructType rows = insertion().matched(info.schema(), session);
       return new SfWrite(sink(rows, info.options(), false), info.queryId(), rows, overwrite);
@@ -106,6 +128,16 @@ final class CatalogTable
       streamId = info.queryId();
     }
     return new SfWrite(stream, streamId, rows, overwrite);
+  }
+
+  /** Does for the table's other names what Spark does for this one. */
+  @Override
+  public void committed(boolean streaming) {
+    if (streaming) {
+      cached.uncache(session, table.name(), spelling);
+    } else {
+      cached.refresh(session, table.name(), spelling);
+    }
   }
 
   private Insertion insertion() {

@@ -8,6 +8,7 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
+import org.questdbsf.spark.catalog.AfterCommit;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.report.SfCustomMetrics;
 
@@ -24,6 +25,9 @@ final class CatalogWrite implements Write, SupportsTruncate, SupportsStreamingUp
     default Write planned(Write append, LogicalWriteInfo info) {
       return append;
     }
+
+    /** Runs after each commit. */
+    default void committed(boolean streaming) {}
   }
 
   private final String name;
@@ -54,12 +58,13 @@ final class CatalogWrite implements Write, SupportsTruncate, SupportsStreamingUp
     if (batch == null) {
       batch = SinkException.raised(() -> target.open(info, overwrite, false));
     }
-    return batch.toBatch();
+    return new AfterCommit.Batch(batch.toBatch(), () -> target.committed(false));
   }
 
   @Override
   public StreamingWrite toStreaming() {
-    return SinkException.raisedInQuery(() -> target.open(info, overwrite, true)).toStreaming();
+    SfWrite write = SinkException.raisedInQuery(() -> target.open(info, overwrite, true));
+    return new AfterCommit.Streaming(write.toStreaming(), () -> target.committed(true));
   }
 
   @Override

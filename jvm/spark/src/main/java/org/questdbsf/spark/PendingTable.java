@@ -3,6 +3,9 @@ package org.questdbsf.spark;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.connector.catalog.StagedTable;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.TableCapability;
@@ -11,10 +14,14 @@ import org.apache.spark.sql.connector.write.WriteBuilder;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.catalog.CachedTables;
 import org.questdbsf.spark.catalog.CatalogOptions;
+import org.questdbsf.spark.catalog.Replacement;
+import org.questdbsf.spark.catalog.RunningWrite;
 import org.questdbsf.spark.catalog.TableDefinition;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
@@ -23,28 +30,35 @@ import org.slf4j.Logger;
 /**
  * The target of CREATE TABLE AS SELECT or of REPLACE. A new table is created when its write begins,
  * because only then are the options of {@code saveAsTable} known; it is dropped if the write fails.
- * Spark's own REPLACE would drop the old table first. Here it is the sink's overwrite, and is
- * refused unless the definition stays the same.
+ * Spark's own REPLACE would drop the old table first. Here it is the sink's overwrite or a {@link
+ * Replacement}, and is refused if the statement contradicts the table.
  */
 final class PendingTable implements StagedTable, SupportsWrite {
   private static final Logger LOG = ShownLog.of(PendingTable.class);
 
+  private final SparkSession session = SparkSession.active();
+  private final CachedTables cached;
   private final CatalogOptions options;
+  private final Identifier spelling;
   private final String name;
   private final StructType schema;
   private final Map<String, String> properties;
   private final TableDescription replaced; // null if the table is new
   private TableDescription created;
+  private Replacement replacement;
   private SfWrite write;
 
   PendingTable(
+      CachedTables cached,
       CatalogOptions options,
-      String name,
+      Identifier spelling,
       StructType schema,
       Map<String, String> properties,
       TableDescription replaced) {
     this.options = options;
-    this.name = name;
+    this.cached = cached;
+    this.spelling = spelling;
+    this.name = spelling.name();
     this.schema = schema;
     this.properties = properties;
     this.replaced = replaced;
@@ -75,18 +89,45 @@ final class PendingTable implements StagedTable, SupportsWrite {
   private SfWrite open(LogicalWriteInfo info) {
     Map<String, String> given = new TreeMap<>(info.options());
     given.putAll(properties);
-    TableDefinition definition = new TableDefinition(options, name, info.schema(), given);
-    if (replaced == null) {
-      ServerTables server = options.server();
-      server.execute(definition.statement());
-      created = QuestDbCatalog.require(server, name);
-    } else if (!definition.isThatOf(replaced)) {
+    Dataset<?> rows = RunningWrite.in(session).flatMap(RunningWrite::rows).orElse(null);
+    TableDefinition definition = define(info.schema(), given, rows);
+    boolean overwrite = replaced != null && changesOnlyRows(definition);
+    TableDescription target = overwrite ? replaced : create(definition, given);
+    definition.logChoice();
+    SfTable sink = new CatalogTable(cached, spelling, options, target).sink(info.schema(), given, false);
+    write = new SfWrite(sink, info.queryId(), info.schema(), overwrite);
+    return write;
+  }
+
+  private TableDefinition define(StructType columns, Map<String, String> given, Dataset<?> rows) {
+    if (replaced != null && (!replaced.walEnabled() || replaced.partitionBy().equals("NONE"))) {
+      throw notReplaced(); // the catalog creates no such table
+    }
+    var definition = new TableDefinition(options, name, columns, given, rows, replaced);
+    if (replaced != null && !definition.agreesWith(replaced)) {
       throw notReplaced();
     }
-    var table = new CatalogTable("", options, replaced == null ? created : replaced);
-    SfTable sink = table.sink(info.schema(), given, false);
-    write = new SfWrite(sink, info.queryId(), info.schema(), replaced != null);
-    return write;
+    return definition;
+  }
+
+  private boolean changesOnlyRows(TableDefinition definition) {
+    return definition.hasTimeOf(replaced)
+        && definition
+            .typesToRecord()
+            .equals(options.server().run((sql, host) -> RecordedTypes.of(sql, host, replaced)));
+  }
+
+  /** Creates the new table, or the staging table of a REPLACE. */
+  private TableDescription create(TableDefinition definition, Map<String, String> given) {
+    ServerTables server = options.server();
+    if (replaced != null) {
+      replacement = new Replacement(options, replaced, given);
+      return QuestDbCatalog.require(server, replacement.begin(definition));
+    }
+    server.execute(definition.statement(name));
+    created = QuestDbCatalog.require(server, name);
+    RecordedTypes.record(server, name, definition.typesToRecord());
+    return created;
   }
 
   private SfException notReplaced() {
@@ -97,31 +138,41 @@ final class PendingTable implements StagedTable, SupportsWrite {
             .formatted(name));
   }
 
-  /** Has work only for a REPLACE without rows. */
+  /** A statement without AS SELECT has no write, so all of its work is done here. */
   @Override
   public void commitStagedChanges() {
-    if (write != null) {
-      return;
-    }
     try {
-      if (replaced != null) {
-        throw notReplaced();
+      if (write == null) {
+        TableDefinition definition = define(schema, properties, null).checkNulls();
+        create(definition, properties);
+        definition.logChoice();
       }
-      var definition = new TableDefinition(options, name, schema, properties);
-      options.server().execute(definition.checkNulls().statement());
+      if (replacement != null) {
+        awaitTasks(); // a speculative copy may still be sending
+        replacement.commit();
+      }
     } catch (SfException e) {
       throw SinkException.of(e);
+    }
+    cached.uncache(session, replaced == null ? name : replaced.name(), null);
+  }
+
+  private void awaitTasks() {
+    if (write != null) {
+      write.awaitTasks();
     }
   }
 
   /** Never throws, which would hide why the write failed. */
   @Override
   public void abortStagedChanges() {
-    if (created == null) {
+    if (created == null && replacement == null) {
       return;
     }
-    if (write != null) {
-      write.awaitTasks(); // rows of a killed task would make the server create the table again
+    awaitTasks(); // rows of a killed task would make the server create the table again
+    if (replacement != null) {
+      replacement.abort();
+      return;
     }
     String drop = "DROP TABLE " + Sql.identifier(name);
     try {
@@ -131,6 +182,7 @@ final class PendingTable implements StagedTable, SupportsWrite {
           .filter(now -> now.identity().equals(created.identity()))
           .isPresent()) {
         server.execute(drop);
+        RecordedTypes.forget(server, created);
       }
     } catch (SfException e) {
       LOG.warn(

@@ -1,11 +1,13 @@
 package org.questdbsf.spark;
 
+import static org.questdbsf.spark.catalog.CachedTables.PUBLIC;
 import static org.questdbsf.spark.driver.SinkException.raised;
 
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
 import org.apache.spark.sql.catalyst.analysis.TableAlreadyExistsException;
@@ -22,9 +24,12 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.catalog.CachedTables;
+import org.questdbsf.spark.catalog.Caller;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.ColumnChanges;
 import org.questdbsf.spark.catalog.TableProperties;
@@ -40,15 +45,15 @@ import org.questdbsf.spark.options.OptionRules;
 @Stable
 @SuppressWarnings("deprecation") // every Spark falls back to the methods that take a StructType
 public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamespaces {
-  private static final String PUBLIC = "public";
-
   private String name;
   private CatalogOptions options;
   private ServerTables server;
+  private CachedTables cached;
 
   @Override
   public void initialize(String name, CaseInsensitiveStringMap given) {
     this.name = name;
+    this.cached = new CachedTables(name);
     this.options = raised(() -> new CatalogOptions(given));
     this.server = raised(options::server);
   }
@@ -62,6 +67,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   public Identifier[] listTables(String[] namespace) throws NoSuchNamespaceException {
     requireNamespace(namespace);
     return raised(server::list).stream()
+        .filter(table -> !table.equalsIgnoreCase(RecordedTypes.TABLE))
         .map(table -> Identifier.of(namespace, table))
         .toArray(Identifier[]::new);
   }
@@ -73,8 +79,12 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public Table loadTable(Identifier table) throws NoSuchTableException {
-    TableDescription found = existing(table);
-    return raised(() -> new CatalogTable(name, options, found));
+    return load(table, existing(table));
+  }
+
+  private CatalogTable load(Identifier spelling, TableDescription table) {
+    cached.loaded(table.name(), spelling);
+    return raised(() -> new CatalogTable(cached, spelling, options, table));
   }
 
   @Override
@@ -82,7 +92,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
       throws TableAlreadyExistsException, NoSuchNamespaceException {
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
-    return raised(() -> new CatalogTable(name, options, require(server, table.name())));
+    return load(table, raised(() -> require(server, table.name())));
   }
 
   @Override
@@ -119,27 +129,33 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       TableDescription replaced) {
     Map<String, String> definition =
         raised(() -> TableProperties.options(partitioning, properties));
-    return new PendingTable(options, table.name(), schema, definition, replaced);
+    return new PendingTable(cached, options, table, schema, definition, replaced == null ? null : raised(() -> changeable(replaced)));
   }
 
   /** Returns when the server has applied the changes, so that the next statement sees them. */
   @Override
   public Table alterTable(Identifier table, TableChange... changes) throws NoSuchTableException {
-    TableDescription found = changeable(existing(table));
-    return raised(
-        () -> {
-          for (String statement : ColumnChanges.statements(options, found, changes)) {
-            server.execute(statement);
-            server.awaitApplied(found.name());
-          }
-          return new CatalogTable(name, options, require(server, found.name()));
-        });
+    TableDescription found = existing(table);
+    raised(() -> changeable(found));
+    StructType seen = load(table, found).schema();
+    try {
+      ColumnChanges.apply(options, found, seen, changes);
+    } catch (SfException e) {
+      throw SinkException.of(e);
+    } finally { // some changes may have run
+      cached.refresh(SparkSession.active(), found.name(), null);
+    }
+    return load(table, raised(() -> require(server, found.name())));
   }
 
   @Override
   public boolean dropTable(Identifier table) {
     Optional<TableDescription> found = find(table);
-    found.ifPresent(it -> execute("DROP TABLE %s", changeable(it).name()));
+    if (found.isPresent()) {
+      execute("DROP TABLE %s", raised(() -> changeable(found.get())).name());
+      cached.uncache(SparkSession.active(), found.get().name(), null);
+      RecordedTypes.forget(server, found.get());
+    }
     return found.isPresent();
   }
 
@@ -152,7 +168,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   @Override
   public void renameTable(Identifier from, Identifier to)
       throws NoSuchTableException, TableAlreadyExistsException {
-    TableDescription found = changeable(existing(from));
+    TableDescription found = existing(from);
+    raised(() -> changeable(found));
     String[] namespace = to.namespace();
     // Spark leaves the catalog's name in the new name.
     int start = namespace.length > 0 && namespace[0].equalsIgnoreCase(name) ? 1 : 0;
@@ -163,6 +180,8 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       throw new TableAlreadyExistsException(to);
     }
     execute("RENAME TABLE %s TO %s", found.name(), to.name());
+    cached.uncache(SparkSession.active(), found.name(), null);
+    cached.uncache(SparkSession.active(), to.name(), null); // SQL may have dropped such a table
   }
 
   private void execute(String template, String... tables) {
@@ -189,19 +208,23 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     return server.describe(table).orElseThrow(() -> new SfException(ErrorCode.TABLE_MISSING, gone));
   }
 
-  private static TableDescription changeable(TableDescription table) {
+  /** Refuses a view of any kind. */
+  static TableDescription changeable(TableDescription table) {
     if (table.kind() != TableDescription.Kind.TABLE) {
-      throw SinkException.of(
-          OptionRules.unsupported(
-              "Cannot change '%s': it is a view, which the catalog only reads. Do it in QuestDB."
-                  .formatted(table.name())));
+      throw OptionRules.unsupported(
+          "Cannot change '%s': it is a view, which the catalog only reads. Do it in QuestDB."
+              .formatted(table.name()));
     }
     return table;
   }
 
+  /**
+   * A bare name gets no namespace, so that {@code t} after USE and {@code questdb.t} are one table
+   * in Spark's cache. Others need one: without it, {@code spark.catalog.listTables()} fails.
+   */
   @Override
   public String[] defaultNamespace() {
-    return new String[] {PUBLIC};
+    return Caller.qualifiesName() ? new String[0] : new String[] {PUBLIC};
   }
 
   @Override
@@ -218,7 +241,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public String[][] listNamespaces() {
-    return new String[][] {defaultNamespace()};
+    return new String[][] {{PUBLIC}};
   }
 
   @Override

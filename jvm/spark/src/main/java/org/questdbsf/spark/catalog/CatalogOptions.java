@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -52,8 +54,11 @@ public final class CatalogOptions {
 
   /** The catalog's servers. Connects to none yet. */
   public ServerTables server() {
-    ReadOptions options = ReadOptions.of(forRead("any", Map.of()));
-    return new ServerTables(options.connection().connectSettings());
+    return new ServerTables(connection());
+  }
+
+  ConnectSettings connection() {
+    return ReadOptions.of(forRead("any", Map.of())).connection().connectSettings();
   }
 
   /** The options of a read. */
@@ -76,6 +81,7 @@ public final class CatalogOptions {
     defaults.remove((streaming ? SfOption.ALLOW_TRUNCATE : SfOption.UPDATE_KEYS).key());
     Map<String, String> all = merged(defaults, table, ofWrite);
     all.keySet().removeAll(CREATION);
+    all.remove(SfOption.TIMESTAMP.key(), HiddenTime.COLUMN); // no row has that column
     return sink(all);
   }
 

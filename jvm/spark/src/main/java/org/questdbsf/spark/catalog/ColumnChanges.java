@@ -5,6 +5,7 @@ import static org.questdbsf.metadata.Sql.identifier;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.types.DataType;
@@ -12,6 +13,9 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -20,8 +24,9 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.plan.TypesToRecord;
 
-/** Translates ALTER TABLE. All changes are judged before the first one runs. */
+/** Runs ALTER TABLE. All changes are judged before the first one runs. */
 public final class ColumnChanges {
   /**
    * What an INT can become; no other change of type keeps every value. A server turns a FLOAT's
@@ -29,40 +34,53 @@ public final class ColumnChanges {
    */
   private static final List<QwpType> WIDER = List.of(QwpType.LONG, QwpType.DOUBLE);
 
+  private final ServerTables server;
   private final SfOptions options;
   private final TableDescription table;
+  private final StructType seen;
 
-  private ColumnChanges(SfOptions options, TableDescription table) {
-    this.options = options;
+  private ColumnChanges(CatalogOptions catalog, TableDescription table, StructType seen) {
+    this.seen = seen;
+    this.server = catalog.server();
+    this.options = catalog.forWrite(table.name(), Map.of(), false);
     this.table = table;
   }
 
-  /** One statement for each change that has an effect; WAL tables take no more at once. */
-  public static List<String> statements(
-      CatalogOptions catalog, TableDescription table, TableChange... changes) {
+  /** A clause of ALTER TABLE, and what then keeps the recorded types right. */
+  private record Step(String clause, Runnable afterwards) {}
+
+  /**
+   * Runs one statement for each change that has an effect; WAL tables take no more at once. Returns
+   * when the server has applied them.
+   *
+   * @param seen the table as Spark sees it
+   */
+  public static void apply(CatalogOptions catalog, TableDescription table, StructType seen, TableChange... changes) {
     if (Stream.of(changes).anyMatch(TableChange.AddColumn.class::isInstance)
         && Stream.of(changes).anyMatch(TableChange.DeleteColumn.class::isInstance)) {
       throw OptionRules.unsupported(
           "Cannot replace columns, which would drop all their values. Use ADD COLUMN and DROP"
               + " COLUMN.");
     }
-    var translator = new ColumnChanges(catalog.forWrite(table.name(), Map.of(), false), table);
-    return Stream.of(changes)
-        .map(translator::clause)
-        .filter(Objects::nonNull)
-        .map(clause -> "ALTER TABLE " + identifier(table.name()) + " " + clause)
-        .toList();
+    var translator = new ColumnChanges(catalog, table, seen);
+    for (Step step : Stream.of(changes).map(translator::step).filter(Objects::nonNull).toList()) {
+      translator.server.execute("ALTER TABLE " + identifier(table.name()) + " " + step.clause());
+      translator.server.awaitApplied(table.name());
+      step.afterwards().run();
+    }
   }
 
   /** Returns null if there is nothing to do. */
-  private String clause(TableChange change) {
+  private Step step(TableChange change) {
     if (change instanceof TableChange.AddColumn add) {
       return add(add);
     } else if (change instanceof TableChange.DeleteColumn drop) {
       boolean absent = typeOf(name(drop)) == null && Boolean.TRUE.equals(drop.ifExists());
-      return absent ? null : "DROP COLUMN " + identifier(name(drop));
+      return absent ? null : drop(name(drop));
     } else if (change instanceof TableChange.RenameColumn rename) {
-      return "RENAME COLUMN " + identifier(name(rename)) + " TO " + newName(rename.newName());
+      return new Step(
+          "RENAME COLUMN " + identifier(name(rename)) + " TO " + newName(rename.newName()),
+          () -> RecordedTypes.renameColumn(server, table, name(rename), rename.newName()));
     } else if (change instanceof TableChange.UpdateColumnType update) {
       return retype(name(update), update.newDataType());
     }
@@ -72,7 +90,7 @@ public final class ColumnChanges {
             .formatted(change.getClass().getSimpleName(), table.name()));
   }
 
-  private String add(TableChange.AddColumn add) {
+  private Step add(TableChange.AddColumn add) {
     String name = name(add);
     if (add.position() != null) {
       throw OptionRules.unsupported(
@@ -83,14 +101,46 @@ public final class ColumnChanges {
     if (!add.isNullable() && type.hasNull()) {
       throw TableDefinition.notNull(name);
     }
-    return "ADD COLUMN " + newName(name) + " " + type.ddl();
+    Optional<RecordedType> recorded = TypesToRecord.of(add.dataType(), options);
+    return new Step(
+        "ADD COLUMN " + newName(name) + " " + type.ddl(),
+        () ->
+            recorded.ifPresentOrElse(
+                it -> RecordedTypes.record(server, table.name(), Map.of(name, it)),
+                () -> forget(name, type.ddl())));
   }
 
-  private String retype(String name, DataType wanted) {
+  /** The server would drop a key, and then merge different rows or suspend the table. */
+  private Step drop(String name) {
+    String folded = Names.fold(name);
+    boolean designated = table.designated().map(Names::fold).equals(Optional.of(folded));
+    if (designated || table.dedupKeys().stream().map(Names::fold).anyMatch(folded::equals)) {
+      throw OptionRules.unsupported(
+          "Cannot drop column '%s' of table '%s': it is %s. Copy the other columns to a new table."
+              .formatted(
+                  name,
+                  table.name(),
+                  designated
+                      ? "the designated timestamp"
+                      : "a dedup key, and rows that differ only in it would be merged"));
+    }
+    return new Step("DROP COLUMN " + identifier(name), () -> forget(name, typeOf(name)));
+  }
+
+  private void forget(String name, String type) {
+    if (ColumnType.find(String.valueOf(type)).filter(ColumnType::isTime).isPresent()) {
+      RecordedTypes.forget(server, table, List.of(name));
+    }
+  }
+
+  private Step retype(String name, DataType wanted) {
     ColumnType to = sinkType(name, wanted);
     ColumnType from = ColumnType.find(String.valueOf(typeOf(name))).orElse(null);
     boolean small =
         SparkType.of(wanted) == SparkType.BYTE || SparkType.of(wanted) == SparkType.SHORT;
+    if (to.equals(from) && to.isTime()) {
+      requireSameTime(name, wanted);
+    }
     if (to.equals(from) && !small) {
       return null;
     }
@@ -100,7 +150,18 @@ public final class ColumnChanges {
                   + " DOUBLE; otherwise copy the rows to a new table.")
               .formatted(name, typeOf(name), wanted.sql()));
     }
-    return "ALTER COLUMN " + identifier(name) + " TYPE " + to.ddl();
+    return new Step("ALTER COLUMN " + identifier(name) + " TYPE " + to.ddl(), () -> {});
+  }
+
+  /** Spark's time types share a column type, and give its values different meanings. */
+  private void requireSameTime(String name, DataType wanted) {
+    DataType now = Stream.of(seen.fields()).filter(field -> Names.fold(field.name()).equals(Names.fold(name))).findAny().orElseThrow().dataType();
+    if (!now.equals(wanted)) {
+      throw OptionRules.unsupported(
+          ("Cannot change column '%s' from %s to %s: its values would mean other times. Replace the"
+                  + " table: CREATE OR REPLACE TABLE t AS SELECT ..., CAST(c AS type) AS c FROM t.")
+              .formatted(name, now.sql(), wanted.sql()));
+    }
   }
 
   private ColumnType sinkType(String name, DataType type) {
@@ -116,6 +177,7 @@ public final class ColumnChanges {
   }
 
   private String newName(String name) {
+    TableDefinition.refuseReserved(name);
     Names.column(
         table.name(), name, options.number(SfOption.MAX_NAME_LEN).orElseThrow().intValue());
     return identifier(name);

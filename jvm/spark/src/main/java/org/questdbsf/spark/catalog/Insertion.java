@@ -3,19 +3,21 @@ package org.questdbsf.spark.catalog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
-import org.apache.spark.sql.execution.QueryExecution;
-import org.apache.spark.sql.execution.SQLExecution;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DecimalType;
+import org.apache.spark.sql.types.Metadata;
+import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.ValueKind;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.OptionRules;
@@ -34,6 +36,11 @@ import org.questdbsf.spark.plan.SparkType;
  * @param columns the table as Spark sees it
  */
 public record Insertion(CatalogOptions catalog, TableDescription table, StructType columns) {
+  /** Keys in the metadata of a column that was read: its type there, and its unit as a Long. */
+  private static final String TYPE_METADATA = "questdb.type";
+
+  static final String UNIT_METADATA = "questdb.unit";
+
   /** A decimal of up to this many digits reads the same from the nearest double. */
   private static final int DOUBLE_DIGITS = 15;
 
@@ -50,12 +57,10 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     return Stream.of(schema.fieldNames()).map(Names::fold).toList();
   }
 
-  /** Spark's interfaces do not tell. Uses internals that exist in Spark 3.5 to 4.3. */
   private boolean isByName(SparkSession session) {
-    String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
-    QueryExecution running = id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
-    if (running != null && running.analyzed() instanceof V2WriteCommand command) {
-      return command.isByName();
+    Optional<RunningWrite> running = RunningWrite.in(session);
+    if (running.isPresent()) {
+      return running.get().command().isByName();
     }
     throw OptionRules.unsupported(
         ("Cannot tell whether this statement matches columns by name or by position. Select the"
@@ -94,10 +99,24 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     return new StructType(fields);
   }
 
-  private static StructField as(StructField field, StructField column) {
+  private StructField as(StructField field, StructField column) {
     DataType type =
         SparkType.of(field.dataType()) == SparkType.NULL ? column.dataType() : field.dataType();
-    return new StructField(column.name(), type, field.nullable(), field.metadata());
+    return new StructField(column.name(), type, field.nullable(), metadata(field, column));
+  }
+
+  /** A column that was read from another table names its type there, but this table's applies. */
+  private Metadata metadata(StructField field, StructField column) {
+    Metadata given = field.metadata();
+    Optional<ColumnType> own = ColumnType.find(String.valueOf(typeOf(table, column.name())));
+    if (!given.contains(TYPE_METADATA) || ColumnType.find(given.getString(TYPE_METADATA)).equals(own)) {
+      return given;
+    }
+    MetadataBuilder kept = new MetadataBuilder();
+    if (given.contains(UNIT_METADATA) && own.filter(ColumnType::isTime).isPresent()) {
+      kept.putString(UNIT_METADATA, given.getString(UNIT_METADATA));
+    }
+    return kept.build();
   }
 
   /** The sink's options: those of the write over the catalog's, completed from the table. */
@@ -106,7 +125,9 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     SfOptions options = catalog.forWrite(table.name(), ofWrite, streaming);
     StructType flat = new FlatSchema(options, rows).schema();
     String designated = table.designated().orElse("");
-    if (folded(flat).contains(Names.fold(designated)) && !options.on(SfOption.SERVER_TIMESTAMP)) {
+    if (HiddenTime.isName(designated)) {
+      options = withServerTime(options);
+    } else if (folded(flat).contains(Names.fold(designated)) && !options.on(SfOption.SERVER_TIMESTAMP)) {
       options = byDefault(options, SfOption.TIMESTAMP, designated);
     }
     options = byDefault(options, SfOption.NEW_COLUMNS, "error");
@@ -127,7 +148,20 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     return options;
   }
 
-  private static SfOptions byDefault(SfOptions options, SfOption option, String value) {
+  private SfOptions withServerTime(SfOptions options) {
+    if (options.isSet(SfOption.TIMESTAMP)) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("table '%s' has the server's time as its designated timestamp, but this write sets"
+                  + " timestamp=%s. A write does not alter a table, and toTable creates one without"
+                  + " its options. Remove the option, or drop the table and create it with"
+                  + " PARTITIONED BY (days(ts)) first.")
+              .formatted(table.name(), options.get(SfOption.TIMESTAMP)));
+    }
+    return byDefault(options, SfOption.SERVER_TIMESTAMP, "on");
+  }
+
+  static SfOptions byDefault(SfOptions options, SfOption option, String value) {
     return options.isSet(option) ? options : options.with(option, value);
   }
 

@@ -2,6 +2,7 @@ package org.questdbsf.spark.catalog;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -9,11 +10,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -22,58 +31,117 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SenderSettings;
-import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.plan.TypesToRecord;
 
 /** A table to create. Its names, types and statement are those that the sink would choose. */
 public final class TableDefinition {
-  private static final Set<SparkType> TIMES =
-      Set.of(
-          SparkType.TIMESTAMP,
-          SparkType.TIMESTAMP_NTZ,
-          SparkType.TIMESTAMP_LTZ_NANOS,
-          SparkType.TIMESTAMP_NTZ_NANOS);
+  /** The server's name for the column that {@code server_timestamp=on} adds. */
+  private static final String SERVER_COLUMN = "timestamp";
 
   private final SfOptions options;
   private final StructType schema;
   private final RowPlan plan;
+  private final boolean statesPartitioning;
+  private final TimeChoice choice; // null if the statement names the time
 
   /**
-   * Checks the definition. Touches no server.
+   * Checks the definition, and completes it. Changes nothing on a server.
    *
    * @param given the table's properties, and the options of the write that fills it
+   * @param rows the rows that fill it, which are read if they decide its time; null for none
+   * @param replaced the table that it replaces, or null
    */
   public TableDefinition(
-      CatalogOptions catalog, String table, StructType columns, Map<String, String> given) {
-    FlatSchema flat = new FlatSchema(catalog.forNew(table, given), columns);
-    this.schema = flat.schema();
-    this.options = withTimestamp(flat.options(), schema);
-    this.plan = SchemaCheck.plan(options, schema, null);
-    if (plan.designated() == null) {
-      OptionRules.checkServerTime(options);
+      CatalogOptions catalog,
+      String table,
+      StructType columns,
+      Map<String, String> given,
+      Dataset<?> rows,
+      TableDescription replaced) {
+    SfOptions stated = catalog.forNew(table, given);
+    this.statesPartitioning = stated.isSet(SfOption.PARTITION_BY);
+    if (replaced != null && !namesTime(stated) && isIndexed(catalog.server(), replaced)) {
+      // Only a table of the same time can be created with the indexes of another.
+      stated = stated.with(SfOption.TIMESTAMP, replaced.designated().orElseThrow());
     }
+    FlatSchema flat = new FlatSchema(stated, columns);
+    this.schema = flat.schema();
+    Stream.of(schema.fieldNames()).forEach(TableDefinition::refuseReserved);
+    if (namesTime(stated)) {
+      boolean inherits = replaced != null && !statesPartitioning;
+      this.choice = null;
+      this.options =
+          inherits
+              ? flat.options().with(SfOption.PARTITION_BY, replaced.partitionBy())
+              : flat.options();
+    } else {
+      SchemaCheck.precheck(flat.options(), schema); // before the rows are read
+      this.choice = new TimeChoice(flat, columns, rows, replaced);
+      this.options = choice.options();
+    }
+    this.plan = plan(options, schema);
     if (!plan.skipped().isEmpty() && !options.is(SfOption.UNSUPPORTED, "skip")) {
       throw OptionRules.unsupported(
           "Cannot create columns without a type: %s. Cast them.".formatted(plan.skipped()));
     }
   }
 
-  private static SfOptions withTimestamp(SfOptions options, StructType schema) {
-    if (options.isSet(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP)) {
-      return options;
+  private static boolean namesTime(SfOptions options) {
+    return options.isSet(SfOption.TIMESTAMP) || options.on(SfOption.SERVER_TIMESTAMP);
+  }
+
+  private static boolean isIndexed(ServerTables server, TableDescription table) {
+    return !server.query(TableColumns.query(table.name()) + " WHERE indexed").rows().isEmpty();
+  }
+
+  private static RowPlan plan(SfOptions options, StructType schema) {
+    boolean hidden = HiddenTime.hides(options.text(SfOption.TIMESTAMP));
+    RowPlan plan =
+        SchemaCheck.plan(hidden ? options.without(SfOption.TIMESTAMP) : options, schema, null);
+    if (plan.designated() == null) {
+      OptionRules.checkServerTime(options);
     }
-    List<String> times =
-        Stream.of(schema.fields())
-            .filter(field -> TIMES.contains(SparkType.of(field.dataType())))
-            .map(StructField::name)
-            .toList();
-    if (times.size() != 1) {
-      throw OptionRules.missing(
-          ("%s needs a designated timestamp, and its timestamp columns are %s. Name one in CREATE"
-                  + " TABLE with PARTITIONED BY (days(ts)) or the property timestamp, or set"
-                  + " server_timestamp=on; see `questdb-sf manual catalog`.")
-              .formatted(options.target(), times));
+    if (!hidden) {
+      return plan;
     }
-    return options.with(SfOption.TIMESTAMP, times.get(0));
+    ColumnPlan time =
+        new ColumnPlan(
+            schema.fields().length,
+            HiddenTime.COLUMN,
+            DataTypes.TimestampType,
+            ColumnType.of(QwpType.TIMESTAMP),
+            RowPlan.Choice.REQUESTED,
+            null);
+    return new RowPlan(plan.table(), plan.tableOrdinal(), time, plan.columns(), plan.skipped());
+  }
+
+  static void refuseReserved(String column) {
+    if (HiddenTime.isName(column)) {
+      throw new SfException(
+          ErrorCode.NAME_INVALID,
+          "the column name '%s' is reserved for the server's time, which reads hide; rename it."
+              .formatted(column));
+    }
+  }
+
+  /** Says which time was chosen, unless the statement names it. */
+  public void logChoice() {
+    if (choice != null) {
+      choice.log(options);
+    }
+  }
+
+  /** The columns whose Spark types a read could not tell. */
+  public Map<String, RecordedType> typesToRecord() {
+    Map<String, RecordedType> types = new LinkedHashMap<>(TypesToRecord.of(schema, options));
+    types
+        .keySet()
+        .retainAll(
+            plan.inOrder().stream()
+                .filter(column -> column.target().isTime())
+                .map(ColumnPlan::name)
+                .toList());
+    return types;
   }
 
   /** Refuses NOT NULL where QuestDB would store a null all the same. */
@@ -92,33 +160,49 @@ public final class TableDefinition {
             .formatted(column));
   }
 
-  /** The CREATE TABLE statement. It fails if the table exists. */
-  public String statement() {
-    return SenderSettings.createStatement(options, plan);
+  /** The CREATE TABLE statement, under this name. It fails if the table exists. */
+  public String statement(String table) {
+    return SenderSettings.createStatement(
+        options,
+        new RowPlan(table, plan.tableOrdinal(), plan.designated(), plan.columns(), plan.skipped()));
   }
 
-  /** Whether a table has this very definition. */
-  public boolean isThatOf(TableDescription table) {
+  /** Whether a table has this designated timestamp and this partitioning. */
+  public boolean hasTimeOf(TableDescription table) {
+    String designated = plan.designated() == null ? SERVER_COLUMN : plan.designated().name();
+    return table.designated().equals(Optional.of(designated))
+        && options.is(SfOption.PARTITION_BY, table.partitionBy());
+  }
+
+  /** Whether a table has all that the statement says. What was chosen for it may differ. */
+  public boolean agreesWith(TableDescription table) {
     List<String> columns = new ArrayList<>();
-    plan.inOrder().forEach(column -> columns.add(column.name() + " " + column.target().ddl()));
-    String designated = plan.designated() == null ? "timestamp" : plan.designated().name();
+    plan.inOrder().stream()
+        .filter(column -> !HiddenTime.isName(column.name()))
+        .forEach(column -> columns.add(column.name() + " " + column.target().ddl()));
     if (plan.designated() == null) {
-      columns.add("timestamp TIMESTAMP");
+      columns.add(SERVER_COLUMN + " TIMESTAMP");
     }
     List<String> theirs = new ArrayList<>();
-    table
-        .columns()
+    visibleColumns(table)
         .forEach(
             (name, type) ->
                 theirs.add(name + " " + ColumnType.find(type).map(ColumnType::ddl).orElse(type)));
     return columns.equals(theirs)
-        && table.designated().equals(Optional.of(designated))
-        && options.is(SfOption.PARTITION_BY, table.partitionBy())
+        && (choice != null || hasTimeOf(table))
+        && (!statesPartitioning || options.is(SfOption.PARTITION_BY, table.partitionBy()))
         && hasKeys(table, options.list(SfOption.DEDUP_KEYS))
         && options
             .text(SfOption.TTL)
             .map(TableDefinition::duration)
             .equals(table.ttl().map(TableDefinition::duration));
+  }
+
+  /** The types of the columns that Spark sees, by name. */
+  public static Map<String, String> visibleColumns(TableDescription table) {
+    Map<String, String> columns = new LinkedHashMap<>(table.columns());
+    table.designated().filter(HiddenTime::isName).ifPresent(columns::remove);
+    return columns;
   }
 
   /** Whether these are the table's dedup keys, with or without the designated timestamp. */

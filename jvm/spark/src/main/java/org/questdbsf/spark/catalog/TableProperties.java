@@ -10,6 +10,7 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Shown;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.options.OptionRules;
 
@@ -102,9 +103,9 @@ public final class TableProperties {
     return properties;
   }
 
-  /** The partitioning; none for weeks, for which Spark has no transform. */
+  /** The partitioning; none for a hidden column, or for weeks, for which Spark has no transform. */
   public static Transform[] partitioning(TableDescription table) {
-    String column = table.designated().map(TableProperties::quoted).orElse(null);
+    String column = table.designated().filter(name -> !HiddenTime.isName(name)).map(TableProperties::quoted).orElse(null);
     return switch (column == null ? "NONE" : table.partitionBy()) {
       case "HOUR" -> new Transform[] {Expressions.hours(column)};
       case "DAY" -> new Transform[] {Expressions.days(column)};
@@ -114,7 +115,7 @@ public final class TableProperties {
     };
   }
 
-  private static String quoted(String name) {
+  static String quoted(String name) {
     return "`" + name.replace("`", "``") + "`";
   }
 }

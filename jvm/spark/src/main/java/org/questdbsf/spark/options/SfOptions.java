@@ -303,11 +303,23 @@ public final class SfOptions implements Serializable {
 
   /** Returns a copy with one option set. Combinations are not checked again. */
   public SfOptions with(SfOption option, String value) {
+    SfOptions copy = copy();
+    copy.put(option, value);
+    return copy;
+  }
+
+  /** Returns a copy in which one option is not set. */
+  public SfOptions without(SfOption option) {
+    SfOptions copy = copy();
+    copy.values.remove(option);
+    return copy;
+  }
+
+  private SfOptions copy() {
     SfOptions copy = new SfOptions();
     copy.values.putAll(values);
     copy.engineOnly.putAll(engineOnly);
     copy.pasted.addAll(pasted);
-    copy.put(option, value);
     return copy;
   }
 

@@ -23,7 +23,7 @@ import org.questdbsf.table.TableFacts;
 
 /**
  * Chooses the QuestDB type of each column: the options {@code column_types} and {@code symbols},
- * else the column's metadata, else the live table, else the default of the Spark type.
+ * else the live table, else the column's metadata, else the default of the Spark type.
  */
 final class ColumnTypes {
   /** Key in a column's metadata that names its QuestDB type. */
@@ -123,7 +123,10 @@ final class ColumnTypes {
       return chosen.get(ordinal);
     }
     String where = "metadata %s of column '%s'".formatted(TYPE_METADATA, field.name());
-    return ColumnType.parse(field.metadata().getString(TYPE_METADATA), where);
+    ColumnType named = ColumnType.parse(field.metadata().getString(TYPE_METADATA), where);
+    // A read gives each column the type of its source, which says nothing about another table.
+    String existing = live.get(Names.fold(field.name()));
+    return existing == null || ColumnType.find(existing).equals(Optional.of(named)) ? named : null;
   }
 
   private ColumnType fromLive(StructField field, SparkType kind, String liveType) {

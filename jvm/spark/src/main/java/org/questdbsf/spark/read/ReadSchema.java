@@ -23,6 +23,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
@@ -60,13 +61,12 @@ final class ReadSchema {
   /**
    * Chooses the types.
    *
-   * @param types the server's type by column name
    * @param given the argument of {@code schema(...)}, or null
    * @throws SfException TABLE_MISMATCH, TYPE_UNSUPPORTED or CONFIG_*
    */
   ReadSchema(
       ReadSource source,
-      Map<String, String> types,
+      ReadSource.Shape shape,
       Map<String, RecordedType> recorded,
       ReadOptions options,
       StructType given) {
@@ -74,13 +74,16 @@ final class ReadSchema {
     this.options = options;
     this.recorded = recorded;
     ReadColumn.Nanos nanos = ReadColumn.Nanos.of(options.nanos());
-    types.forEach((name, type) -> all.put(Names.fold(name), ReadColumn.of(name, type, nanos)));
+    shape.types().forEach((name, type) -> all.put(Names.fold(name), ReadColumn.of(name, type, nanos)));
     recorded.forEach(this::takeRecorded);
     options
         .shared(SfOption.COLUMN_TYPES)
         .ifPresent(text -> ColumnLists.typeNames(text).forEach(this::takeNamed));
     if (given == null) {
       shown.addAll(all.values());
+      if (HiddenTime.isName(shape.designated())) {
+        shown.remove(all.get(HiddenTime.COLUMN));
+      }
       return;
     }
     for (StructField field : given.fields()) {

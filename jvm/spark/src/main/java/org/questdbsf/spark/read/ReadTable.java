@@ -53,7 +53,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Readable {
     Loaded loaded = serverOf(options).run(this::load);
     shape = loaded.shape();
     recorded = loaded.recorded();
-    columns = new ReadSchema(source, shape.types(), recorded, options, schema);
+    columns = new ReadSchema(source, shape, recorded, options, schema);
   }
 
   /**
@@ -169,7 +169,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Readable {
         && (!merged.table().equals(options.table())
             || !new ReadSchema(
                     source,
-                    shape.types(),
+                    shape,
                     merged.usesRecordedTypes() ? recorded : Map.of(),
                     merged,
                     null)

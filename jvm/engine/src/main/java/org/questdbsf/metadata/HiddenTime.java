@@ -1,0 +1,24 @@
+package org.questdbsf.metadata;
+
+import java.util.Optional;
+
+/**
+ * The designated timestamp that the catalog adds to a table none of whose own columns can be one.
+ * The server fills it, and Spark does not see it. Tables keep this name, so it never changes.
+ */
+public final class HiddenTime {
+  /** The column's name. */
+  public static final String COLUMN = "_server_timestamp";
+
+  private HiddenTime() {}
+
+  /** Whether this is the reserved name, in any case. */
+  public static boolean isName(String column) {
+    return COLUMN.equalsIgnoreCase(column);
+  }
+
+  /** Whether a table with this designated timestamp hides it. */
+  public static boolean hides(Optional<String> designated) {
+    return designated.filter(HiddenTime::isName).isPresent();
+  }
+}

@@ -1,0 +1,43 @@
+package org.questdbsf.spark.catalog;
+
+/**
+ * Tells which part of Spark is calling, for the few parts that the usual answer leads astray. If
+ * Spark renames one of them, it gets the usual answer: a message or a use of the cache is then
+ * worse, but no row is wrong.
+ */
+public final class Caller {
+  private static final String SPARK = "org.apache.spark.sql.";
+
+  /** The parts call directly, or through Scala's collections. */
+  private static final int DEPTH = 32;
+
+  private Caller() {}
+
+  /** Whether Spark is trying a name that it found no table for as {@code format.path}. */
+  public static boolean triesNameAsFile() {
+    return is(".ResolveSQLOnFile", "");
+  }
+
+  /** Whether Spark is completing the name of a table. */
+  public static boolean qualifiesName() {
+    return is("$CatalogAndIdentifier", "") || is(".RelationResolution", "");
+  }
+
+  /** Whether the caller is {@code spark.catalog.listColumns}. */
+  public static boolean listsColumns() {
+    return is(".Catalog", "listColumns");
+  }
+
+  private static boolean is(String inClassName, String inMethodName) {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .limit(DEPTH)
+                    .anyMatch(
+                        frame ->
+                            frame.getClassName().startsWith(SPARK)
+                                && frame.getClassName().contains(inClassName)
+                                && frame.getMethodName().contains(inMethodName)));
+  }
+}

@@ -1,0 +1,182 @@
+package org.questdbsf.spark.catalog;
+
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.HiddenTime;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.catalog.TimeColumn.Values;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.SparkType;
+import org.slf4j.Logger;
+
+/**
+ * Chooses the designated timestamp and the partition size of a table whose statement names no time.
+ * A schema cannot tell whether a column has nulls, since all columns of a file are nullable, so the
+ * time columns of the rows are read once before the write. An instance serves one statement.
+ */
+final class TimeChoice {
+  private static final Logger LOG = ShownLog.of(TimeChoice.class);
+
+  /** Each partition costs files for each column, and a write in no order opens all partitions. */
+  private static final long FEW_PARTITIONS = 64;
+
+  private static final long TOO_MANY_PARTITIONS = 1000;
+
+  /** A partition of this many rows is worth its files, however many partitions there are. */
+  private static final long PARTITION_ROWS = 1_000_000;
+
+  private static final Map<String, ChronoUnit> UNITS =
+      Map.of("DAY", ChronoUnit.DAYS, "MONTH", ChronoUnit.MONTHS, "YEAR", ChronoUnit.YEARS);
+
+  private final SfOptions options;
+  private final TableDescription replaced;
+  private final List<TimeColumn> columns;
+  private final Map<TimeColumn, Values> values;
+  private final List<String> passedOver = new ArrayList<>();
+
+  /**
+   * Reads the rows' time columns.
+   *
+   * @param rows null if the table starts empty
+   * @param replaced null if the table is new
+   */
+  TimeChoice(FlatSchema flat, StructType frame, Dataset<?> rows, TableDescription replaced) {
+    this.options = flat.options();
+    this.replaced = replaced;
+    this.columns =
+        TimeColumn.of(flat, frame).stream().sorted(Comparator.comparing(TimeChoice::rank)).toList();
+    boolean needsValues = rows != null && !columns.isEmpty() && !keepsServerTime();
+    this.values = needsValues ? TimeColumn.measure(columns, rows, options) : Map.of();
+  }
+
+  /** Timestamps come first, and dates last. */
+  private static int rank(TimeColumn column) {
+    return column.kind() == SparkType.DATE ? 2 : column.kind() == SparkType.LONG ? 1 : 0;
+  }
+
+  private boolean keepsServerTime() {
+    return replaced != null && HiddenTime.hides(replaced.designated());
+  }
+
+  /** The options with {@code timestamp} and {@code partition_by}. */
+  SfOptions options() {
+    Optional<TimeColumn> chosen = keepsServerTime() ? Optional.empty() : choose();
+    SfOptions all =
+        options.with(SfOption.TIMESTAMP, chosen.map(TimeColumn::name).orElse(HiddenTime.COLUMN));
+    boolean stated = options.isSet(SfOption.PARTITION_BY);
+    return stated ? all : all.with(SfOption.PARTITION_BY, unit(chosen.orElse(null)));
+  }
+
+  private Optional<TimeColumn> choose() {
+    Optional<TimeColumn> former = columns.stream().filter(this::wasDesignated).findAny();
+    Optional<TimeColumn> obvious = former.or(this::lone);
+    // Keys and a TTL decide by this column which rows stay, so it must not depend on the data.
+    boolean decidesRows = options.isSet(SfOption.DEDUP_KEYS) || options.isSet(SfOption.TTL);
+    if (decidesRows && obvious.isEmpty() && !columns.isEmpty()) {
+      if (columns.size() > 1) {
+        throw OptionRules.missing(
+            ("%s has dedup_keys or a ttl, which go by its designated timestamp, and its time columns"
+                 + " are %s. Name one with PARTITIONED BY (days(ts)) or the property timestamp; see"
+                 + " `questdb-sf manual catalog`.")
+                .formatted(options.target(), columns.stream().map(TimeColumn::name).toList()));
+      }
+      return Optional.of(columns.get(0));
+    }
+    if (obvious.isPresent()
+        && (decidesRows
+            || options.is(SfOption.ON_ROW_ERROR, "dead_letter")
+            || passes(obvious.get(), fault(obvious.get())))) {
+      return obvious;
+    }
+    return columns.stream()
+        .filter(column -> !obvious.equals(Optional.of(column)))
+        .filter(column -> passes(column, fault(column).or(() -> doubt(column))))
+        .findFirst();
+  }
+
+  private boolean wasDesignated(TimeColumn column) {
+    return replaced != null
+        && replaced.designated().map(Names::fold).equals(Optional.of(Names.fold(column.name())));
+  }
+
+  /** The only timestamp, if there is one. */
+  private Optional<TimeColumn> lone() {
+    return columns.stream()
+        .findFirst()
+        .filter(first -> first.kind() != SparkType.DATE)
+        .filter(first -> columns.size() == 1 || rank(columns.get(1)) > rank(first));
+  }
+
+  private boolean passes(TimeColumn column, Optional<String> objection) {
+    objection.ifPresent(why -> passedOver.add("'" + column.name() + "' " + why));
+    return objection.isEmpty();
+  }
+
+  private Optional<String> fault(TimeColumn column) {
+    return Optional.ofNullable(values.get(column)).flatMap(column::fault);
+  }
+
+  /** Why a column that QuestDB would take is still no safe guess, if it is not. */
+  private Optional<String> doubt(TimeColumn column) {
+    Values found = values.get(column);
+    if (found == null || found.rows() == 0) {
+      return column.field().nullable() ? Optional.of("may get nulls") : Optional.empty();
+    } else if (!found.repeatable()) {
+      return Optional.of("may differ each time the query runs");
+    } else if (overflows(found, ChronoUnit.YEARS)) {
+      return Optional.of("spans too many years");
+    }
+    return Optional.empty();
+  }
+
+  private String unit(TimeColumn column) {
+    Values found = column == null ? null : values.get(column);
+    // The server takes only a TTL of whole partitions.
+    boolean free = found != null && !options.isSet(SfOption.TTL);
+    if (column == null ? keepsServerTime() : wasDesignated(column)) {
+      String former = replaced.partitionBy();
+      if (!free || !UNITS.containsKey(former) || !overflows(found, UNITS.get(former))) {
+        return former;
+      }
+    }
+    if (!free) {
+      return options.get(SfOption.PARTITION_BY);
+    }
+    return fits(found, ChronoUnit.DAYS, FEW_PARTITIONS)
+        ? "DAY"
+        : fits(found, ChronoUnit.MONTHS, FEW_PARTITIONS) ? "MONTH" : "YEAR";
+  }
+
+  private static boolean fits(Values found, ChronoUnit unit, long partitions) {
+    return found.partitions(unit) <= Math.max(partitions, found.rows() / PARTITION_ROWS);
+  }
+
+  private static boolean overflows(Values found, ChronoUnit unit) {
+    return found.rows() > TOO_MANY_PARTITIONS && !fits(found, unit, TOO_MANY_PARTITIONS);
+  }
+
+  /** Says what was chosen. It is a warning, because PySpark shows nothing less by default. */
+  void log(SfOptions chosen) {
+    String column = chosen.get(SfOption.TIMESTAMP);
+    LOG.warn(
+        "The designated timestamp of {} is {}, partitioned by {}{}. To choose it yourself, use"
+            + " PARTITIONED BY (days(ts)) or the property timestamp.",
+        chosen.target(),
+        HiddenTime.isName(column)
+            ? "the server's time, in the hidden column " + column
+            : "column '" + column + "'",
+        chosen.get(SfOption.PARTITION_BY),
+        passedOver.isEmpty() ? "" : " (" + String.join("; ", passedOver) + ")");
+  }
+}
