@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import random
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -127,12 +128,16 @@ class _Trial:
             reader = self._spark.read.format("questdb-sf").options(tasks=tasks, **options)
             reader.load().createOrReplaceTempView(view)
             tables.append(view)
-        right = self._spark.table(EXPECTED).dtypes
         for table in tables:
-            if (found := self._spark.table(table).dtypes) != right:
+            if (found := self._types(table)) != (right := self._types(EXPECTED)):
                 wrong = [pair for pair in zip_longest(found, right) if pair[0] != pair[1]]
                 raise ValueError(f"{table} has other columns than Parquet: {wrong}")
         return tables
+
+    def _types(self, table: str) -> list[tuple[str, Any]]:
+        """Returns the name and type of each column. PySpark's own schema has no types with nanoseconds."""
+        schema = json.loads(self._spark.table(table)._jdf.schema().json())
+        return [(column["name"], column["type"]) for column in schema["fields"]]
 
     def _compare(self, zone: str, asked: list[tuple[Case, str]]) -> None:
         right = self._answers([(case.unlimited(), EXPECTED) for case, _ in asked])
