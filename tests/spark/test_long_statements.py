@@ -40,7 +40,7 @@ def test_a_long_query_reads_like_a_short_one(
 ) -> None:
     short, long = (read(spark, server, query=query(columns, text)) for text in ("", padding))
     assert long.schema.json() == short.schema.json()
-    assert long.drop("i", "nothing").collect() == short.drop("i", "nothing").collect()
+    assert long.drop("i").collect() == short.drop("i").collect()
     assert long.count() == 3
 
 

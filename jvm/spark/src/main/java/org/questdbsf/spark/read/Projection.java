@@ -51,11 +51,16 @@ record Projection(
     List<ReadColumn> asked = new ArrayList<>();
     for (ReadColumn column : all.stream().filter(selectable).toList()) {
       boolean readable = column.type().isPresent();
-      selectList.add(
-          readable ? column.expression() : "typeOf(" + Sql.identifier(column.name()) + ")");
+      selectList.add(readable ? sendable(column) : "typeOf(" + Sql.identifier(column.name()) + ")");
       asked.add(readable ? column : ReadColumn.of(column.name(), "STRING"));
     }
     return asking(selectList, asked, output);
+  }
+
+  /** A server describes a column of the literal null as STRING, but cannot send it uncast. */
+  private static String sendable(ReadColumn column) {
+    String value = column.expression();
+    return column.serverType().equals("STRING") ? "cast(" + value + " AS STRING)" : value;
   }
 
   private static Projection asking(
