@@ -19,6 +19,7 @@ from tests.harness.waiting import eventually
 pytestmark = pytest.mark.spark
 
 RECORD = "questdb_sf_types"
+NANOS = "spark.sql.timestampNanosTypes.enabled"
 TS = "TIMESTAMP '2024-01-01 00:00:00Z' AS ts"
 DAY = "DATE '2024-07-01' AS day"
 WALL = "TIMESTAMP_NTZ '2024-07-01 12:00:00' AS wall"
@@ -63,6 +64,29 @@ def recorded(server: ServerProcess, table: str) -> dict[str, list[str]]:
 
 def recorded_ids(server: ServerProcess) -> int:
     return server.sql(f"SELECT count_distinct(table_id) FROM {RECORD}")[0][0]
+
+
+@pytest.mark.parametrize("nanos", [False, True])
+def test_types_come_back(spark, server, table, write, request, nanos) -> None:
+    given = {"day": ("DATE", "2024-01-01"), "wall": ("TIMESTAMP_NTZ", "2024-03-10 02:30:00")}
+    time = "2024-07-01 12:00:00.123456789"
+    if nanos:
+        if spark.version < "4.3":
+            pytest.skip("Spark has nanosecond timestamps since 4.3")
+        spark.conf.set(NANOS, "true")
+        request.addfinalizer(lambda: spark.conf.unset(NANOS))
+        given = {"day": ("TIMESTAMP_LTZ(9)", time), "wall": ("TIMESTAMP_NTZ(7)", time[:-2])}
+    columns = [f"CAST('{text}' AS {kind}) AS {name}" for name, (kind, text) in given.items()]
+    write(*columns, timestamp="day", ntz_zone="Europe/Paris")
+    write(*columns, timestamp="day")
+    if nanos:
+        write(columns[0], f"CAST('{time[:-2]}' AS TIMESTAMP_LTZ(9)) AS wall", timestamp="day")
+        with pytest.raises(Exception, match="too many digits"):
+            write(columns[0], f"CAST('{time}' AS TIMESTAMP_NTZ(9)) AS wall", timestamp="day")
+    frame = spark.read.format("questdb-sf").options(addr=server.addr, table=table).load()
+    for name, expected in given.items():
+        rows = frame.selectExpr(f"upper(typeof({name}))", f"string({name})").collect()
+        assert [tuple(row) for row in rows] == [expected] * (3 if nanos else 2)
 
 
 def test_only_new_time_columns_are_recorded(server, table, write) -> None:
