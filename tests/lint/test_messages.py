@@ -39,6 +39,8 @@ OTHERS = {
     *("query_timeout_millis", "read_batch_rows", "read_delay_millis", "read_drop_after_batches"),
     *("read_drop_times", "read_batches", "read_bytes_sent", "read_queries"),
     *("read_connections", "read_connections_total"),
+    *("questdb_sf_types", "table_key", "table_id", "table_directory"),  # the record of types
+    *("column_name", "column_type", "spark_type", "session_zone"),
     *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
