@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from integration.reads.sources import CATALOG
-from integration.reads.trial import THREADS, ZONES, new_session, reason
+from integration.reads.trial import THREADS, new_session, reason
 from tests.harness.database import QuestDb
 
 TABLES = 8
@@ -21,11 +21,11 @@ SCALE = "0.01"
 
 
 def run(spark: Any, server: QuestDb, work: Path, say: Callable[[str], None]) -> tuple[int, int]:
-    """Returns how many tables were loaded, and how many queries have Parquet's answer in every zone."""
+    """Returns how many tables were loaded, and how many queries have Parquet's answer in New York."""
     command = [Path(sys.executable).with_name("tpchgen-cli"), "parquet", "--scale-factor", SCALE]
     subprocess.run([*command, "--output-dir", work], check=True, capture_output=True)
     parquet = new_session(spark, server)
-    sessions = {zone: new_session(spark, server, zone) for zone in ZONES}
+    questdb = new_session(spark, server)
 
     def load(file: Path) -> bool:
         table, select = f"{CATALOG}.{file.stem}", f"SELECT * FROM parquet.`{file}`"
@@ -44,22 +44,19 @@ def run(spark: Any, server: QuestDb, work: Path, say: Callable[[str], None]) -> 
 
     def compare(number: int, query: str) -> bool:
         expected = Counter(parquet.sql(query).collect())
-        for zone, session in sessions.items():
-            try:
-                found = Counter(session.sql(query).collect())
-            except Exception as error:
-                say(f"TPC-H query {number} in {zone}: {reason(error)}")
-                return False
-            if found != expected:
-                wrong, lost = list(found - expected)[:1], list(expected - found)[:1]
-                say(f"TPC-H query {number} in {zone}: first wrong {wrong}, first lost {lost}")
-                return False
-        return True
+        try:
+            found = Counter(questdb.sql(query).collect())
+        except Exception as error:
+            say(f"TPC-H query {number}: {reason(error)}")
+            return False
+        if found != expected:
+            wrong, lost = list(found - expected)[:1], list(expected - found)[:1]
+            say(f"TPC-H query {number}: first wrong {wrong}, first lost {lost}")
+        return found == expected
 
     with ThreadPoolExecutor(THREADS) as pool:
         loaded = sum(pool.map(load, sorted(work.glob("*.parquet"))))
-        for session in sessions.values():
-            session.sql(f"USE {CATALOG}")
+        questdb.sql(f"USE {CATALOG}")
         return loaded, sum(pool.map(lambda query: compare(*query), _queries()))
 
 

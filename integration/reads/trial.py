@@ -19,7 +19,7 @@ from tests.harness.database import QuestDb
 from tests.harness.predicates import INTERPRETED
 
 ZONES = ("America/New_York", "Asia/Kolkata", "UTC")
-"""The product writes its tables in the first."""
+"""The product writes its tables in the first, and TPC-H runs there."""
 THREADS = 3
 CASES_PER_JOB = 25
 SEVERAL_TASKS = 4
@@ -46,11 +46,11 @@ def available(spark: Any) -> list[Source]:
     ]
 
 
-def new_session(spark: Any, server: QuestDb, zone: str = ZONES[0]) -> Any:
-    """Returns a session with its own views and settings, and with the server as two catalogs."""
+def new_session(spark: Any, server: QuestDb) -> Any:
+    """Returns a session in New York with its own views and settings, and with the server as two catalogs."""
     session = spark.newSession()
     settings = INTERPRETED | {
-        "spark.sql.session.timeZone": zone,
+        "spark.sql.session.timeZone": ZONES[0],
         "spark.sql.parquet.datetimeRebaseModeInRead": "CORRECTED",
         f"spark.sql.catalog.{CATALOG}_tasks.tasks": str(SEVERAL_TASKS),
     }

@@ -35,6 +35,7 @@ OTHERS = {
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
     "predicates_differing",  # of make conformance
+    *("tpch_loaded", "tpch_equal"),  # of make reads
     # the test server's scripts and counters of reads
     *("query_timeout_millis", "read_batch_rows", "read_delay_millis", "read_drop_after_batches"),
     *("read_drop_times", "read_batches", "read_bytes_sent", "read_queries"),
