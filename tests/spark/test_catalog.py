@@ -234,7 +234,11 @@ def test_a_replace_can_be_repeated(sql: Any, server: ServerProcess) -> None:
     replace("TIMESTAMP_NTZ'2026-01-05 09:30:00'", AT)
     assert time_of(sql, "t") == ("b", "DAY")
     assert spark_types(sql) == {"k": "string", "a": "timestamp_ntz", "b": "timestamp"}
-    refused("VALUE_INVALID", sql, f"REPLACE TABLE qdb.t AS SELECT 'x' k, DATE'-300000-01-01' a, {null} b")
+    refused(
+        "VALUE_INVALID",
+        sql,
+        f"REPLACE TABLE qdb.t AS SELECT 'x' k, DATE'-300000-01-01' a, {null} b",
+    )
     assert sql("SELECT count(b) FROM qdb.t") == [(1,)]
     server.sql("ALTER TABLE t ALTER COLUMN k TYPE SYMBOL")
     server.settle("t")
@@ -290,7 +294,10 @@ def test_no_name_of_a_table_has_stale_rows(sql: Any, spark: Any) -> None:
         assert not spark.catalog.isCached("t")
         after("INSERT INTO t VALUES (2)", [(1,), (2,)])
         after("REPLACE TABLE t AS SELECT 3 AS n", [(3,)])
-        after("ALTER TABLE t RENAME TO u; INSERT INTO u VALUES (4); ALTER TABLE u RENAME TO t", [(3,), (4,)])
+        after(
+            "ALTER TABLE t RENAME TO u; INSERT INTO u VALUES (4); ALTER TABLE u RENAME TO t",
+            [(3,), (4,)],
+        )
         after("ALTER TABLE t DROP COLUMN n; ALTER TABLE t ADD COLUMN n INT", [(None,)] * 2)
     finally:
         sql("USE spark_catalog.default")

@@ -31,7 +31,12 @@ import org.questdbsf.spark.read.ReadTable;
 
 /** A table of the catalog, as it was when a statement looked it up. */
 final class CatalogTable
-    implements SupportsRead, SupportsWrite, SupportsDeleteV2, ReportsSinkMetrics, OwnReads.Readable, CatalogWrite.Target {
+    implements SupportsRead,
+        SupportsWrite,
+        SupportsDeleteV2,
+        ReportsSinkMetrics,
+        OwnReads.Readable,
+        CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   private static final Set<TableCapability> CAPABILITIES =
       Set.of(
@@ -54,13 +59,15 @@ final class CatalogTable
   private volatile SfTable stream; // the micro-batches find their run by it
 
   @SuppressWarnings("deprecation")
-  CatalogTable(CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
+  CatalogTable(
+      CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
     this.cached = cached;
     this.spelling = spelling;
     this.options = options;
     this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
     // The read has waited for the log, in which a write may have added a column.
-    boolean current = TableDefinition.visibleColumns(table).keySet().equals(Set.of(read.schema().fieldNames()));
+    boolean current =
+        TableDefinition.visibleColumns(table).keySet().equals(Set.of(read.schema().fieldNames()));
     this.table = current ? table : QuestDbCatalog.require(options.server(), table.name());
   }
 

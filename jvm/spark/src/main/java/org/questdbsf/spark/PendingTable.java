@@ -94,7 +94,8 @@ final class PendingTable implements StagedTable, SupportsWrite {
     boolean overwrite = replaced != null && changesOnlyRows(definition);
     TableDescription target = overwrite ? replaced : create(definition, given);
     definition.logChoice();
-    SfTable sink = new CatalogTable(cached, spelling, options, target).sink(info.schema(), given, false);
+    SfTable sink =
+        new CatalogTable(cached, spelling, options, target).sink(info.schema(), given, false);
     write = new SfWrite(sink, info.queryId(), info.schema(), overwrite);
     return write;
   }

@@ -129,7 +129,13 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       TableDescription replaced) {
     Map<String, String> definition =
         raised(() -> TableProperties.options(partitioning, properties));
-    return new PendingTable(cached, options, table, schema, definition, replaced == null ? null : raised(() -> changeable(replaced)));
+    return new PendingTable(
+        cached,
+        options,
+        table,
+        schema,
+        definition,
+        replaced == null ? null : raised(() -> changeable(replaced)));
   }
 
   /** Returns when the server has applied the changes, so that the next statement sees them. */

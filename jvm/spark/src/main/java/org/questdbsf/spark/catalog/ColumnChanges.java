@@ -55,7 +55,8 @@ public final class ColumnChanges {
    *
    * @param seen the table as Spark sees it
    */
-  public static void apply(CatalogOptions catalog, TableDescription table, StructType seen, TableChange... changes) {
+  public static void apply(
+      CatalogOptions catalog, TableDescription table, StructType seen, TableChange... changes) {
     if (Stream.of(changes).anyMatch(TableChange.AddColumn.class::isInstance)
         && Stream.of(changes).anyMatch(TableChange.DeleteColumn.class::isInstance)) {
       throw OptionRules.unsupported(
@@ -155,7 +156,12 @@ public final class ColumnChanges {
 
   /** Spark's time types share a column type, and give its values different meanings. */
   private void requireSameTime(String name, DataType wanted) {
-    DataType now = Stream.of(seen.fields()).filter(field -> Names.fold(field.name()).equals(Names.fold(name))).findAny().orElseThrow().dataType();
+    DataType now =
+        Stream.of(seen.fields())
+            .filter(field -> Names.fold(field.name()).equals(Names.fold(name)))
+            .findAny()
+            .orElseThrow()
+            .dataType();
     if (!now.equals(wanted)) {
       throw OptionRules.unsupported(
           ("Cannot change column '%s' from %s to %s: its values would mean other times. Replace the"

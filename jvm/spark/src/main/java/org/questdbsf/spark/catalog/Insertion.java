@@ -109,7 +109,8 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
   private Metadata metadata(StructField field, StructField column) {
     Metadata given = field.metadata();
     Optional<ColumnType> own = ColumnType.find(String.valueOf(typeOf(table, column.name())));
-    if (!given.contains(TYPE_METADATA) || ColumnType.find(given.getString(TYPE_METADATA)).equals(own)) {
+    if (!given.contains(TYPE_METADATA)
+        || ColumnType.find(given.getString(TYPE_METADATA)).equals(own)) {
       return given;
     }
     MetadataBuilder kept = new MetadataBuilder();
@@ -127,7 +128,8 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     String designated = table.designated().orElse("");
     if (HiddenTime.isName(designated)) {
       options = withServerTime(options);
-    } else if (folded(flat).contains(Names.fold(designated)) && !options.on(SfOption.SERVER_TIMESTAMP)) {
+    } else if (folded(flat).contains(Names.fold(designated))
+        && !options.on(SfOption.SERVER_TIMESTAMP)) {
       options = byDefault(options, SfOption.TIMESTAMP, designated);
     }
     options = byDefault(options, SfOption.NEW_COLUMNS, "error");

@@ -50,7 +50,9 @@ public final class Replacement {
     } catch (InterruptedException e) {
       throw interrupted(e);
     }
-    server.describe(staging).ifPresent(it -> RecordedTypes.forget(server, it, it.columns().keySet()));
+    server
+        .describe(staging)
+        .ifPresent(it -> RecordedTypes.forget(server, it, it.columns().keySet()));
     RecordedTypes.record(server, staging, definition.typesToRecord());
     return staging;
   }

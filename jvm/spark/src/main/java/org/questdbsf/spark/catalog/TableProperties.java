@@ -105,7 +105,12 @@ public final class TableProperties {
 
   /** The partitioning; none for a hidden column, or for weeks, for which Spark has no transform. */
   public static Transform[] partitioning(TableDescription table) {
-    String column = table.designated().filter(name -> !HiddenTime.isName(name)).map(TableProperties::quoted).orElse(null);
+    String column =
+        table
+            .designated()
+            .filter(name -> !HiddenTime.isName(name))
+            .map(TableProperties::quoted)
+            .orElse(null);
     return switch (column == null ? "NONE" : table.partitionBy()) {
       case "HOUR" -> new Transform[] {Expressions.hours(column)};
       case "DAY" -> new Transform[] {Expressions.days(column)};

@@ -74,7 +74,9 @@ final class ReadSchema {
     this.options = options;
     this.recorded = recorded;
     ReadColumn.Nanos nanos = ReadColumn.Nanos.of(options.nanos());
-    shape.types().forEach((name, type) -> all.put(Names.fold(name), ReadColumn.of(name, type, nanos)));
+    shape
+        .types()
+        .forEach((name, type) -> all.put(Names.fold(name), ReadColumn.of(name, type, nanos)));
     recorded.forEach(this::takeRecorded);
     options
         .shared(SfOption.COLUMN_TYPES)

@@ -168,11 +168,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Readable {
     if (merged != options
         && (!merged.table().equals(options.table())
             || !new ReadSchema(
-                    source,
-                    shape,
-                    merged.usesRecordedTypes() ? recorded : Map.of(),
-                    merged,
-                    null)
+                    source, shape, merged.usesRecordedTypes() ? recorded : Map.of(), merged, null)
                 .all()
                 .equals(columns.all()))) {
       throw OptionRules.conflict(
