@@ -87,8 +87,8 @@ final class TimeChoice {
       if (columns.size() > 1) {
         throw OptionRules.missing(
             ("%s has dedup_keys or a ttl, which go by its designated timestamp, and its time"
-                 + " columns are %s. Name one with PARTITIONED BY (days(ts)) or the property"
-                 + " timestamp; see `questdb-sf manual catalog`.")
+                    + " columns are %s. Name one with PARTITIONED BY (days(ts)) or the property"
+                    + " timestamp; see `questdb-sf manual catalog`.")
                 .formatted(options.target(), columns.stream().map(TimeColumn::name).toList()));
       }
       return Optional.of(columns.get(0));

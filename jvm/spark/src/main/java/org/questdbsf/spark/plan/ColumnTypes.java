@@ -126,7 +126,10 @@ final class ColumnTypes {
     ColumnType named = ColumnType.parse(field.metadata().getString(TYPE_METADATA), where);
     // A read gives each column the type of its source, which says nothing about another table.
     String existing = live.get(Names.fold(field.name()));
-    return existing == null || ColumnType.find(existing).equals(Optional.of(named)) ? named : null;
+    boolean onRequestOnly = SparkType.of(field.dataType()).isDuration();
+    return existing == null || onRequestOnly || ColumnType.find(existing).equals(Optional.of(named))
+        ? named
+        : null;
   }
 
   private ColumnType fromLive(StructField field, SparkType kind, String liveType) {

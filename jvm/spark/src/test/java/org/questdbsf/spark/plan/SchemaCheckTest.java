@@ -74,7 +74,7 @@ class SchemaCheckTest {
   }
 
   @Test
-  void optionThenMetadataThenLiveThenDefault() {
+  void optionThenLiveThenMetadataThenDefault() {
     StructType schema =
         new StructType(
             new StructField[] {
@@ -84,7 +84,7 @@ class SchemaCheckTest {
     RowPlan plan =
         SchemaCheck.plan(
             options, schema, live("a", "IPv4", "B", "VARCHAR", "C", "LONG256", "ts", "TIMESTAMP"));
-    assertEquals("a UUID, b SYMBOL, c LONG256, d VARCHAR", plan.describe());
+    assertEquals("a UUID, b VARCHAR, c LONG256, d VARCHAR", plan.describe());
   }
 
   @Test
