@@ -236,7 +236,7 @@ class Generator:
         if form == "between":
             return f"`and`({name} >= {self._literal(column)}, {name} <= {self._literal(column)})"
         if form == "in":
-            return f"`in`({name}, {', '.join(self._list(column))})"
+            return f"{name} IN ({', '.join(self._list(column))})"
         if form == "like":
             function = pick(("startswith", "endswith", "contains"))
             return f"{function}({name}, {self._literal(column)})"
