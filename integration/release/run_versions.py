@@ -228,7 +228,7 @@ def conclude(spark: Any, task: dict[str, str], **more: int) -> None:
     server = QuestDb()
     server.port = int(task["port"])
     problems = read(load(spark, server, table=task["batch"]), int(task["rows"]))
-    problems += use_catalog(spark, server)
+    problems += use_catalog(spark, server) + keep_days(spark, server)
     spark.stop()
     jar = hashlib.sha256(jar_path().read_bytes()).hexdigest()
     print(json.dumps({"spark": pyspark.__version__, "jar": jar, "problems": problems, **more}))
@@ -274,6 +274,22 @@ def use_catalog(spark: Any, server: QuestDb) -> list[str]:
     return (
         [] if found == ([(2.5, 2)], [["a", 1.5], ["b", 2.5]], []) else [f"the catalog gave {found}"]
     )
+
+
+def keep_days(spark: Any, server: QuestDb) -> list[str]:
+    """Uses the parts that depend on Spark's internals, in New York: dates, a write of its own rows, and a schema."""
+    spark.conf.set("spark.sql.session.timeZone", "America/New_York")
+    days = "SELECT date_add(DATE '2024-01-01', int(id)) day, id FROM range(8)"
+    spark.sql(f"CREATE TABLE questdb.days AS {days}")
+    later = load(spark, server, table="days", tasks="8").selectExpr("day + 1 AS day", "id")
+    later.writeTo("questdb.days").append()
+    reader = spark.read.format("questdb-sf").options(addr=server.addr, table="days")
+    found = [
+        tuple(spark.sql("SELECT count(*), string(max(day)) FROM questdb.days").first()),
+        tuple(reader.schema("id INT").load().selectExpr("typeof(id)").first()),
+    ]
+    spark.sql("DROP TABLE questdb.days")
+    return [] if found == [(16, "2024-01-09"), ("int",)] else [f"the days are {found}"]
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:

@@ -150,6 +150,8 @@ def spark(
     waiting = staticmethod(partial(await_acknowledged, shared_spark))
     monkeypatch.setattr(QuestDb, "await_acknowledged", waiting)
     request.node.stash[_SPARK] = shared_spark
+    # Py4J may replace this thread's Java thread, and Spark then reads settings without the session.
+    shared_spark._jvm.SparkSession.setActiveSession(shared_spark._jsparkSession)
     yield shared_spark
     _end_writes(request)
 

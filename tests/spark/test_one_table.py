@@ -2,7 +2,13 @@
 
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
+
+from tests.harness.relay import Relay
+from tests.harness.spark import feed
+from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 DAY = "INTERVAL 24 HOURS"
@@ -76,3 +82,31 @@ def test_a_copy_to_another_table_gets_no_shuffle(spark, read, server, table):
 
     create(server, f"{table}_copy", 1)
     assert stages(table) == stages(f"{table}_copy") + 1
+
+
+def test_a_micro_batch_gets_the_rows_from_before_it(spark, read, server, table, tmp_path):
+    one = feed(tmp_path / "feed", batches=1, size=1).stream(spark).select("id")
+    later = read().join(one.hint("broadcast"), one.id >= 0).selectExpr(f"ts + {DAY} AS ts", "n")
+    query = (
+        later.writeStream.format("questdb-sf")
+        .options(addr=server.addr, table=table, timestamp="ts")
+        .option("checkpointLocation", str(tmp_path / "checkpoint"))
+        .start()
+    )
+    query.processAllAvailable()
+    server.assert_count(table, 1200)
+
+
+def test_rows_that_spark_has_lost_are_not_read_again(spark, read, server, table):
+    tracker = spark.sparkContext._jsc.sc().env().mapOutputTracker()
+    shuffle = spark.sparkContext._jsc.sc().newShuffleId() + 1
+    with Relay(server) as relay, ThreadPoolExecutor(1) as pool:
+        writer = read().write.format("questdb-sf").mode("append")
+        writer = writer.options(addr=relay.addr, table=table, timestamp="ts", initial_connect="wait")
+        job = pool.submit(writer.save)
+        eventually("all is read", lambda: tracker.getNumAvailableOutputs(shuffle) == 6)
+        eventually("the reading job ends", lambda: not spark.sparkContext.statusTracker().getActiveJobsIds())
+        tracker.unregisterAllMapAndMergeOutput(shuffle)
+        relay.open()
+        assert "READ_INTERRUPTED" in str(job.exception())
+    server.assert_count(table, 600)

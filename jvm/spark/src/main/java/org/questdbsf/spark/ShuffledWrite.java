@@ -1,5 +1,6 @@
 package org.questdbsf.spark;
 
+import org.questdbsf.spark.catalog.RunningWrite;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -48,7 +49,7 @@ record ShuffledWrite(Write write, Expression key, int requiredNumPartitions)
       String table,
       String timestamp,
       Supplier<ConnectSettings> servers) {
-    LogicalPlan plan = SparkRules.planOf(session, info.queryId()).orElse(null);
+    LogicalPlan plan = SparkRules.planOfStream(session, info.queryId()).or(() -> RunningWrite.in(session).map(running -> running.command().query())).orElse(null);
     if (plan == null || !OwnReads.exist(session.sparkContext(), plan, table, servers)) {
       return write;
     }

@@ -7,8 +7,6 @@ import java.util.UUID;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.execution.QueryExecution;
-import org.apache.spark.sql.execution.SQLExecution;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.sender.BuildInfo;
@@ -76,10 +74,10 @@ public final class SparkRules {
   }
 
   /**
-   * The analyzed plan of the write that this thread prepares. Empty for {@code explain()}, and for
-   * a stream without micro-batches. Uses internals that exist in Spark 3.5 to 4.3.
+   * The analyzed plan of a stream of micro-batches; empty for any other write. Uses internals that
+   * exist in Spark 3.5 to 4.3.
    */
-  public static Optional<LogicalPlan> planOf(SparkSession session, String queryId) {
+  public static Optional<LogicalPlan> planOfStream(SparkSession session, String queryId) {
     try {
       Map<?, ?> queries = session.sharedState().activeStreamingQueries();
       Object query = queries.get(UUID.fromString(queryId));
@@ -91,10 +89,7 @@ public final class SparkRules {
     } catch (ReflectiveOperationException | IllegalArgumentException e) {
       LOG.warn("Cannot find the plan of query {}.", queryId, e);
     }
-    String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
-    return Optional.ofNullable(id)
-        .map(given -> SQLExecution.getQueryExecution(Long.parseLong(given)))
-        .map(QueryExecution::analyzed);
+    return Optional.empty();
   }
 
   private static String invoke(Object query, String method) throws ReflectiveOperationException {

@@ -59,7 +59,7 @@ final class TimeVector extends ReadVector {
   /** The nanoseconds that follow the microseconds of a timestamp with 7 to 9 digits. */
   @Override
   public short getShort(int row) {
-    return unit == 1 ? (short) Math.floorMod(whole(row), MICRO) : 0;
+    return unit == 1 ? (short) (Math.floorMod(whole(row), MICRO) / step * step) : 0;
   }
 
   /** Spark takes the two parts of a timestamp with 7 to 9 digits from two children. */
@@ -68,12 +68,12 @@ final class TimeVector extends ReadVector {
     return this;
   }
 
-  /** The stored time, which must be a value of the Spark type unless it may be rounded down. */
+  /** The stored time, which must be a value of the Spark type unless the user lets it be cut. */
   private long whole(int row) {
     long time = column.time(row);
     long rest = step <= 1 ? 0 : Math.floorMod(time, step);
     if (rest == 0 || planned.truncates()) {
-      return time - rest;
+      return time;
     }
     throw invalid(
         time,
