@@ -277,7 +277,7 @@ def use_catalog(spark: Any, server: QuestDb) -> list[str]:
 
 
 def keep_days(spark: Any, server: QuestDb) -> list[str]:
-    """Uses the parts that depend on Spark's internals, in New York: dates, a write of its own rows, and a schema."""
+    """Uses the parts that depend on Spark's internals, in New York: dates, own rows, a schema and names."""
     spark.conf.set("spark.sql.session.timeZone", "America/New_York")
     days = "SELECT date_add(DATE '2024-01-01', int(id)) day, id FROM range(8)"
     spark.sql(f"CREATE TABLE questdb.days AS {days}")
@@ -288,8 +288,15 @@ def keep_days(spark: Any, server: QuestDb) -> list[str]:
         tuple(spark.sql("SELECT count(*), string(max(day)) FROM questdb.days").first()),
         tuple(reader.schema("id INT").load().selectExpr("typeof(id)").first()),
     ]
+    spark.sql("USE questdb")
+    spark.sql("CACHE TABLE days")
+    found.append((spark.catalog.isCached("questdb.days"),))
     spark.sql("DROP TABLE questdb.days")
-    return [] if found == [(16, "2024-01-09"), ("int",)] else [f"the days are {found}"]
+    try:
+        spark.sql("SELECT * FROM questdb.days").collect()
+    except Exception as error:
+        found.append(("TABLE_OR_VIEW_NOT_FOUND" in str(error),))
+    return [] if found == [(16, "2024-01-09"), ("int",), (True,), (True,)] else [f"the days are {found}"]
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:

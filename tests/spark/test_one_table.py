@@ -98,7 +98,11 @@ def test_a_micro_batch_gets_the_rows_from_before_it(spark, read, server, table, 
 
 
 def test_rows_that_spark_has_lost_are_not_read_again(spark, read, server, table):
-    tracker = spark.sparkContext._jsc.sc().env().mapOutputTracker()
+    scheduler = spark.sparkContext._jsc.sc().dagScheduler()  # Py4J cannot inspect SparkEnv.
+    fields = scheduler.getClass().getDeclaredFields()
+    field = next(field for field in fields if field.getName().endswith("mapOutputTracker"))
+    field.setAccessible(True)
+    tracker = field.get(scheduler)
     shuffle = spark.sparkContext._jsc.sc().newShuffleId() + 1
     with Relay(server) as relay, ThreadPoolExecutor(1) as pool:
         writer = read().write.format("questdb-sf").mode("append")
