@@ -296,7 +296,11 @@ def keep_days(spark: Any, server: QuestDb) -> list[str]:
         spark.sql("SELECT * FROM questdb.days").collect()
     except Exception as error:
         found.append(("TABLE_OR_VIEW_NOT_FOUND" in str(error),))
-    return [] if found == [(16, "2024-01-09"), ("int",), (True,), (True,)] else [f"the days are {found}"]
+    return (
+        []
+        if found == [(16, "2024-01-09"), ("int",), (True,), (True,)]
+        else [f"the days are {found}"]
+    )
 
 
 def report(outcomes: list[Outcome], total: int, seconds: float) -> int:

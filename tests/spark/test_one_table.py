@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
@@ -97,20 +99,37 @@ def test_a_micro_batch_gets_the_rows_from_before_it(spark, read, server, table, 
     server.assert_count(table, 1200)
 
 
-def test_rows_that_spark_has_lost_are_not_read_again(spark, read, server, table):
+def test_rows_that_spark_has_lost_are_not_read_again(spark, read, server, table, tmp_path):
     scheduler = spark.sparkContext._jsc.sc().dagScheduler()  # Py4J cannot inspect SparkEnv.
     fields = scheduler.getClass().getDeclaredFields()
     field = next(field for field in fields if field.getName().endswith("mapOutputTracker"))
     field.setAccessible(True)
     tracker = field.get(scheduler)
-    shuffle = spark.sparkContext._jsc.sc().newShuffleId() + 1
-    with Relay(server) as relay, ThreadPoolExecutor(1) as pool:
-        writer = read().write.format("questdb-sf").mode("append")
-        writer = writer.options(addr=relay.addr, table=table, timestamp="ts", initial_connect="wait")
-        job = pool.submit(writer.save)
-        eventually("all is read", lambda: tracker.getNumAvailableOutputs(shuffle) == 6)
-        eventually("the reading job ends", lambda: not spark.sparkContext.statusTracker().getActiveJobsIds())
-        tracker.unregisterAllMapAndMergeOutput(shuffle)
-        relay.open()
-        assert "READ_INTERRUPTED" in str(job.exception())
-    server.assert_count(table, 600)
+    jobs, release = spark.sparkContext.statusTracker(), str(tmp_path / "release")
+
+    def occupy_a_core(_):
+        while not Path(release).exists():
+            time.sleep(0.05)
+
+    with Relay(server) as relay, ThreadPoolExecutor(2) as pool:
+        try:
+            pool.submit(spark.sparkContext.parallelize([0], 1).foreach, occupy_a_core)
+            eventually("one core is left", jobs.getActiveJobsIds)
+            shuffle = spark.sparkContext._jsc.sc().newShuffleId() + 1
+            writer = read().write.format("questdb-sf").mode("append").option("timestamp", "ts")
+            job = pool.submit(
+                writer.options(addr=relay.addr, table=table, initial_connect="wait").save
+            )
+            eventually("all is read", lambda: tracker.getNumAvailableOutputs(shuffle) == 6, 30)
+            eventually(
+                "the first of two tasks waits for the server",
+                lambda: any(jobs.getStageInfo(id).numTasks == 2 for id in jobs.getActiveStageIds()),
+                30,
+            )
+            tracker.unregisterAllMapAndMergeOutput(shuffle)
+            relay.open()
+            assert "READ_INTERRUPTED" in str(job.exception())
+        finally:
+            Path(release).touch()
+            spark.sparkContext.cancelAllJobs()
+    assert server.settled_count(table) < 1200

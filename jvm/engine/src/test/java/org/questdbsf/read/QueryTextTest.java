@@ -53,7 +53,8 @@ class QueryTextTest {
             "SELECT a, sum(price), 'price' FROM cpu.load WHERE (price > 1) ORDER BY a, price",
                 "cpu.load",
             "trades WHERE price IN (SELECT price FROM public.quotes)", "trades,quotes",
-            "SELECT * FROM a x, \"public\".\"b\" y, (c) ASOF JOIN (d LIMIT 1)", "a,public,b,c,asof,d",
+            "SELECT * FROM a x, \"public\".\"b\" y, (c) ASOF JOIN (d LIMIT 1)",
+                "a,public,b,c,asof,d",
             "WITH w AS (a WHERE k IN (b)) w UNION ALL c", "with,a,b,w,c",
             "DECLARE @t := trades SELECT price FROM @t", "declare,trades")
         .forEach(

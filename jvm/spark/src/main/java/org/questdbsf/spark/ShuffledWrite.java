@@ -1,6 +1,5 @@
 package org.questdbsf.spark;
 
-import org.questdbsf.spark.catalog.RunningWrite;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -23,6 +22,7 @@ import org.apache.spark.sql.types.StructField;
 import org.questdbsf.fit.ValueKind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.catalog.RunningWrite;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.read.OwnReads;
@@ -49,7 +49,10 @@ record ShuffledWrite(Write write, Expression key, int requiredNumPartitions)
       String table,
       String timestamp,
       Supplier<ConnectSettings> servers) {
-    LogicalPlan plan = SparkRules.planOfStream(session, info.queryId()).or(() -> RunningWrite.in(session).map(running -> running.command().query())).orElse(null);
+    LogicalPlan plan =
+        SparkRules.planOfStream(session, info.queryId())
+            .or(() -> RunningWrite.in(session).map(running -> running.command().query()))
+            .orElse(null);
     if (plan == null || !OwnReads.exist(session.sparkContext(), plan, table, servers)) {
       return write;
     }
