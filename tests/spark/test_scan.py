@@ -177,6 +177,28 @@ def test_compressed_results_are_the_same(read: Read, table: str) -> None:
     assert 0 < size(packed) < size(plain) / 2
 
 
+@pytest.mark.real
+def test_a_covering_index_that_no_hint_reaches_is_refused(
+    read: Read, server: ServerProcess, table: str
+) -> None:
+    server.sql(f"ALTER TABLE {table} ADD COLUMN k SYMBOL")
+    server.sql(f"INSERT INTO {table} VALUES (72, {72 * HOUR}, 'a')")
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN k ADD INDEX TYPE POSTING INCLUDE (n)")
+    server.await_applied(table)
+    for view, where, rows in (
+        ("a", "k = 'a'", 1),
+        ("b", "k IS NULL", 72),
+        ("c", "k IN ('a', 'b')", 1),
+    ):
+        query = f"WITH w AS (SELECT n FROM {table} WHERE {where}) SELECT * FROM w"
+        server.sql(f"CREATE VIEW {table}_{view} AS ({query})")
+        assert len(set(numbers(read(query=query)))) == rows
+    assert numbers(read(table=f"{table}_a")) == [72]
+    for refused in (read(table=f"{table}_b"), read(query=f"SELECT * FROM {table}_c")):
+        with pytest.raises(Exception, match=r"QUERY_FAILED.*no_covering"):
+            refused.collect()
+
+
 def test_query_only_reads(read: Read, server: ServerProcess, table: str) -> None:
     for text in (
         f"TRUNCATE TABLE {table}",

@@ -118,7 +118,7 @@ final class ReadServers {
     }
     return failure.getCause() instanceof ConnectFailure cause
         ? mayPass(cause)
-        : !((SqlFailure) failure).isPermanent();
+        : !((SqlFailure) failure).isPermanent() && !isDenial(failure);
   }
 
   private static boolean isDenial(Exception failure) {

@@ -4,12 +4,12 @@ import java.io.Serializable;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
@@ -29,6 +29,11 @@ import org.questdbsf.qwp.Names;
  * @param tables the names, in lower case, that may be tables or views which it reads directly
  */
 public record ReadSource(String name, String from, List<String> tables) implements Serializable {
+  private static final Pattern WITH = Pattern.compile("(?i)\\bwith\\b");
+
+  /** Two rows of a plan: the index, and a filter other than equality with a value. */
+  private static final Pattern COVERED_WRONGLY =
+      Pattern.compile("CoveringIndex[^\\]]*+\\], \\[ *+filter: [^'\\]]*(=null\\]| IN \\[)");
 
   /**
    * The columns of a source at one time.
@@ -114,19 +119,47 @@ public record ReadSource(String name, String from, List<String> tables) implemen
     }
   }
 
+  /**
+   * Refuses a view or a query that the server would answer wrongly from a covering index. The hint
+   * against that does not reach the WITH clause of a stored view, so only the server's plan tells.
+   *
+   * @throws SfException QUERY_FAILED
+   */
+  public void checkPlan(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    String texts = from + " " + String.join(" ", behind(sql, host).values());
+    if (!WITH.matcher(texts).find()) {
+      return;
+    }
+    String explain = "EXPLAIN SELECT " + Select.NO_COVERING + " * FROM " + from;
+    if (COVERED_WRONGLY.matcher(sql.query(host, explain).rows().toString()).find()) {
+      throw new SfException(
+          ErrorCode.QUERY_FAILED,
+          ("the %s looks up nulls or a list in a covering index, for which QuestDB can give wrong"
+                  + " rows. Begin the queries in its WITH clause with SELECT %s.")
+              .formatted(this, Select.NO_COVERING));
+    }
+  }
+
   /** The {@link #tables}, and those of every view among them. */
   public Set<String> throughViews(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
+    return behind(sql, host).keySet();
+  }
+
+  /** The names of {@link #throughViews}, each with the query of its view or an empty text. */
+  private Map<String, String> behind(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
     Map<String, String> views = new HashMap<>();
     for (List<Object> row : sql.query(host, "SELECT view_name, view_sql FROM views()").rows()) {
       views.put(Names.fold((String) row.get(0)), (String) row.get(1));
     }
-    Set<String> all = new HashSet<>();
+    Map<String, String> all = new HashMap<>();
     Deque<String> open = new ArrayDeque<>(tables);
     while (!open.isEmpty()) {
-      String word = open.pop();
-      if (all.add(word) && views.get(word) != null) {
-        open.addAll(QueryText.of(views.get(word)).tables());
+      String table = open.pop();
+      String query = views.get(table);
+      if (all.putIfAbsent(table, query == null ? "" : query) == null && query != null) {
+        open.addAll(QueryText.of(query).tables());
       }
     }
     return all;

@@ -160,6 +160,9 @@ final class ReadScan implements Batch, SupportsReportStatistics {
     }
     ReadSource.Shape now = table.source().describe(sql, host);
     table.checkUnchanged(sql, host, now, used);
+    if (now.table() == null) {
+      table.source().checkPlan(sql, host);
+    }
     if (aggregated || now.table() == null) {
       return new Planned(host, ReadPlan.UNCUT, null, execution);
     }
