@@ -17,6 +17,8 @@ final class RunningQuery implements AutoCloseable {
   private final QueryConnection connection;
   private final LongConsumer bytesRead;
   private final ResultDecoder decoder;
+  private long window;
+  private long taken; // bytes for which the server has no new credit yet
   private boolean ended;
 
   RunningQuery(
@@ -29,6 +31,7 @@ final class RunningQuery implements AutoCloseable {
 
   /** Sends the statement. The server stays about {@code window} bytes ahead of {@link #next}. */
   void start(String sql, long window) {
+    this.window = window;
     connection.send(QueryMessages.request(sql, window));
   }
 
@@ -39,7 +42,7 @@ final class RunningQuery implements AutoCloseable {
       bytesRead.accept(message.length);
       Kind kind = decoder.decode(message, into);
       if (kind == Kind.BATCH) {
-        connection.send(QueryMessages.credit(message.length));
+        grantCredit(message.length);
         if (into.rows() > 0) {
           return true;
         }
@@ -54,6 +57,15 @@ final class RunningQuery implements AutoCloseable {
         }
         throw new SfException(ErrorCode.QUERY_FAILED, reason);
       }
+    }
+  }
+
+  /** Each message wakes the server, so small batches share one. */
+  private void grantCredit(int bytes) {
+    taken += bytes;
+    if (taken >= window / 4) {
+      connection.send(QueryMessages.credit(taken));
+      taken = 0;
     }
   }
 
