@@ -131,7 +131,16 @@ def read_differences(
 ) -> list[str]:
     """Like :func:`differences`, for a DataFrame that must have the rows with these numbers."""
     units = {"TIMESTAMP": "unix_micros(x)", "DATE": "unix_micros(x) / 1000BD"}
-    cells = [_of(units.get(kind.column, "x"), f"`{name}`") for name, kind in columns.items()]
+    # A column that the sink has created comes back with the type that it was given.
+    recorded = {
+        "date": "unix_date(x) * 86400000000L",
+        "timestamp_ntz": "unix_micros(CAST(x AS TIMESTAMP))",
+    }
+    types = dict(frame.dtypes)
+    cells = [
+        _of(recorded.get(types[name], units.get(kind.column, "x")), f"`{name}`")
+        for name, kind in columns.items()
+    ]
     found = sorted(frame.selectExpr("n", *cells).collect(), key=lambda row: row[0])
     assert [row[0] for row in found] == list(numbers)
     return [
