@@ -134,7 +134,7 @@ def read_differences(
     # A column that the sink has created comes back with the type that it was given.
     recorded = {
         "date": "unix_date(x) * 86400000000L",
-        "timestamp_ntz": "unix_micros(CAST(x AS TIMESTAMP))",
+        "timestamp_ntz": "unix_micros(CAST(string(x) || 'Z' AS TIMESTAMP))",
     }
     types = dict(frame.dtypes)
     cells = [
