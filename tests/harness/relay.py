@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import socket
 import threading
+from collections.abc import Callable
 
 from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
@@ -22,6 +23,8 @@ class Relay:
         """How many bytes each new connection may send. The rest is swallowed, as by a network that failed."""
         self.exhausted = threading.Event()
         """Set when a connection has used up its allowance."""
+        self.before: Callable[[bytes], bytes] = lambda data: data
+        """Sees what either side sends before it passes, and returns what passes. An OSError cuts the connection."""
         self._sizes: list[int] = []
 
     @property
@@ -53,6 +56,7 @@ class Relay:
     def _pump(self, source: socket.socket, sink: socket.socket, left: int | None) -> None:
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 16):
+                data = self.before(data)
                 self._sizes.append(len(data[:left]))
                 sink.sendall(data[:left])
                 if left:

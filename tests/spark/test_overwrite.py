@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -11,13 +13,15 @@ import requests
 
 from questdb_sf import dead_letters
 from questdb_sf.errors import ErrorCode
-from questdb_sf.spark import failure
+from questdb_sf.spark import failure, on_event
+from tests.harness.relay import Relay
 from tests.harness.server import ServerProcess
 from tests.harness.waiting import eventually
 
 pytestmark = pytest.mark.spark
 
 OLD = [[0], [1], [2]]
+NEW = [[number] for number in range(10, 20)]
 
 
 def create(server: ServerProcess, table: str, ttl: str = "") -> None:
@@ -32,8 +36,8 @@ def create(server: ServerProcess, table: str, ttl: str = "") -> None:
 
 def overwrite(server: ServerProcess, table: str, frame: Any, *columns: str, **options: str) -> None:
     rows = frame.selectExpr("int(id) AS id", "timestamp_micros(id) AS ts", *columns)
-    writer = rows.write.format("questdb-sf").mode("overwrite").options(**options)
-    writer.options(addr=server.addr, table=table, timestamp="ts", allow_truncate="on").save()
+    writer = rows.write.format("questdb-sf").mode("overwrite").option("addr", server.addr)
+    writer.options(table=table, timestamp="ts", allow_truncate="on", **options).save()
 
 
 def tables(server: ServerProcess, prefix: str) -> list[str]:
@@ -41,8 +45,43 @@ def tables(server: ServerProcess, prefix: str) -> list[str]:
     return [name for (name,) in names if name.startswith(prefix)]
 
 
-def after_sql(spark: Any, server: ServerProcess, statement: str) -> Any:
-    """Ten rows whose task first runs a statement, in which ``{}`` is the staging table."""
+@contextmanager
+def at_renames(server: ServerProcess, act: Callable[[int], object]) -> Iterator[str]:
+    """An address at which ``act`` runs just before each RENAME reaches the server, with its number from 1."""
+    renames = []
+
+    def before(data: bytes) -> bytes:
+        if b"query=RENAME" in data:
+            renames.append(data)
+            act(len(renames))
+        return data
+
+    with Relay(server) as relay:
+        relay.before = before
+        relay.open()
+        yield relay.addr
+
+
+def follow_advice(server: ServerProcess, error: BaseException) -> None:
+    """Runs the statements of an error, of which some may fail."""
+    found = failure(error)
+    assert found is not None and found.code is ErrorCode.TABLE_MISMATCH
+    assert "DROP TABLE" not in found.message
+    for statement in re.findall(r'RENAME TABLE "[^;]*', found.message):
+        with suppress(Exception):
+            server.sql(statement)
+
+
+def another_writer(server: ServerProcess, table: str) -> None:
+    """Does what the server does for a row of a table that is missing."""
+    server.sql(
+        f"CREATE TABLE {table} (id LONG, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY DAY WAL"
+    )
+    server.sql(f"INSERT INTO {table} VALUES (555, 0)")
+
+
+def after_sql(spark: Any, server: ServerProcess, statements: str) -> Any:
+    """Ten rows whose task first runs statements, in which ``{}`` is the staging table."""
     url = f"{server.http}/exec"
 
     def rows(_: int) -> list[tuple[int]]:
@@ -52,7 +91,8 @@ def after_sql(spark: Any, server: ServerProcess, statement: str) -> Any:
             return answer.json().get("dataset")
 
         ((staging,),) = sql("SELECT table_name FROM tables() WHERE table_name ~ '_staging_'")
-        sql(statement.format(staging))
+        for statement in statements.split(";"):
+            sql(statement.format(staging))
         return [(number,) for number in range(10, 20)]
 
     return spark.createDataFrame(spark.sparkContext.parallelize([0], 1).flatMap(rows), "id LONG")
@@ -97,13 +137,89 @@ def test_a_failed_task_changes_nothing(spark: Any, server: ServerProcess) -> Non
     assert tables(server, "ow_failed") == ["ow_failed"]
 
 
-def test_a_table_altered_meanwhile_is_not_replaced(spark: Any, server: ServerProcess) -> None:
+@pytest.mark.parametrize(
+    "change",
+    [
+        "ALTER TABLE ow_altered ADD COLUMN more INT",
+        "ALTER TABLE ow_altered ALTER COLUMN kind DROP INDEX",
+        "ALTER TABLE ow_altered SUSPEND WAL; ALTER TABLE ow_altered SET TTL 9 DAYS",
+    ],
+)
+def test_a_table_altered_meanwhile_is_not_replaced(
+    spark: Any, server: ServerProcess, change: str
+) -> None:
     create(server, "ow_altered")
-    frame = after_sql(spark, server, "ALTER TABLE ow_altered ADD COLUMN more INT")
     with pytest.raises(Exception, match=r"TABLE_MISMATCH.*'ow_altered'"):
-        overwrite(server, "ow_altered", frame)
-    server.assert_rows("ow_altered", "id", OLD)
+        overwrite(server, "ow_altered", after_sql(spark, server, change))
+    assert server.sql("SELECT id FROM ow_altered") == OLD
     assert tables(server, "ow_altered") == ["ow_altered"]
+
+
+def test_a_table_recreated_at_the_last_moment_is_put_back(
+    spark: Any, server: ServerProcess
+) -> None:
+    def recreate(rename: int) -> None:
+        if rename == 1:
+            server.sql("DROP TABLE ow_again")
+            create(server, "ow_again")
+
+    create(server, "ow_again")
+    with (
+        at_renames(server, recreate) as addr,
+        pytest.raises(Exception, match="recreated") as caught,
+    ):
+        overwrite(server, "ow_again", spark.range(10, 20), addr=addr)
+    server.assert_rows("ow_again", "id", OLD)
+    _, staging = tables(server, "ow_again")
+    assert staging in str(caught.value)
+
+
+def test_rows_between_the_renames_are_kept_and_named(spark: Any, server: ServerProcess) -> None:
+    def interfere(rename: int) -> None:
+        if rename in (2, 4):  # the third moves the first late table away
+            another_writer(server, "ow_late")
+        if rename == 4:
+            server.sql("TRUNCATE TABLE ow_late")
+        if rename == 6:
+            raise ConnectionResetError
+
+    create(server, "ow_late")
+    before = server.sql("SHOW CREATE TABLE ow_late")
+    events: list[Any] = []
+    with at_renames(server, interfere) as addr, on_event(spark, events.append):
+        overwrite(server, "ow_late", spark.range(10, 20), addr=addr)
+        _, late = tables(server, "ow_late")
+        eventually("an event names it", lambda: any(late in event.message for event in events))
+    assert server.sql("SHOW CREATE TABLE ow_late") == before
+    assert server.sql("SELECT id FROM ow_late") == NEW
+    server.assert_rows(late, "id", [[555]])
+
+
+@pytest.mark.parametrize("taken", [False, True])
+def test_a_second_run_after_a_stop_between_the_renames(
+    spark: Any, server: ServerProcess, taken: bool
+) -> None:
+    create(server, "ow_second")
+    before = server.sql("SHOW CREATE TABLE ow_second")
+    left = "ow_second_staging_0123abcd"
+    server.sql(f"CREATE TABLE {left} (LIKE ow_second)")
+    server.sql(f"RENAME TABLE ow_second TO {left}_old")
+    if taken:
+        another_writer(server, "ow_second")
+        with pytest.raises(Exception, match=f"{left}_old") as caught:
+            overwrite(server, "ow_second", spark.range(10, 20), create_table="on")
+        follow_advice(server, caught.value)
+        server.assert_rows(f"{left}_old", "id", OLD)
+        server.assert_rows(f"{left}_aside", "id", [[555]])
+    events: list[Any] = []
+    with on_event(spark, events.append):
+        overwrite(server, "ow_second", spark.range(10, 20), create_table="on")
+        eventually(
+            "the end names what is left",
+            lambda: any(event.kind == "ended" and left in event.message for event in events),
+        )
+    assert server.sql("SHOW CREATE TABLE ow_second") == before
+    assert server.sql("SELECT id FROM ow_second") == NEW
 
 
 def test_rows_that_are_not_applied_replace_nothing(spark: Any, server: ServerProcess) -> None:
@@ -118,14 +234,15 @@ def test_a_failed_rename_says_how_to_finish(spark: Any, server: ServerProcess) -
     create(server, "ow_last")
     with pytest.raises(Exception, match="RENAME TABLE") as caught:
         overwrite(server, "ow_last", after_sql(spark, server, "CREATE TABLE {}_old (x INT)"))
-    error = failure(caught.value)
-    assert error is not None and error.code is ErrorCode.TABLE_MISMATCH
     server.assert_rows("ow_last", "id", OLD)
-    server.sql(f"DROP TABLE {tables(server, 'ow_last')[-1]}")  # what was in the way
-    for statement in re.findall(r'(?:RENAME|DROP) TABLE "[^;]*;', error.message):
-        server.sql(statement)
-    server.assert_rows("ow_last", "id", [[number] for number in range(10, 20)])
-    assert tables(server, "ow_last") == ["ow_last"]
+    _, staging, _ = tables(server, "ow_last")
+    for _ in range(2):
+        follow_advice(server, caught.value)
+        server.assert_rows("ow_last", "id", NEW)
+        server.assert_rows(f"{staging}_aside", "id", OLD)
+    server.sql(f"DROP TABLE {staging}_aside")
+    follow_advice(server, caught.value)
+    server.assert_rows("ow_last", "id", NEW)
 
 
 def test_dead_letters_name_the_table(spark: Any, server: ServerProcess, tmp_path: Path) -> None:

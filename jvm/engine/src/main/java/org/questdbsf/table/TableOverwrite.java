@@ -1,21 +1,23 @@
 package org.questdbsf.table;
 
 import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.table.StagingTables.statement;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.table.TableSwap.Party;
 import org.slf4j.Logger;
 
 /**
@@ -25,19 +27,21 @@ import org.slf4j.Logger;
  */
 public final class TableOverwrite {
   private static final Logger LOG = ShownLog.of(TableOverwrite.class);
-  private static final long PAUSE_MILLIS = 50;
-  private static final int RENAME_ATTEMPTS = 20;
   private static final int DROP_ATTEMPTS = 10;
   private static final long DROP_PAUSE_MILLIS = 1500;
 
-  /** With four bytes each and a suffix, these still fit the server's limit for a name. */
-  private static final int NAME_CHARACTERS = 24;
+  private static final String CHANGED = "it was altered, dropped or recreated meanwhile";
+
+  /** The table's name, which a rename changes, and capacities, which the server raises itself. */
+  private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
 
   private final SqlOverHttp sql;
   private final String staging;
   private final long patienceMillis;
+  private final List<String> notes = new ArrayList<>();
   private Endpoint host;
   private TableFacts original;
+  private String originalDdl;
   private TableFacts staged; // null until the staging table exists, and once it is the table
   private boolean keepStaging;
 
@@ -55,9 +59,48 @@ public final class TableOverwrite {
 
   /** The staging table of the write with this id. */
   public static String stagingName(String table, String writeId) {
-    int kept = Math.min(NAME_CHARACTERS, table.codePointCount(0, table.length()));
-    return "%s_staging_%08x"
-        .formatted(table.substring(0, table.offsetByCodePoints(0, kept)), writeId.hashCode());
+    return StagingTables.stagingName(table, writeId);
+  }
+
+  /**
+   * Deals with an earlier overwrite that stopped between its two renames. If the table's name is
+   * still free, the old table gets it back. Otherwise the table with that name may be one that the
+   * server created, whose definition a new overwrite must not copy.
+   *
+   * @return the tables of other overwrites of this table
+   * @throws SfException TABLE_MISMATCH if the user must decide
+   */
+  public static List<String> recover(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    Map<String, Long> tables = StagingTables.list(sql, host, table);
+    boolean exists = tables.remove(table) != null;
+    List<StagingTables> stopped =
+        tables.keySet().stream()
+            .map(name -> new StagingTables(table, name))
+            .filter(names -> tables.containsKey(names.old()))
+            .toList();
+    if (stopped.isEmpty()) {
+      if (!exists && !tables.isEmpty()) {
+        LOG.warn("Table '{}' does not exist, but overwrites of it left {}.", table, tables.keySet());
+      }
+      return List.copyOf(tables.keySet());
+    }
+    StagingTables names = stopped.get(0);
+    if (exists || stopped.size() > 1) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("cannot overwrite table '%s': an earlier overwrite stopped between its two renames, so"
+                  + " a table of that name may be one that the server created for another writer."
+                  + " The old rows and the definition are in table '%s', and that overwrite's rows"
+                  + " in '%s'; these tables are left: %s. If the table is as you want it, drop them."
+                  + " %s")
+              .formatted(
+                  table, names.old(), names.staging(), tables.keySet(), names.howToFinish()));
+    }
+    sql.query(host, StagingTables.rename(names.old(), table));
+    LOG.warn("An earlier overwrite left table '{}' as '{}'; it is renamed back.", table, names.old());
+    tables.remove(names.old());
+    return List.copyOf(tables.keySet());
   }
 
   /**
@@ -81,14 +124,22 @@ public final class TableOverwrite {
     for (Endpoint candidate : hosts) {
       host = candidate;
       try {
+        List<String> left = recover(sql, host, table);
         original = find(table).orElseThrow(() -> missing(table));
-        awaitApplied(original.table()); // LIKE does not see an ALTER that is still in the log
+        requireApplied(); // LIKE does not see an ALTER that is still in the log
         original = find(table).orElseThrow(() -> missing(table));
+        originalDdl = ddl(original.table());
         String like = statement("CREATE TABLE %s (LIKE %s)", staging, original.table());
         sql.query(host, create == null ? like : create);
         staged = find(staging).orElse(null);
         RecordedTypes.copy(server(), original.recorded(), staging);
         LOG.info("New rows of table '{}' go to staging table '{}' on {}", table, staging, host);
+        if (!left.isEmpty()) {
+          note(
+              ("Other overwrites of table '%s' left the tables %s. Unless one is still running,"
+                      + " drop them when you no longer need their rows.")
+                  .formatted(table, left));
+        }
         return;
       } catch (SqlFailure e) {
         failures.add(host + ": " + e.describe());
@@ -129,29 +180,81 @@ public final class TableOverwrite {
           || find(staging).filter(now -> now.identity().equals(staged.identity())).isEmpty()) {
         throw notReplaced(ErrorCode.TABLE_MISMATCH, "its staging table was dropped", null);
       }
-      replaced = find(table).filter(this::isUnaltered).orElse(null);
-      if (replaced == null) {
-        throw notReplaced(ErrorCode.TABLE_MISMATCH, "it was altered or dropped meanwhile", null);
-      }
       views = validViews(table);
+      requireApplied();
+      replaced = find(table).orElse(null);
+      if (replaced == null || !isOriginal(replaced)) {
+        throw notReplaced(ErrorCode.TABLE_MISMATCH, CHANGED, null);
+      }
     } catch (SqlFailure e) {
       throw notReplaced(code(e), e.describe(), e);
     }
-    String old = staging + "_old";
-    swap(table, old);
-    staged = null;
-    if (tidy("The old rows are still in table '" + old + "'", "DROP TABLE %s", old)) {
-      RecordedTypes.forget(server(), replaced.recorded());
+    StagingTables names = new StagingTables(table, staging);
+    TableSwap swap = new TableSwap(sql, host, names, patienceMillis);
+    Party fresh = new Party(staging, staged.recorded().id());
+    keepStaging = true; // from here on it may be all that there is under a known name
+    try {
+      exchange(swap, names, new Party(names.old(), replaced.recorded().id()), fresh);
+      Optional<Party> changed = dropIfOriginal(names.old(), replaced);
+      if (changed.isPresent()) {
+        exchange(swap, names, fresh, changed.get());
+        String kept = ". The new rows, and any that others wrote just now, are in table '%s'";
+        throw notReplaced(ErrorCode.TABLE_MISMATCH, CHANGED + kept.formatted(staging), null);
+      }
+      keepStaging = false;
+      staged = null;
+    } finally {
+      swap.lateTables().forEach(this::settleLateTable);
+      if (swap.hasRenamed()) { // even a rename that was undone invalidates the views
+        views.forEach(this::refresh);
+      }
     }
-    views.forEach(this::refresh);
     LOG.info("Table '{}' was overwritten on {}", table, host);
   }
 
-  private boolean isUnaltered(TableFacts now) {
-    return now.columns().equals(original.columns())
+  /** What the user should know about tables that are left. Each note was logged as a warning. */
+  public List<String> notes() {
+    return List.copyOf(notes);
+  }
+
+  private void note(String text) {
+    LOG.warn("{}", text);
+    notes.add(text);
+  }
+
+  /** The table's log may hold an ALTER that was acknowledged, and that no query shows yet. */
+  private void requireApplied() throws SqlFailure, InterruptedException {
+    if (!awaitApplied(original.table())) {
+      throw notReplaced(
+          ErrorCode.TABLE_MISMATCH,
+          "the server does not apply its write-ahead log, which may hold an ALTER TABLE. If it is"
+              + " suspended, run "
+              + statement("ALTER TABLE %s RESUME WAL", original.table()),
+          null);
+    }
+  }
+
+  /** Whether this is the table that {@link #begin} saw, with the same definition. */
+  private boolean isOriginal(TableFacts now) throws SqlFailure, InterruptedException {
+    return now.recorded().id() == original.recorded().id()
+        && now.columns().equals(original.columns())
         && now.dedupKeys().equals(original.dedupKeys())
         && now.ttl().value() == original.ttl().value()
-        && now.ttl().unit().equals(original.ttl().unit());
+        && now.ttl().unit().equals(original.ttl().unit())
+        && ddl(now.table()).equals(originalDdl);
+  }
+
+  /** A table's definition with indexes and parameters; empty if this user may not see it. */
+  private String ddl(String table) throws SqlFailure, InterruptedException {
+    try {
+      Object ddl = sql.query(host, statement("SHOW CREATE TABLE %s", table)).rows().get(0).get(0);
+      return INCIDENTAL.matcher(ddl.toString()).replaceAll("");
+    } catch (SqlFailure e) {
+      if (e.isPermanent()) {
+        return "";
+      }
+      throw e;
+    }
   }
 
   private SfException notReplaced(ErrorCode code, String why, SqlFailure cause) {
@@ -162,63 +265,75 @@ public final class TableOverwrite {
         cause);
   }
 
-  private void swap(String table, String old) throws InterruptedException {
-    keepStaging = true; // from here on it may be all that there is under a known name
-    boolean movedAside = false;
+  private void exchange(TableSwap swap, StagingTables names, Party outgoing, Party incoming)
+      throws InterruptedException {
     try {
-      rename(table, old);
-      movedAside = true;
-      rename(staging, table);
-      keepStaging = false;
+      swap.exchange(outgoing, incoming);
     } catch (SqlFailure e) {
-      boolean inPlace = movedAside ? undo(old, table) : e.httpStatus() != 0;
-      throw new SfException(code(e), unfinished(table, old, inPlace, e.describe()), e);
+      boolean keepsOld = swap.undo(outgoing, incoming) && incoming.name().equals(staging);
+      throw new SfException(code(e), unfinished(swap, names, keepsOld, e.describe()), e);
     } catch (InterruptedException e) {
-      LOG.error("{}", unfinished(table, old, movedAside && undo(old, table), "interrupted"));
+      boolean keepsOld = swap.undo(outgoing, incoming) && incoming.name().equals(staging);
+      LOG.error("{}", unfinished(swap, names, keepsOld, "interrupted"));
       throw e;
     }
   }
 
-  private boolean undo(String old, String table) throws InterruptedException {
-    try {
-      rename(old, table);
-      return true;
-    } catch (SqlFailure e) {
-      return false;
-    }
-  }
-
-  private String unfinished(String table, String old, boolean inPlace, String why) {
+  private String unfinished(TableSwap swap, StagingTables names, boolean keepsOld, String why) {
     String where =
-        inPlace
-            ? "The table keeps its old rows, and all new rows are in table '%s'. To finish, run"
-                .formatted(staging)
-            : ("No row is lost: the new rows are in table '%s', or in '%s' if that is gone, and the"
-                    + " old rows in '%s' if that exists. To finish, run what has not happened of")
-                .formatted(staging, table, old);
-    String statements =
-        statement("RENAME TABLE %s TO %s; ", table, old)
-            + statement("RENAME TABLE %s TO %s; DROP TABLE %s;", staging, table, old);
-    return "the last step of overwriting table '%s' failed on %s: %s. %s: %s"
-        .formatted(table, host, why, where, statements);
+        keepsOld
+            ? "The table keeps its old rows, and all new rows are in table '%s'".formatted(staging)
+            : ("No row is lost: the new rows are in table '%s', and the old rows in '%s'. If one of"
+                    + " these is gone, it has the table's name")
+                .formatted(staging, names.old());
+    String late =
+        swap.lateTables().isEmpty()
+            ? ""
+            : ". Rows of other writers may be in tables whose names begin with '%s_late'"
+                .formatted(staging);
+    return "the last step of overwriting table '%s' failed on %s: %s. %s%s. %s"
+        .formatted(names.table(), host, why, where, late, names.howToFinish());
   }
 
-  /** Retries while the table is busy. After a lost answer, the tables show whether it ran. */
-  private void rename(String from, String to) throws SqlFailure, InterruptedException {
-    for (int attempt = 1; ; attempt++) {
-      try {
-        run("RENAME TABLE %s TO %s", from, to);
-        return;
-      } catch (SqlFailure e) {
-        if (find(from).isEmpty() && find(to).isPresent()) {
-          return;
-        }
-        if (e.isPermanent() || attempt == RENAME_ATTEMPTS) {
-          throw e;
-        }
+  /**
+   * Drops the table that was replaced. It could still change between the last check and its rename,
+   * so it is checked once more, and returned instead if it did.
+   */
+  private Optional<Party> dropIfOriginal(String old, TableFacts replaced) {
+    try {
+      awaitApplied(old);
+      TableFacts now = find(old).orElse(null);
+      if (now != null && !isOriginal(now)) {
+        return Optional.of(new Party(old, now.recorded().id()));
       }
-      Thread.sleep(PAUSE_MILLIS);
+      run("DROP TABLE IF EXISTS %s", old);
+      RecordedTypes.forget(server(), replaced.recorded());
+    } catch (SqlFailure | InterruptedException e) {
+      keepInterrupt(e);
+      note("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
     }
+    return Optional.empty();
+  }
+
+  /**
+   * Drops a late table if it is empty, and names it otherwise. Its rows are not copied: the server
+   * chose their types, and by now they could replace newer rows with the same keys.
+   */
+  private void settleLateTable(String late) {
+    try {
+      if (awaitApplied(late)
+          && sql.query(host, statement("SELECT 1 FROM %s LIMIT 1", late)).rows().isEmpty()) {
+        run("DROP TABLE %s", late);
+        return;
+      }
+    } catch (SqlFailure | InterruptedException e) {
+      keepInterrupt(e);
+      LOG.debug("Cannot tell whether table '{}' is empty.", late, e);
+    }
+    note(
+        ("Rows that another writer sent to table '%s' during the swap are in table '%s'. Copy them"
+                + " with INSERT INTO ... SELECT if you need them, and drop that table.")
+            .formatted(original.table(), late));
   }
 
   /** The materialized views of a table that are valid. The server invalidates them at the swap. */
@@ -231,24 +346,17 @@ public final class TableOverwrite {
   }
 
   private void refresh(String view) {
-    String refresh = "REFRESH MATERIALIZED VIEW %s FULL";
-    String invalid = "Materialized view '" + view + "' is invalid after the overwrite";
-    if (original.ttl().value() == 0) {
-      tidy(invalid, refresh, view);
-    } else { // the view may be the only record of rows that the TTL has removed
-      LOG.warn("{}. To rebuild it from the new rows, run: {}", invalid, statement(refresh, view));
+    String refresh = statement("REFRESH MATERIALIZED VIEW %s FULL", view);
+    String invalid = "Materialized view '" + view + "' may be invalid after the overwrite";
+    if (original.ttl().value() != 0) { // the view may be the only record of rows that TTL removed
+      LOG.warn("{}. To rebuild it from the table's rows, run: {}", invalid, refresh);
+      return;
     }
-  }
-
-  /** Runs a statement whose failure does not undo the overwrite. Returns whether it ran. */
-  private boolean tidy(String otherwise, String template, String name) {
     try {
-      run(template, name);
-      return true;
+      sql.query(host, refresh);
     } catch (SqlFailure | InterruptedException e) {
       keepInterrupt(e);
-      LOG.warn("{} ({}). Run: {}", otherwise, e.toString(), statement(template, name));
-      return false;
+      LOG.warn("{} ({}). Run: {}", invalid, e.toString(), refresh);
     }
   }
 
@@ -308,10 +416,6 @@ public final class TableOverwrite {
 
   private void run(String template, String... names) throws SqlFailure, InterruptedException {
     sql.query(host, statement(template, names));
-  }
-
-  private static String statement(String template, String... names) {
-    return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
   }
 
   private static ErrorCode code(SqlFailure e) {

@@ -11,7 +11,8 @@
  * org.questdbsf.table.TableWatch} with {@code SqlTableWatch}, {@code TableChangeDetector}, {@code
  * SharedTableLookup} and {@code DedupKeyRepair} for tables that are dropped while rows are in
  * flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
- * org.questdbsf.table.TableOverwrite} for a write that replaces all rows.
+ * org.questdbsf.table.TableOverwrite} with {@code StagingTables} and {@code TableSwap} for a write
+ * that replaces all rows.
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code
  * qwp.encode}, {@code qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on:

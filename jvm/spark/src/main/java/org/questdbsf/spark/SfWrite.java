@@ -63,10 +63,11 @@ final class SfWrite implements Write {
   }
 
   private WriteRun startBatch() {
+    StartCheck check = new StartCheck(table.options(), schema, false, queryId);
     if (overwrite) {
       OptionRules.checkOverwrite(table.options());
+      check.forOverwrite();
     }
-    StartCheck check = new StartCheck(table.options(), schema, false, queryId);
     WriteRun run = start(check, null);
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
     return run;

@@ -97,7 +97,7 @@ public final class BatchJob {
     WriteSummary summary = summary();
     LOG.info("{} wrote {}.", this, summary.describe());
     String message = "committed: " + summary.describe();
-    registry.end(run, SfEvent.Kind.ENDED, message, summary);
+    registry.end(run, SfEvent.Kind.ENDED, message + notes(". "), summary);
   }
 
   /** Reports the job's failure once Spark has given the reason. Never throws. */
@@ -190,7 +190,13 @@ public final class BatchJob {
         overwrite == null
             ? " Written before the failure: " + summary.describe()
             : commitFailure == null ? " " + UNCHANGED : "";
-    registry.end(run, SfEvent.Kind.FAILED, text + outcome, summary);
+    registry.end(run, SfEvent.Kind.FAILED, text + outcome + notes(" "), summary);
+  }
+
+  /** The tables that an overwrite has left or found, after a separator; empty if there are none. */
+  private String notes(String separator) {
+    List<String> notes = overwrite == null ? List.of() : overwrite.notes();
+    return notes.isEmpty() ? "" : separator + String.join(" ", notes);
   }
 
   private void ended() {

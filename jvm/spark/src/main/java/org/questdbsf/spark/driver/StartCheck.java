@@ -43,6 +43,7 @@ import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableCompatibility;
 import org.questdbsf.table.TableFacts;
+import org.questdbsf.table.TableOverwrite;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
@@ -70,6 +71,7 @@ public final class StartCheck {
   private String tableState = PlanPreview.UNKNOWN;
   private String note = "no server was asked";
   private TableFacts live;
+  private boolean overwrites;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
   private RecordedColumns recorded;
@@ -154,6 +156,9 @@ public final class StartCheck {
       connect();
     }
     String table = options.text(SfOption.TABLE).orElse(null);
+    if (overwrites && server != null) {
+      recoverOverwrite(table);
+    }
     boolean answers = table != null && server != null && readTable(table);
     options = ImpliedOptions.of(options, schema, live, running.updates());
     plan = SchemaCheck.plan(options, schema, live);
@@ -171,6 +176,20 @@ public final class StartCheck {
     spec = SenderSettings.table(options, plan, table, onMissing());
     if (answers) {
       admit(reach);
+    }
+  }
+
+  /** Makes these the checks of an overwrite. */
+  public void forOverwrite() {
+    overwrites = true;
+  }
+
+  /** Comes first, or the checks would create a table whose name an earlier overwrite left free. */
+  private void recoverOverwrite(String table) throws InterruptedException {
+    try {
+      TableOverwrite.recover(new SqlOverHttp(connect.bounded(1)), server, table);
+    } catch (SqlFailure e) {
+      LOG.debug("Cannot look for earlier overwrites; this one looks again when it begins.", e);
     }
   }
 

@@ -1,0 +1,92 @@
+package org.questdbsf.table;
+
+import static org.questdbsf.metadata.Sql.literal;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+
+/**
+ * The names of the tables that one overwrite uses. They derive from the table's name, so a later
+ * overwrite finds those that were left.
+ *
+ * @param table the table that is overwritten
+ * @param staging the table that receives the new rows
+ */
+record StagingTables(String table, String staging) {
+  /** With four bytes each and the suffixes, these still fit the server's limit for a name. */
+  private static final int NAME_CHARACTERS = 24;
+
+  private static final int CHARACTERS_BEFORE_HASH = 22;
+  private static final Pattern SUFFIX = Pattern.compile("[0-9a-f]{8}(_old|_aside|_late_[0-9]+)?");
+
+  static String stagingName(String table, String writeId) {
+    return "%s%08x".formatted(prefix(table), writeId.hashCode());
+  }
+
+  /** A long name is cut, and its hash keeps it apart from other names that begin alike. */
+  private static String prefix(String table) {
+    if (table.codePointCount(0, table.length()) <= NAME_CHARACTERS) {
+      return table + "_staging_";
+    }
+    String start = table.substring(0, table.offsetByCodePoints(0, CHARACTERS_BEFORE_HASH));
+    return "%s_%08x_staging_".formatted(start, Names.fold(table).hashCode());
+  }
+
+  /** The name that the table has from the first rename until it is dropped. */
+  String old() {
+    return staging + "_old";
+  }
+
+  /** The name for a table that another writer created between the two renames. */
+  String late(int number) {
+    return staging + "_late_" + number;
+  }
+
+  /** The ids of a table and of the tables of all its overwrites, by name in any case. */
+  static Map<String, Long> list(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    String prefix = prefix(table);
+    String query =
+        ("SELECT table_name, id FROM tables() WHERE lower(table_name) = lower(%s)"
+                + " OR starts_with(lower(table_name), lower(%s))")
+            .formatted(literal(table), literal(prefix));
+    Map<String, Long> ids = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    for (List<Object> row : sql.query(host, query).rows()) {
+      String name = (String) row.get(0);
+      String suffix = name.substring(Math.min(prefix.length(), name.length()));
+      if (name.equalsIgnoreCase(table) || SUFFIX.matcher(suffix).matches()) {
+        ids.put(name, (Long) row.get(1));
+      }
+    }
+    return ids;
+  }
+
+  /**
+   * Tells the user how to finish. Nobody knows what the tables will be when the statements run, or
+   * how often they will run. So they drop nothing, and the last one undoes the first if there was
+   * no staging table to take the name.
+   */
+  String howToFinish() {
+    String aside = staging + "_aside";
+    return ("To finish, run each of these statements, even if one fails. They drop nothing, and"
+            + " whatever has the table's name is kept as '%s': %s; %s; %s;")
+        .formatted(aside, rename(table, aside), rename(staging, table), rename(aside, table));
+  }
+
+  static String rename(String from, String to) {
+    return statement("RENAME TABLE %s TO %s", from, to);
+  }
+
+  /** Fills a statement with quoted names. */
+  static String statement(String template, String... names) {
+    return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
+  }
+}
