@@ -13,8 +13,9 @@ groups:
         annotations:
           summary: Rows of {{ $labels.instance }} have not reached QuestDB for {{ $value | humanizeDuration }}.
           description: >-
-            The oldest frame has waited for more than 5 minutes for an acknowledgement. No server is connected, or the
-            server refuses or does not answer. Set the limit to the delay that your data tolerates.
+            The oldest frame has waited for more than 5 minutes for an acknowledgement. No server is connected, the
+            server refuses or does not answer, or Spark has removed the executor whose slot holds the frame. Set the
+            limit to the delay that your data tolerates.
           runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfServerErrors

@@ -49,7 +49,8 @@ class Counters(MetricFields):
     """
 
     health: str = "ok"
-    """``ok``, ``unknown`` until the first rows, or the state of the least healthy executor or the waiting driver."""
+    """``ok``, ``unknown`` until the first rows, the state of the least healthy executor or the waiting driver,
+    or ``orphaned`` while rows wait in the slots of a removed executor."""
     commit_on: str | None = None
     executors: Mapping[str, ExecutorCounters] = field(default_factory=dict)
     """By Spark's id; of a query with ``foreachBatch``, as its last write saw them. Empty where only the query's

@@ -95,7 +95,10 @@ def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
         )
     elif now.oldest_unacked_millis:
         waited = times.duration(now.oldest_unacked_millis / 1000)
-        behind = f"{waited}   a micro-batch waits on the driver"
+        what = "a micro-batch waits on the driver"
+        if now.undelivered_rows:
+            what = f"{now.undelivered_rows:,} rows in orphaned slots"
+        behind = f"{waited}   {what}"
     return [
         ("rows in", f"{now.rows_written:,}{rate}"),
         ("acknowledged", f"{acknowledged:,}{rate_acked}"),

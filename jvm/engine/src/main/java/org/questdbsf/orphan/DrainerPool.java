@@ -64,6 +64,13 @@ public final class DrainerPool implements AutoCloseable {
     default void drained(String slot, long publishedFsn) {}
 
     /**
+     * Called after each scan with the slots that have neither an owner nor frames.
+     *
+     * @param beganMillis when the scan began, since the epoch
+     */
+    default void foundEmpty(List<String> slots, long beganMillis) {}
+
+    /**
      * Called when a slot could not be drained.
      *
      * @param givenUp true if it was marked {@code .failed}; false if it will be retried
@@ -342,6 +349,7 @@ public final class DrainerPool implements AutoCloseable {
   private void scan() {
     long failedBefore = failed;
     long endsBefore = ends;
+    long beganMillis = clock.epochMillis();
     OrphanScanner.Scan found = scanner.scan();
     synchronized (this) {
       if (failed == failedBefore) { // otherwise the scan's count may be stale
@@ -352,6 +360,7 @@ public final class DrainerPool implements AutoCloseable {
     found.candidates().stream()
         .filter(orphan -> claim(orphan.name(), endsBefore))
         .forEach(this::adopt);
+    listener.foundEmpty(found.empty(), beganMillis);
   }
 
   /** Claims a slot, unless any drainer ended during the scan: the slot may now be marked failed. */

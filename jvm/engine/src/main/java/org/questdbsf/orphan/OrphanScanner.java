@@ -36,8 +36,9 @@ final class OrphanScanner {
    * @param candidates slots to drain, by name
    * @param stranded slots for another target
    * @param failed slots that need an operator, including unreadable ones
+   * @param empty the names of slots that have neither an owner nor frames
    */
-  record Scan(List<Orphan> candidates, int stranded, int failed) {}
+  record Scan(List<Orphan> candidates, int stranded, int failed, List<String> empty) {}
 
   /**
    * A slot to drain.
@@ -96,6 +97,7 @@ final class OrphanScanner {
    */
   Scan scan() {
     List<Orphan> candidates = new ArrayList<>();
+    List<String> empty = new ArrayList<>();
     int stranded = 0;
     int failed = 0;
     for (SlotInfo slot : SlotDirectory.list(sfDir, io)) {
@@ -104,6 +106,8 @@ final class OrphanScanner {
         failed++;
         String why = "it cannot be read (" + slot.problem().get() + ")";
         warnOnce(slot, why, "Fix its permissions, or move it out of sf_dir");
+      } else if (inScope && !slot.hasSegments() && !slot.locked() && !slot.failed()) {
+        empty.add(slot.name());
       }
       if (!inScope || !slot.hasSegments() || slot.quarantined()) {
         continue;
@@ -125,7 +129,7 @@ final class OrphanScanner {
         warnOnce(slot, orphan.mismatch(), DRAIN_ADVICE + slot.directory());
       }
     }
-    return new Scan(candidates, stranded, failed);
+    return new Scan(candidates, stranded, failed, empty);
   }
 
   private void warnOnce(SlotInfo slot, String why, String advice) {

@@ -219,7 +219,7 @@ public final class ReferencePages {
         """
         Counters grow within a run of a query; gauges show the present. [Monitoring](monitoring.md)
         says where to read them. Beside them, `health` is `ok` or the state of the executor that is
-        worst off, with its cause and start.
+        worst off, with its cause and start. It is `orphaned` while removed executors leave rows.
 
         | metric | unit | kind | in the SQL tab | what |
         |---|---|---|---|---|

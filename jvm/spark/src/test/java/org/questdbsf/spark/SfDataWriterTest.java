@@ -189,7 +189,8 @@ class SfDataWriterTest {
             old.metrics(),
             old.health(),
             List.of(lane),
-            List.of());
+            List.of(),
+            old.disk());
     return new TaskReport(TaskReport.Output.NONE, now, List.of());
   }
 

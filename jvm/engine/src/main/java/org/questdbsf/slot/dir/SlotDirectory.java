@@ -45,7 +45,10 @@ public final class SlotDirectory {
   private static final Logger LOG = ShownLog.of(SlotDirectory.class);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}");
   private static final String UNREPLAYABLE = ".unreplayable-";
-  static final String MARKER = ".questdb-sf";
+
+  /** The file that marks an {@code sf_dir}. It is written once. */
+  public static final String MARKER = ".questdb-sf";
+
   private static final String MARKER_TEXT =
       """
       Store-and-forward slots of questdb-sf. Do not share this directory with another client that

@@ -1,15 +1,19 @@
 package org.questdbsf.spark.driver;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.MetricSum;
@@ -24,6 +28,9 @@ import org.questdbsf.spark.report.TaskReport;
  * rows that are not acknowledged yet, by slot and FSN. Batch writes that share lanes share one
  * backlog, because the lanes report only to the write that used them last. So do the runs of one
  * stream. Thread-safe.
+ *
+ * <p>A lane with such rows is orphaned when Spark removes its executor. Nobody reports on it then,
+ * so the backlog ages its rows itself, until another executor reports that the slot is drained.
  */
 final class Backlog {
   /** Identifies a lane: one use of a slot on a host. */
@@ -31,13 +38,35 @@ final class Backlog {
 
   private record SlotKey(String host, String slot) {}
 
-  /** Rows of one task, in frames up to this FSN. */
-  private record Committed(long fsn, long rows) {}
+  /** Rows of one task, in frames up to this FSN, and when the driver learned of them. */
+  private record Committed(long fsn, long rows, long atNanos) {}
+
+  /**
+   * The rows in orphaned slots.
+   *
+   * @param since when the first of their executors was removed
+   * @param bySlot the rows by {@code host:slot}
+   */
+  record Orphans(Instant since, Map<String, Long> bySlot) {
+    long rows() {
+      return bySlot.values().stream().mapToLong(Long::longValue).sum();
+    }
+  }
+
+  /** An orphaned lane, and since when its oldest frame has waited. */
+  private record Orphan(Waiting lane, Instant since, long oldestNanos) {}
 
   /** A lane's unacknowledged tasks. An outage adds one with each batch, so nothing scans them. */
   private static final class Waiting {
     final Queue<Committed> tasks = new PriorityQueue<>(Comparator.comparingLong(Committed::fsn));
+    final ExecutorId executor;
+    final String disk;
     long rows;
+
+    Waiting(Snapshot writer) {
+      this.executor = writer.executor();
+      this.disk = writer.disk();
+    }
 
     void add(Committed task) {
       tasks.add(task);
@@ -73,6 +102,11 @@ final class Backlog {
   /** Lanes of a slot below this incarnation have been drained by an adopter. */
   private final Map<SlotKey, Long> adopted = newest();
 
+  /** Each of these lanes is also in {@link #waiting}. */
+  private final Map<LaneKey, Orphan> orphans = new HashMap<>();
+
+  private boolean orphansChanged;
+
   Backlog(Clock clock) {
     this.clock = clock;
   }
@@ -97,8 +131,47 @@ final class Backlog {
     }
   }
 
-  synchronized void removeGauges(String executorId) {
+  /** Orphans the executor's lanes and drops its gauges. Call it again after a late commit. */
+  synchronized void executorRemoved(String executorId) {
+    waiting.forEach(
+        (slot, lanes) ->
+            lanes.forEach(
+                (incarnation, lane) -> {
+                  if (lane.executor.id().equals(executorId)) {
+                    LaneKey key = new LaneKey(slot.host(), slot.slot(), incarnation);
+                    orphansChanged |= orphans.putIfAbsent(key, orphan(lane)) == null;
+                  }
+                }));
     gauges.keySet().removeIf(executor -> executor.id().equals(executorId));
+  }
+
+  /** A frame is older than its commit, so the executor's last report may know a greater age. */
+  private Orphan orphan(Waiting lane) {
+    long oldest = lane.tasks.element().atNanos();
+    Gauges last = gauges.get(lane.executor);
+    if (last != null) {
+      long age = last.values().get(SfMetric.OLDEST_UNACKED_MILLIS);
+      long reported = last.atNanos() - TimeUnit.MILLISECONDS.toNanos(age);
+      oldest = reported - oldest < 0 ? reported : oldest;
+    }
+    return new Orphan(lane, clock.now(), oldest);
+  }
+
+  synchronized Optional<Orphans> orphans() {
+    Map<String, Long> bySlot = new TreeMap<>();
+    orphans.forEach(
+        (key, orphan) -> bySlot.merge(key.host() + ":" + key.slot(), orphan.lane().rows, Long::sum));
+    return orphans.values().stream()
+        .map(Orphan::since)
+        .min(Comparator.naturalOrder())
+        .map(since -> new Orphans(since, bySlot));
+  }
+
+  /** Whether a lane was orphaned since the last call, or the last orphan was drained. */
+  synchronized boolean takeOrphansChanged() {
+    boolean changed = orphansChanged;
+    orphansChanged = false;
+    return changed;
   }
 
   /** A gauge over all executors. */
@@ -108,6 +181,12 @@ final class Backlog {
     }
     MetricSum sum = new MetricSum(metric);
     gauges.keySet().forEach(executor -> sum.add(executor.host(), gauge(metric, executor)));
+    if (metric == SfMetric.OLDEST_UNACKED_MILLIS) {
+      long now = clock.nanoTime();
+      for (Orphan orphan : orphans.values()) {
+        sum.add("", TimeUnit.NANOSECONDS.toMillis(now - orphan.oldestNanos()));
+      }
+    }
     return sum.value();
   }
 
@@ -126,7 +205,7 @@ final class Backlog {
   synchronized void trackRows(TaskReport report, boolean onDisk) {
     String host = report.snapshot().executor().host();
     if (onDisk) {
-      report.output().parts().forEach(part -> addCommitted(host, part));
+      report.output().parts().forEach(part -> addCommitted(report.snapshot(), part));
     }
     for (LaneReport lane : report.snapshot().lanes()) {
       LaneKey key = new LaneKey(host, lane.slot(), lane.incarnation());
@@ -140,16 +219,43 @@ final class Backlog {
       adopted.merge(key, slot.incarnation(), Math::max);
       change(key, lanes -> lanes.headMap(slot.incarnation()).clear());
     }
+    if (!orphans.isEmpty()) {
+      releaseOrphans(report.snapshot());
+    }
   }
 
-  private void addCommitted(String host, TaskReport.Part part) {
+  /**
+   * Forgets the orphans that a snapshot shows as drained. A later lane on the slot shows that too,
+   * since a lane takes only an empty slot. The executor may see the same disk from another host.
+   */
+  private void releaseOrphans(Snapshot snapshot) {
+    Map<String, Long> emptyAt = new HashMap<>();
+    Stream.concat(snapshot.lanes().stream(), snapshot.adopted().stream())
+        .forEach(slot -> emptyAt.merge(slot.slot(), slot.incarnation(), Math::max));
+    for (LaneKey key : List.copyOf(orphans.keySet())) {
+      Waiting lane = orphans.get(key).lane();
+      boolean sameDisk =
+          key.host().equals(snapshot.executor().host())
+              || (lane.disk != null && lane.disk.equals(snapshot.disk()));
+      boolean drained =
+          sameDisk && emptyAt.getOrDefault(key.slot(), Long.MIN_VALUE) > key.incarnation();
+      if (drained || lane.tasks.isEmpty()) {
+        change(new SlotKey(key.host(), key.slot()), lanes -> lanes.remove(key.incarnation()));
+        orphans.remove(key);
+        orphansChanged |= orphans.isEmpty();
+      }
+    }
+  }
+
+  private void addCommitted(Snapshot writer, TaskReport.Part part) {
+    String host = writer.executor().host();
     SlotKey slot = new SlotKey(host, part.slot());
     if (part.lastFsn() > acked.getOrDefault(new LaneKey(host, part.slot(), part.incarnation()), -1L)
         && part.incarnation() >= adopted.getOrDefault(slot, Long.MIN_VALUE)) {
       waiting
           .computeIfAbsent(slot, key -> new TreeMap<>())
-          .computeIfAbsent(part.incarnation(), key -> new Waiting())
-          .add(new Committed(part.lastFsn(), part.rows()));
+          .computeIfAbsent(part.incarnation(), key -> new Waiting(writer))
+          .add(new Committed(part.lastFsn(), part.rows(), clock.nanoTime()));
     }
   }
 

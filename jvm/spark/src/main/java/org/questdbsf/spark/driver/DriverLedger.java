@@ -9,14 +9,18 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import org.questdbsf.error.Shown;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.options.CommitOn;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.ExecutorId;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.Json;
@@ -75,6 +79,7 @@ public final class DriverLedger {
 
   private final RunId run;
   private final CommitOn commitOn;
+  private final boolean adopts;
   private final Clock clock;
   private final HandlerList handlers;
   private final Map<ExecutorId, ExecutorState> executors =
@@ -100,9 +105,10 @@ public final class DriverLedger {
   private long driverReconnects;
   private Consumer<String> healthListener = health -> {};
 
-  DriverLedger(RunId run, CommitOn commitOn, Clock clock, HandlerList handlers) {
+  DriverLedger(RunId run, SfOptions options, Clock clock, HandlerList handlers) {
     this.run = run;
-    this.commitOn = commitOn;
+    this.commitOn = options.commitOn();
+    this.adopts = !options.is(SfOption.DRAIN_ORPHANS, "off");
     this.clock = clock;
     this.handlers = handlers;
     this.backlog = new Backlog(clock);
@@ -171,7 +177,39 @@ public final class DriverLedger {
   }
 
   private void showHealth() {
+    if (backlog.takeOrphansChanged()) {
+      announceOrphans();
+    }
     healthListener.accept(health());
+  }
+
+  private void announceOrphans() {
+    Optional<Backlog.Orphans> orphans = backlog.orphans();
+    String text = orphans.map(this::describe).orElseGet(this::health);
+    try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
+      if (orphans.isPresent()) {
+        LOG.warn("Query {}: health is {}. All slots: {}", run.queryId(), text, orphans.get().bySlot());
+      } else {
+        LOG.warn("Query {}: the orphaned slots are drained; health is {}", run.queryId(), text);
+      }
+    }
+    emitHealth(null, null, text);
+  }
+
+  /** The health of orphaned slots: where their rows are, and what will send them. */
+  private String describe(Backlog.Orphans orphans) {
+    int others = orphans.bySlot().size() - 1;
+    return ("orphaned since %s: %s rows were unacknowledged when Spark removed their executor, in"
+            + " slot %s%s. %s run questdb-sf slots drain on that host")
+        .formatted(
+            orphans.since(),
+            orphans.rows(),
+            Shown.message(orphans.bySlot().keySet().iterator().next()),
+            others == 0 ? "" : " and " + others + " more",
+            adopts
+                ? "An executor with the same disk sends them once it has had a task of this query;"
+                    + " without one,"
+                : "No executor sends them, because of drain_orphans=off;");
   }
 
   /** Merges the task reports of one batch. */
@@ -207,6 +245,9 @@ public final class DriverLedger {
       }
     }
     backlog.trackRows(report, commitOn.onDisk());
+    if (removedExecutors.contains(executor.id())) {
+      backlog.executorRemoved(executor.id());
+    }
     report.events().forEach(this::emit);
   }
 
@@ -270,16 +311,13 @@ public final class DriverLedger {
   }
 
   private void emitHealth(String executor, String host, Health health) {
+    emitHealth(executor, host, health.text());
+  }
+
+  private void emitHealth(String executor, String host, String text) {
     handlers.fire(
         new SfEvent(
-            SfEvent.Kind.HEALTH,
-            clock.now(),
-            run.queryId(),
-            executor,
-            host,
-            health.text(),
-            null,
-            null));
+            SfEvent.Kind.HEALTH, clock.now(), run.queryId(), executor, host, text, null, null));
   }
 
   private void emit(SfEvent event) {
@@ -363,30 +401,32 @@ public final class DriverLedger {
   }
 
   /**
-   * Returns {@code ok}, or the worst executor state. Before the first report, and while a
-   * micro-batch is held back, reflects whether the driver reached a server.
+   * Returns {@code ok}, the worst executor state, or else the state of orphaned slots. Before the
+   * first report, and while a micro-batch is held back, reflects whether the driver reached a
+   * server.
    */
   public synchronized String health() {
     if (!onDriver.isOk()) {
       return onDriver.text() + " (driver)";
     }
-    if (executors.isEmpty()) {
+    if (executors.isEmpty() && !healthAtStart.isOk()) {
       return healthAtStart.text();
     }
     return executors.entrySet().stream()
         .filter(entry -> !entry.getValue().health.isOk())
         .max(Comparator.comparing(entry -> entry.getValue().health.kind()))
         .map(entry -> entry.getValue().health.text() + " (executor " + entry.getKey().id() + ")")
+        .or(() -> backlog.orphans().map(this::describe))
         .orElse(Health.OK.text());
   }
 
   /**
    * Keeps a removed executor's counters and drops its gauges, even if one of its tasks is committed
-   * later.
+   * later. The rows in its slots stay in the backlog.
    */
   synchronized void executorRemoved(String executorId) {
     removedExecutors.add(executorId);
-    backlog.removeGauges(executorId);
+    backlog.executorRemoved(executorId);
     executors.forEach(
         (executor, state) -> {
           if (executor.id().equals(executorId)) {

@@ -111,7 +111,7 @@ public final class QueryRegistry implements AutoCloseable {
   }
 
   private DriverLedger ledger(RunId id, SfOptions options) {
-    return new DriverLedger(id, options.commitOn(), clock, handlers);
+    return new DriverLedger(id, options, clock, handlers);
   }
 
   /** Registers a run, replacing any earlier run with the same query id. */
@@ -248,7 +248,11 @@ public final class QueryRegistry implements AutoCloseable {
   private final class ExecutorListener extends SparkListener {
     @Override
     public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
-      all().forEach(run -> run.ledger().executorRemoved(removed.executorId()));
+      List<WriteRun> known = all();
+      // Of the runs that share a backlog, the first to hear reports its orphaned slots.
+      for (int i = known.size() - 1; i >= 0; i--) {
+        known.get(i).ledger().executorRemoved(removed.executorId());
+      }
     }
   }
 

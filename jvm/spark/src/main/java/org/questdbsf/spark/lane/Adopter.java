@@ -55,6 +55,9 @@ final class Adopter implements DrainListener, AutoCloseable {
   private final SuspendedTables suspended = new SuspendedTables(this::suspended);
   private MetricValues counts = new MetricValues(); // not yet taken by a pool
 
+  private List<LaneReport> empty = List.of(); // as of the last scan
+  private volatile String disk;
+
   /** Identifies the pool that was used last. It alone counts this adopter's work. */
   private volatile Object owner;
 
@@ -100,6 +103,25 @@ final class Adopter implements DrainListener, AutoCloseable {
     count(SfMetric.DRAINERS_SUCCEEDED, 1);
   }
 
+  /** The last owner of an empty slot may have sent its rows without telling the driver. */
+  @Override
+  public void foundEmpty(List<String> slots, long beganMillis) {
+    disk = DiskId.of(sfDir);
+    long incarnation = Lane.firstIncarnationAt(beganMillis);
+    synchronized (this) {
+      empty =
+          slots.stream()
+              .limit(MAX_REMEMBERED)
+              .map(slot -> new LaneReport(sfDir.resolve(slot).toString(), incarnation, -1, -1))
+              .toList();
+    }
+  }
+
+  /** See {@link DiskId}; null before the first scan. */
+  String disk() {
+    return disk;
+  }
+
   private void refused(String slot, SenderError error) {
     try (var scope = new LogContext(null, error.table(), slot, error.category().name()).open()) {
       LOG.warn("Slot {}: {}", slot, error.describe());
@@ -143,9 +165,11 @@ final class Adopter implements DrainListener, AutoCloseable {
     return events.take().stream().map(event -> event.apply(queryId)).toList();
   }
 
-  /** Fully drained slots, each with a higher incarnation than the lanes that filled it. */
+  /** Drained and empty slots, each with a higher incarnation than the lanes that filled it. */
   synchronized List<LaneReport> drained() {
-    return new ArrayList<>(drained);
+    List<LaneReport> slots = new ArrayList<>(drained);
+    slots.addAll(empty);
+    return slots;
   }
 
   /** Stops sending and releases the slots. */

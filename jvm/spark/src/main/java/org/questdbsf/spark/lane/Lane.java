@@ -51,8 +51,13 @@ public final class Lane {
 
   /** Returns an incarnation above that of every earlier lane, in any process on this host. */
   static long nextIncarnation(EngineContext engine) {
-    long floor = engine.clock().epochMillis() << 16;
+    long floor = firstIncarnationAt(engine.clock().epochMillis());
     return INCARNATIONS.in(engine).updateAndGet(last -> Math.max(last + 1, floor));
+  }
+
+  /** Only lanes that were opened before this time have a lower incarnation. */
+  static long firstIncarnationAt(long epochMillis) {
+    return epochMillis << 16;
   }
 
   /** When the lane was returned, in clock nanoseconds. Guarded by the pool. */

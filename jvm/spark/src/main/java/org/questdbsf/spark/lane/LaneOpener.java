@@ -83,6 +83,8 @@ final class LaneOpener {
   private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
   private final AtomicLong newestRun = new AtomicLong();
+  private volatile boolean secretsResolved;
+  private volatile String disk;
 
   LaneOpener(
       Shared shared,
@@ -111,6 +113,11 @@ final class LaneOpener {
     return config.endpoints();
   }
 
+  /** See {@link DiskId}; null until a slot was opened. */
+  String disk() {
+    return disk;
+  }
+
   boolean uses(SegmentBudget other) {
     return budget == other;
   }
@@ -120,9 +127,13 @@ final class LaneOpener {
    * of other queries, or waits without a deadline for acknowledgements to free space.
    *
    * @param late receives the lane or the failure after an {@link AbandonedException}
-   * @throws SfException SLOT_*, DISK_*
+   * @throws SfException SLOT_*, DISK_*, SECRET_UNRESOLVED
    */
   Lane open(BiConsumer<Lane, Throwable> late) throws InterruptedException {
+    if (!secretsResolved) { // later, a file may be missing for a moment while it is rotated
+      settings.requireSecrets();
+      secretsResolved = true;
+    }
     while (true) {
       try {
         return config.sfDir().isPresent() ? openOnWorker(late) : openInLogContext();
@@ -199,6 +210,7 @@ final class LaneOpener {
       return new Lane(builder.build(), check, null, frameRows, Lane.nextIncarnation(engine));
     }
     Slot slot = openSlot();
+    disk = DiskId.of(config.sfDir().orElseThrow());
     String directory = slot.directory().toString();
     builder.errorHandler(error -> errors.onError(error, directory, rows(frameRows, error)));
     Sender sender = builder.openedSlot(slot).target(target(config, check.required())).build();

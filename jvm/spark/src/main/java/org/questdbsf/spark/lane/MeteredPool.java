@@ -230,7 +230,12 @@ final class MeteredPool {
         });
   }
 
-  /** The slots that the adopter has drained. */
+  /** See {@link DiskId}; null if it is not known. */
+  String disk() {
+    return opener.disk() == null && adopter != null ? adopter.disk() : opener.disk();
+  }
+
+  /** The slots that the adopter has drained or found empty. */
   List<LaneReport> adopted() {
     return adopter == null ? List.of() : adopter.drained();
   }

@@ -130,7 +130,8 @@ public final class Reporter {
             gauges(sources).add(series.counters),
             worst(each(sources, MeteredPool::health)),
             each(sources, MeteredPool::progress),
-            each(sources, MeteredPool::adopted).stream().distinct().toList());
+            each(sources, MeteredPool::adopted).stream().distinct().toList(),
+            own.disk());
     return new TaskReport(output, snapshot, each(sources, MeteredPool::takeEvents));
   }
 

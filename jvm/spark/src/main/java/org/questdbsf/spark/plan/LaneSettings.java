@@ -1,7 +1,9 @@
 package org.questdbsf.spark.plan;
 
 import java.io.Serializable;
+import java.util.List;
 import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.reject.DeadLetterSink;
@@ -118,6 +120,32 @@ public record LaneSettings(
   public SenderConfig senderConfig(int lanes) {
     long segment = SenderSettings.segmentBytes(options, config.totalBytes(), lanes);
     return config.with(ConnectKey.SF_MAX_SEGMENT_BYTES, Long.toString(segment));
+  }
+
+  /**
+   * Checks that this executor has the secrets, which the driver could only check for itself. With
+   * {@code initial_connect=wait} a file may still appear; a variable of a running process cannot.
+   *
+   * @throws SfException SECRET_UNRESOLVED
+   */
+  public void requireSecrets() {
+    boolean waits = options.is(SfOption.INITIAL_CONNECT, "wait");
+    for (ConnectKey key :
+        List.of(ConnectKey.TOKEN, ConnectKey.PASSWORD, ConnectKey.TLS_ROOTS_PASSWORD)) {
+      String text = config.asMap().get(key);
+      boolean unused = key == ConnectKey.TLS_ROOTS_PASSWORD && !config.tlsVerify();
+      if (text == null || unused || (waits && !text.startsWith("${env:"))) {
+        continue;
+      }
+      try {
+        SecretRef.parse(key.key(), text).resolve();
+      } catch (SfException e) {
+        String advice =
+            " Executors need the secret as well as the driver: set a variable with"
+                + " spark.executorEnv.NAME, and send a file with --files or mount it.";
+        throw new SfException(e.code(), "on an executor, " + e.detail() + advice, e);
+      }
+    }
   }
 
   /** The requirements on a table for these rows. */

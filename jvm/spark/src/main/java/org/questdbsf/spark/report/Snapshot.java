@@ -12,7 +12,8 @@ import java.util.List;
  * @param number orders an executor's snapshots; a task's arrives only when its batch ends
  * @param metrics the counters and gauges of the lanes, without the output of tasks; never modified
  * @param lanes the progress of each lane, recently closed ones included
- * @param adopted orphaned slots that the executor has fully drained
+ * @param adopted orphaned slots that the executor has fully drained, or has found empty
+ * @param disk identifies the executor's {@code sf_dir} across hosts; null if it is not known
  */
 public record Snapshot(
     ExecutorId executor,
@@ -22,7 +23,8 @@ public record Snapshot(
     MetricValues metrics,
     Health health,
     List<LaneReport> lanes,
-    List<LaneReport> adopted)
+    List<LaneReport> adopted,
+    String disk)
     implements Serializable {
 
   /**

@@ -203,6 +203,43 @@ class DriverLedgerTest {
   }
 
   @Test
+  void rowsOfARemovedExecutorKeepTheirAgeAndTheirAlertUntilTheirSlotIsDrained() throws Exception {
+    SfMetric oldest = SfMetric.OLDEST_UNACKED_MILLIS;
+    BlockingQueue<SfEvent> events = driver.events();
+    new Reports("1").with(oldest, 4000).wrote(7, new TaskReport.Part("/sf/a", 5, 9, 7)).to(ledger);
+    driver.clock.pass(TimeUnit.SECONDS.toNanos(1));
+    ledger.executorRemoved("1");
+    driver.clock.pass(TimeUnit.SECONDS.toNanos(60));
+    new Reports("elsewhere", "2").adopted(new LaneReport("/sf/a", 6, 9, 9)).to(ledger);
+    assertEquals(65_000, driver.registry.value(oldest));
+    assertEquals(ledger.health(), events.take().message());
+    assertTrue(ledger.health().matches("orphaned since .* 7 rows .* h:/sf/a.*slots drain.*"));
+
+    // A task that it finished may be committed later.
+    new Reports("1").wrote(3, new TaskReport.Part("/sf/b", 5, 9, 3)).to(ledger);
+    assertTrue(events.take().message().contains(" 10 rows "));
+    new Reports("3").adopted(new LaneReport("/sf/a", 6, 9, 9)).to(ledger);
+    assertTrue(ledger.health().matches("orphaned since .* 3 rows .* h:/sf/b.*"));
+    assertEquals(0, ledger.value(oldest));
+    new Reports("3").lane(new LaneReport("/sf/b", 6, -1, -1)).to(ledger);
+    assertEquals(List.of("ok", "ok"), List.of(ledger.health(), events.take().message()));
+    assertEquals(0, ledger.undeliveredRows());
+  }
+
+  /** A new pod has another address, and the volume of an earlier one. */
+  @Test
+  void anOrphanedSlotMayBeDrainedFromAnotherHostWithItsDisk() {
+    LaneReport drained = new LaneReport("/sf/a", 6, 9, 9);
+    new Reports("pod1", "1").disk("x").wrote(7, new TaskReport.Part("/sf/a", 5, 9, 7)).to(ledger);
+    ledger.executorRemoved("1");
+    new Reports("pod2", "2").disk("y").adopted(drained).to(ledger);
+    assertEquals(7, ledger.undeliveredRows());
+    new Reports("pod3", "3").disk("x").adopted(drained).to(ledger);
+    assertEquals(0, ledger.undeliveredRows());
+    assertEquals("ok", ledger.health());
+  }
+
+  @Test
   void aRemovedExecutorLeavesOnlyItsCounters() {
     new Reports("1").at(1, 1).with(SENT, 4).with(UNACKED, 5).health(Kind.UNANSWERED).to(ledger);
     new Reports("2").with(UNACKED, 1).to(ledger);

@@ -18,6 +18,7 @@ final class Reports {
   private final ExecutorId executor;
   private final MetricValues metrics = new MetricValues();
   private RunId run = new RunId("q", 1);
+  private String disk;
   private long series;
   private long number;
   private Health health = Health.OK;
@@ -35,6 +36,11 @@ final class Reports {
 
   Reports run(long runNumber) {
     run = new RunId("q", runNumber);
+    return this;
+  }
+
+  Reports disk(String id) {
+    disk = id;
     return this;
   }
 
@@ -70,7 +76,8 @@ final class Reports {
   }
 
   TaskReport build(SfEvent... events) {
-    var snapshot = new Snapshot(executor, run, series, number, metrics, health, lanes, adopted);
+    var snapshot =
+        new Snapshot(executor, run, series, number, metrics, health, lanes, adopted, disk);
     return new TaskReport(output, snapshot, List.of(events));
   }
 

@@ -2,10 +2,12 @@ package org.questdbsf.spark.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,6 +21,7 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.Planned;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot;
 
 /** How pools report the work of their adopter. */
 @Timeout(Await.SECONDS)
@@ -47,6 +50,24 @@ class AdopterTest {
           new MetricValues().add(SfMetric.DRAINERS_SUCCEEDED, 1), adopter.takeCounts("first"));
       assertEquals(256, adopter.takeEvents("query").size());
     }
+  }
+
+  /** The slot's last owner, or {@code slots drain}, may have emptied it unknown to the driver. */
+  @Test
+  void anEmptySlotIsReportedWithTheDiskOfItsLane() throws Exception {
+    LaneSettings first = Planned.stream("first", Planned.store(dir));
+    executor.borrow(first);
+    Snapshot before = executor.pools.report(first).orElseThrow().snapshot();
+    executor.pools.closeLanes();
+    executor.pass(Duration.ofSeconds(1));
+    LaneSettings next = Planned.stream("next", Planned.store(dir, "drain_orphans", "own"));
+    executor.pools.of(next);
+    Supplier<Snapshot> now = () -> executor.pools.report(next).orElseThrow().snapshot();
+    Await.until("the scan", () -> !now.get().adopted().isEmpty());
+    assertEquals(before.lanes().get(0).slot(), now.get().adopted().get(0).slot());
+    assertTrue(before.lanes().get(0).incarnation() < now.get().adopted().get(0).incarnation());
+    assertNotNull(before.disk());
+    assertEquals(before.disk(), now.get().disk());
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.io.DiskIo;
@@ -50,6 +52,27 @@ class LanePoolsTest {
     assertTrue(executor.pools.isDraining(stoppedAt));
     executor.pass(Duration.ofMillis(1));
     assertFalse(executor.pools.isDraining(stoppedAt));
+  }
+
+  @Test
+  void aSecretThatTheExecutorLacksFailsItsTasksUnlessItMayStillAppear() throws Exception {
+    Path file = dir.resolve("token");
+    String inFile = "${file:" + file + "}";
+    String unset = "${env:QUESTDB_SF_NEVER_SET}";
+    LaneSettings rotated = Planned.stream("q", "token", inFile, "max_lanes", "2");
+    for (LaneSettings lacking :
+        List.of(
+            rotated,
+            Planned.batch("b", "username", "u", "password", unset),
+            Planned.stream("w", "token", unset, "initial_connect", "wait"))) {
+      SfException e = assertThrows(SfException.class, () -> executor.borrow(lacking));
+      assertEquals(ErrorCode.SECRET_UNRESOLVED, e.code());
+    }
+    executor.borrow(Planned.stream("waits", "token", inFile, "initial_connect", "wait"));
+    Files.writeString(file, "secret");
+    executor.borrow(rotated);
+    Files.delete(file);
+    executor.borrow(rotated);
   }
 
   private List<Boolean> locked() {

@@ -1,0 +1,26 @@
+package org.questdbsf.spark.lane;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.questdbsf.slot.dir.SlotDirectory;
+
+/**
+ * Tells one {@code sf_dir} from others of the same path. A host's name cannot do that, because a
+ * new pod mounts the same volume under another name.
+ */
+final class DiskId {
+  private DiskId() {}
+
+  /** The inode and time of the directory's marker, which is written once; null without one. */
+  static String of(Path sfDir) {
+    try {
+      Map<String, Object> marker =
+          Files.readAttributes(sfDir.resolve(SlotDirectory.MARKER), "unix:ino,lastModifiedTime");
+      return marker.get("ino") + "@" + marker.get("lastModifiedTime");
+    } catch (IOException | UnsupportedOperationException e) {
+      return null; // the driver then goes by the host alone
+    }
+  }
+}
