@@ -244,15 +244,19 @@ class Replay(_Sink):
 
 
 class _Sending(Way):
-    """One ``Sender`` with a slot."""
+    """One ``Sender`` with a slot. While connected it raises what does not fit, unless it has a handler."""
+
+    handled = False
 
     def __init__(self, setting: Setting) -> None:
         super().__init__(setting)
         retry = "async" if setting.situation == "down" else "off"
+        # In an outage a handler changes nothing, and keeps the dead letters out of the log.
+        has_handler = self.handled or setting.situation == "down"
         self._sender = Sender(
             f"ws::addr={setting.addr};sf_dir={self.work};sf_min_free_bytes=0;"
             f"initial_connect_retry={retry};reconnect_max_backoff_millis=300;",
-            on_error=lambda _: None,
+            on_error=(lambda _: None) if has_handler else None,
         )
 
     def expected(self, row: Row) -> Any:
@@ -325,4 +329,25 @@ class Arrow(_Sending):
                 self._write(table, [row])
 
 
-WAYS: Sequence[type[Way]] = (SinkAck, SinkStore, TableColumn, Rows, Arrow, Replay)
+class HandledRows(Rows):
+    """``Sender.row`` with ``on_error``."""
+
+    name, handled, situations = "handled_rows", True, ("up",)
+
+
+class HandledArrow(Arrow):
+    """``Sender.write`` with ``on_error``."""
+
+    name, handled, situations = "handled_arrow", True, ("up",)
+
+
+WAYS: Sequence[type[Way]] = (
+    SinkAck,
+    SinkStore,
+    TableColumn,
+    Rows,
+    Arrow,
+    HandledRows,
+    HandledArrow,
+    Replay,
+)

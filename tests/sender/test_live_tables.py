@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
 
-from questdb_sf.errors import ErrorCode, QuestDBSfError
-from questdb_sf.sender import Micros, Nanos, Sender
+from questdb_sf.errors import DataError, ErrorCode, QuestDBSfError, TableError
+from questdb_sf.sender import ErrorEvent, Micros, Nanos, Sender
+from tests.harness.ports import free_port
 from tests.harness.sending import DRAIN_SECONDS, START, open_sender, times
 from tests.harness.server import ServerProcess
 
@@ -136,3 +138,68 @@ def test_nanoseconds_are_not_cut(server: ServerProcess) -> None:
 
     said = refused(server, write, table, ErrorCode.VALUE_INVALID)
     assert "designated timestamp" in said
+
+
+def keyed(server: ServerProcess, table: str, key: str) -> None:
+    server.sql(
+        f"CREATE TABLE {table} (k {key}, x BYTE, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
+        " DEDUP UPSERT KEYS(ts, k)"
+    )
+
+
+@pytest.mark.parametrize(("key", "value"), [("SYMBOL", "a"), ("INT", 0), ("CHAR", "a")])
+def test_a_key_may_be_none_but_not_left_out(
+    server: ServerProcess, table: str, key: str, value: Any
+) -> None:
+    keyed(server, table, key)
+    with open_sender(server) as sender:
+        row(K=None, x=1)(sender, table)
+        assert sender.drain(DRAIN_SECONDS)  # this frame lacks the column
+        row(k=value, x=2)(sender, table)
+        row(k=None, x=3)(sender, table)
+        with pytest.raises(TableError, match="lack 'k'"):
+            row(x=4)(sender, table)
+        assert sender.drain(DRAIN_SECONDS)
+    server.await_applied(table)
+    assert server.sql(f"SELECT x FROM {table} ORDER BY x") == [[2], [3]]
+
+
+def test_none_is_no_key_in_a_type_without_null(server: ServerProcess, table: str) -> None:
+    keyed(server, table, "SHORT")
+    assert "SHORT has no null" in refused(server, row(k=None, x=1), table)
+
+
+@pytest.mark.parametrize("write", [row(k=None, x=1), arrow(k=pa.nulls(1, pa.int64()), x=[1])])
+def test_a_slot_remembers_that_a_null_key_was_meant(
+    server: ServerProcess, table: str, tmp_path: Path, write: Write
+) -> None:
+    keyed(server, table, "LONG")
+    away = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
+    with Sender(f"{away}sf_dir={tmp_path};target_id=one;") as sender:
+        row(k=0, x=2)(sender, table)
+        sender.flush()
+        write(sender, table)
+    with open_sender(server, tmp_path, target_id="one") as sender:
+        row(k=1, x=3)(sender, table)
+        assert sender.drain(DRAIN_SECONDS)
+    server.await_applied(table)
+    assert server.sql(f"SELECT k FROM {table} ORDER BY x") == [[None], [0], [1]]
+
+
+def test_a_handler_gets_only_the_rows_that_do_not_fit(
+    server: ServerProcess, table: str, tmp_path: Path
+) -> None:
+    keyed(server, table, "LONG")
+    events: list[ErrorEvent] = []
+    data = pa.table({"k": [1, 2, 3], "x": [1, 300, 2], "ts": times(3)})
+    with Sender(f"ws::addr={server.addr};sf_dir={tmp_path};", on_error=events.append) as sender:
+        assert sender.write(data, table=table, timestamp="ts") == 3
+        assert sender.drain(DRAIN_SECONDS)
+    server.assert_rows(table, "x", [[1], [2]])
+    assert [(event.rows, "300" in event.message) for event in events] == [(1, True)]
+    # Without sf_dir there is no place for the row.
+    with (
+        Sender(f"ws::addr={server.addr};", on_error=events.append) as sender,
+        pytest.raises(DataError, match="300"),
+    ):
+        sender.write(data, table=table, timestamp="ts")

@@ -21,4 +21,4 @@ def test_a_senders_missing_values_do_not_become_zeros(spark, server, tmp_path):
     pairs = [Pair(source["boolean"], "INT"), Pair(source["decimal18"], "BYTE")]
     verdict = Verdict()
     trial.run(spark, server, tmp_path, ("up", {"zeros": Group(pairs, ("arrow", "row"))}), verdict)
-    assert verdict.summary() == {"cases": 4, "altered": 0, "stranded": 0, "differing": 0}
+    assert verdict.summary() == {"cases": 8, "altered": 0, "stranded": 0, "differing": 0}

@@ -79,7 +79,8 @@ class Sender:
     :param connect_string: ``ws::`` or ``wss::``, followed by the engine's settings as ``key=value;``
     :param on_error: called with an :class:`ErrorEvent` for each refusal, one at a time, on its own thread. It may be
         slow: events beyond ``error_inbox_capacity`` are dropped, oldest first, and counted. Its exceptions are
-        logged and counted. Without a handler, errors go to the log.
+        logged and counted. Without a handler, errors go to the log. With a handler and ``sf_dir``, a value that its
+        column does not take is not raised: its row goes to ``sf_dir/.rejected`` and to the handler.
     :raises ~questdb_sf.errors.ConfigError: if the connect string is invalid
     :raises ~questdb_sf.errors.SetupError: if Java, JPype or the matching jar is missing
     :raises ~questdb_sf.errors.StorageError: if the slot cannot be opened
@@ -189,8 +190,8 @@ class Sender:
     ) -> None:
         """Adds one row. It is sent with others according to the ``auto_flush`` keys, or by :meth:`flush`.
 
-        For many rows :meth:`write` is much faster. Column types are checked against the table before the row is
-        sent. If the table would change a value, sending stops, and this or a later call raises ``TABLE_MISMATCH``.
+        For many rows :meth:`write` is much faster. A row that its table does not take is refused, or becomes a dead
+        letter; see ``on_error``. A DEDUP key must be given, and may be None.
 
         :param table: name of the table
         :param symbols: values of SYMBOL columns, by name

@@ -21,7 +21,14 @@ from typing import Any, Protocol, TypeVar
 from questdb_sf import __version__
 from questdb_sf._engine import locales
 from questdb_sf._engine.jar import MIN_JAVA, jar_path, mismatch
-from questdb_sf.errors import ErrorCode, QuestDBSfError, SetupError, UseError, error_of
+from questdb_sf.errors import (
+    ErrorCode,
+    QuestDBSfError,
+    SetupError,
+    UseError,
+    ValueMismatchError,
+    error_of,
+)
 
 T = TypeVar("T")
 
@@ -70,6 +77,7 @@ class Jvm:
             if problem is not None:
                 raise SetupError(ErrorCode.VERSION_MISMATCH, problem)
             self.sf_exception = jpype.JClass("org.questdbsf.error.SfException")
+            self.value_mismatch = jpype.JClass("org.questdbsf.sender.ValueMismatchException")
             self.interrupted = jpype.JClass("java.lang.InterruptedException")
             self.thread = jpype.JClass("java.lang.Thread")
             self.sender = jpype.JClass("org.questdbsf.sender.Sender")
@@ -155,6 +163,8 @@ class Jvm:
 
     def error(self, thrown: Any) -> BaseException:
         """Converts a Java exception to a Python one."""
+        if isinstance(thrown, self.value_mismatch):
+            return ValueMismatchError(ErrorCode.VALUE_INVALID, str(thrown.detail()))
         if isinstance(thrown, self.sf_exception):
             return error_of(str(thrown.code().name()), str(thrown.getMessage()))
         if isinstance(thrown, self.interrupted):

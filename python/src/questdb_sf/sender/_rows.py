@@ -115,10 +115,14 @@ class RowCells:
     ) -> None:
         """Writes all values and ends the row."""
         for name, text in symbols.items():
-            if text is not None:
+            if text is None:
+                row.nullColumn(name)
+            else:
                 self._symbol(row, _Cell(table, name), text)
         for name, value in columns.items():
-            if value is not None:
+            if value is None:
+                row.nullColumn(name)
+            else:
                 self._value(row, _Cell(table, name), value)
         if at is SERVER_TIMESTAMP:
             row.atNow()
@@ -141,7 +145,9 @@ class RowCells:
         elif isinstance(value, float):
             row.doubleColumn(name, value)
         elif isinstance(value, (datetime, date, Micros, Nanos)):
-            if str(value) != "NaT":  # pandas.NaT is a datetime
+            if str(value) == "NaT":  # pandas.NaT is a datetime
+                row.nullColumn(name)
+            else:
                 row.timestampColumn(name, *self._time(cell, value))
         elif isinstance(value, Decimal):
             if not value.is_finite():

@@ -5,10 +5,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
+import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.reject.Category;
+import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.FramePeek;
 import org.questdbsf.slot.log.SegmentRing;
@@ -198,6 +201,12 @@ public final class Delivery implements AutoCloseable {
   @Override
   public void close() {
     close(() -> {}, () -> 0);
+  }
+
+  /** Whether the error policy drops rows that their table does not take, and goes on. */
+  public boolean dropsUnfitRows() {
+    return context.errorPolicy().of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT)
+        == Policy.DROP;
   }
 
   /**

@@ -22,6 +22,8 @@ import org.questdbsf.qwp.QwpType;
  * @param refusesNewColumns whether a column that the table lacks is an error
  * @param dropsRows whether rows that do not fit become dead letters
  * @param namesOptions whether refusals may advise the sink's options
+ * @param givenAsNull folded names of the columns that a plain sender was told to leave null. A frame
+ *     cannot tell such a null from a column that a row forgot, which a DEDUP key must not be
  */
 public record FitRules(
     String unit,
@@ -31,7 +33,8 @@ public record FitRules(
     Set<String> asDouble,
     boolean refusesNewColumns,
     boolean dropsRows,
-    boolean namesOptions) {
+    boolean namesOptions,
+    Set<String> givenAsNull) {
   /** Microseconds, unless the number looks like a time in a coarser unit. */
   public static final String UNSET = "unset";
 
@@ -51,6 +54,29 @@ public record FitRules(
     units = Map.copyOf(units);
     zeroForNull = Set.copyOf(zeroForNull);
     asDouble = Set.copyOf(asDouble);
+    givenAsNull = Set.copyOf(givenAsNull);
+  }
+
+  /** Creates the rules that options give. */
+  public FitRules(
+      String unit,
+      Map<String, String> units,
+      boolean sentinelsAreNull,
+      Set<QwpType> zeroForNull,
+      Set<String> asDouble,
+      boolean refusesNewColumns,
+      boolean dropsRows,
+      boolean namesOptions) {
+    this(
+        unit,
+        units,
+        sentinelsAreNull,
+        zeroForNull,
+        asDouble,
+        refusesNewColumns,
+        dropsRows,
+        namesOptions,
+        Set.of());
   }
 
   /** The unit of one column's integers. */
@@ -68,13 +94,36 @@ public record FitRules(
         asDouble,
         refusesNewColumns,
         dropsRows,
-        namesOptions);
+        namesOptions,
+        givenAsNull);
+  }
+
+  /** Returns a copy with more columns, by folded name, that were given as null. */
+  public FitRules withNullsIn(Set<String> columns) {
+    return new FitRules(
+        unit,
+        units,
+        sentinelsAreNull,
+        zeroForNull,
+        asDouble,
+        refusesNewColumns,
+        dropsRows,
+        namesOptions,
+        union(givenAsNull, columns));
   }
 
   /** Returns a copy for an interface that lacks the sink's options. */
   public FitRules withoutOptions() {
     return new FitRules(
-        unit, units, sentinelsAreNull, zeroForNull, asDouble, refusesNewColumns, dropsRows, false);
+        unit,
+        units,
+        sentinelsAreNull,
+        zeroForNull,
+        asDouble,
+        refusesNewColumns,
+        dropsRows,
+        false,
+        givenAsNull);
   }
 
   /** Adds what later rules allow, so that a corrected option also frees the stored rows. */
@@ -89,7 +138,8 @@ public record FitRules(
         union(asDouble, later.asDouble),
         refusesNewColumns && later.refusesNewColumns,
         dropsRows || later.dropsRows,
-        later.namesOptions);
+        later.namesOptions,
+        union(givenAsNull, later.givenAsNull));
   }
 
   private static <T> Set<T> union(Set<T> some, Set<T> others) {
@@ -107,6 +157,9 @@ public record FitRules(
     map.put("refuses_new_columns", Boolean.toString(refusesNewColumns));
     map.put("drops_rows", Boolean.toString(dropsRows));
     map.put("names_options", Boolean.toString(namesOptions));
+    if (!givenAsNull.isEmpty()) {
+      map.put("given_as_null", list(givenAsNull.stream()));
+    }
     return map;
   }
 
@@ -129,7 +182,8 @@ public record FitRules(
         Set.copyOf(entries(map, "as_double")),
         Boolean.parseBoolean(map.get("refuses_new_columns")),
         Boolean.parseBoolean(map.get("drops_rows")),
-        Boolean.parseBoolean(map.get("names_options")));
+        Boolean.parseBoolean(map.get("names_options")),
+        Set.copyOf(entries(map, "given_as_null")));
   }
 
   private static String known(String unit) {

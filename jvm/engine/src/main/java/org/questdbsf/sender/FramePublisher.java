@@ -1,5 +1,6 @@
 package org.questdbsf.sender;
 
+import java.util.Set;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
@@ -65,11 +66,11 @@ final class FramePublisher {
       throws InterruptedException {
     if (tables != null && origin != TableSpec.Origin.SPARSE) {
       for (int from = block.published(); from < block.rows(); from += config.frameRows()) {
-        tables.judge(
-            block, from, Math.min(block.rows(), from + config.frameRows()), origin, firstNumber);
+        int to = Math.min(block.rows(), from + config.frameRows());
+        tables.judge(new RowJudge.Rows(block, from, to, origin, Set.of()), firstNumber);
       }
     }
-    if (tables != null && block.hasNewColumns()) {
+    if (tables != null && tables.isNew(block)) {
       tables.register(block, origin);
     }
     outbox.awaitAppendable();
@@ -106,10 +107,15 @@ final class FramePublisher {
     }
   }
 
-  /** Refuses the row that has just ended if its table is known not to take it. */
-  void judgeLastRow(TableBlock block) throws InterruptedException {
+  /**
+   * Refuses the row that has just ended if its table is known not to take it.
+   *
+   * @param nulls folded names of the columns that it gave as null
+   */
+  void judgeLastRow(TableBlock block, Set<String> nulls) throws InterruptedException {
     if (tables != null) {
-      tables.judge(block, block.rows() - 1, block.rows(), TableSpec.Origin.SPARSE, -1);
+      int end = block.rows();
+      tables.judge(new RowJudge.Rows(block, end - 1, end, TableSpec.Origin.SPARSE, nulls), -1);
     }
   }
 

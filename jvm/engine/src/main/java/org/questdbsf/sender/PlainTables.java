@@ -1,6 +1,7 @@
 package org.questdbsf.sender;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,10 +29,13 @@ final class PlainTables {
   private final SlotTargetFile targetFile; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
   private boolean unrecorded; // the target file lacks some requirements
+  private final Set<Known> withNewNulls = new HashSet<>();
 
   /** The columns of all blocks of a table. A column may appear with more than one type. */
   private static final class Known {
     final Set<TableSpec.Column> columns = new LinkedHashSet<>();
+    final Set<String> nullInRows = new HashSet<>(); // folded names, as below
+    final Set<String> nullInBlocks = new HashSet<>();
     QwpType designated;
     TableSpec recorded; // from create(), or from an earlier process of the slot; or null
     boolean requested; // whether it is from create()
@@ -40,14 +44,25 @@ final class PlainTables {
     void designated(QwpType type) {
       designated = designated == QwpType.TIMESTAMP_NANOS ? designated : type;
     }
+
+    /** The nulls of whole blocks are values anyway, unless single rows also set their column. */
+    Set<String> givenAsNull() {
+      Set<String> names = new HashSet<>(nullInRows);
+      columns.stream()
+          .filter(column -> column.origin() == TableSpec.Origin.SPARSE)
+          .map(column -> Names.fold(column.name()))
+          .filter(nullInBlocks::contains)
+          .forEach(names::add);
+      return names;
+    }
   }
 
   /**
    * @param targetFile the slot's target file, or null; the tables that an earlier process recorded
    *     there are also checked
    */
-  PlainTables(TableCheck check, SlotTargetFile targetFile, boolean refusesRows) {
-    this.judge = refusesRows ? new RowJudge(check.known()) : null;
+  PlainTables(TableCheck check, SlotTargetFile targetFile, RowJudge judge) {
+    this.judge = judge;
     this.check = check;
     this.targetFile = targetFile;
     if (targetFile != null) {
@@ -55,20 +70,46 @@ final class PlainTables {
     }
   }
 
-  /** Refuses rows that their table is known not to take; see {@link RowJudge#check}. */
-  void judge(TableBlock block, int from, int to, TableSpec.Origin origin, long firstNumber)
-      throws InterruptedException {
-    if (judge == null) {
-      return;
-    }
+  /**
+   * Refuses rows that their table is known not to take; see {@link RowJudge#check}. Notes the nulls
+   * of the others for the send loop.
+   */
+  void judge(RowJudge.Rows rows, long firstNumber) throws InterruptedException {
+    TableBlock block = rows.block();
     try {
-      judge.check(block, from, to, origin, firstNumber);
+      if (judge != null) {
+        judge.check(rows, firstNumber);
+      }
     } catch (SfException e) {
       // The judge expects the server to create a missing table; this one the loop will create.
       if (!known(block.table()).requested || check.facts(block.table()).isPresent()) {
         throw e;
       }
     }
+    if (rows.origin() != TableSpec.Origin.SPARSE || !rows.nulls().isEmpty()) {
+      noteNulls(rows, known(block.table()));
+    }
+  }
+
+  private void noteNulls(RowJudge.Rows rows, Known known) {
+    boolean grown = known.nullInRows.addAll(rows.nulls());
+    if (rows.origin() != TableSpec.Origin.SPARSE) {
+      for (ColumnBuffer column : rows.block().columns()) {
+        if (column.hasNulls(rows.from(), rows.to())) {
+          grown |= known.nullInBlocks.add(Names.fold(column.name()));
+        }
+      }
+    }
+    if (grown) {
+      withNewNulls.add(known);
+    }
+  }
+
+  /** Whether a block must be {@linkplain #register registered} before it is published. Cheap. */
+  boolean isNew(TableBlock block) {
+    return block.hasNewColumns()
+        || unrecorded
+        || (!withNewNulls.isEmpty() && withNewNulls.contains(known(block.table())));
   }
 
   /** See {@link Sender#createTable}. */
@@ -101,6 +142,7 @@ final class PlainTables {
     Known known = known(spec.table());
     known.recorded = spec;
     known.columns.addAll(spec.columns());
+    known.nullInRows.addAll(spec.rules().givenAsNull());
     if (spec.designatedType() != null) {
       known.designated(spec.designatedType());
     }
@@ -112,7 +154,7 @@ final class PlainTables {
   }
 
   /**
-   * Registers a block's columns for checking. Call it before publishing a frame with new columns.
+   * Registers a block's columns for checking. Call it before publishing a block that is new.
    *
    * @throws SfException DISK_FAILED if the slot cannot record the columns
    */
@@ -128,7 +170,7 @@ final class PlainTables {
    */
   void expect(TableBlock block, TableSpec.Origin origin) {
     Known known = known(block.table());
-    boolean grown = false;
+    boolean grown = withNewNulls.remove(known);
     for (ColumnBuffer column : block.columns()) {
       grown |= known.columns.add(TableSpec.Column.of(column.name(), column.type(), origin));
     }
@@ -143,10 +185,11 @@ final class PlainTables {
 
   private void require(String table, Known known) {
     List<TableSpec.Column> columns = List.copyOf(known.columns);
-    check.require(
+    TableSpec spec =
         known.recorded == null
             ? TableSpec.leftToServer(table, columns, known.designated)
-            : known.recorded.with(columns, known.designated));
+            : known.recorded.with(columns, known.designated);
+    check.require(spec.with(spec.rules().withNullsIn(known.givenAsNull())));
     unrecorded = targetFile != null;
   }
 

@@ -41,11 +41,25 @@ public final class Row {
   private Row text(String column, QwpType type, CharSequence value) {
     ColumnBuffer buffer = writer.column(column, type);
     if (value == null) {
-      buffer.putNull();
+      putNull(buffer);
     } else {
       buffer.putText(value);
     }
     return this;
+  }
+
+  /**
+   * Says that this row has no value for a column of any type. A DEDUP key must be given, if only in
+   * this way; for other columns this is the same as leaving them out.
+   */
+  public Row nullColumn(String column) {
+    writer.giveNull(column);
+    return this;
+  }
+
+  private void putNull(ColumnBuffer buffer) {
+    buffer.putNull();
+    writer.giveNull(buffer.name());
   }
 
   /** Sets a BOOLEAN column. The type has no null, so an unset value is false. */
@@ -113,7 +127,7 @@ public final class Row {
   public Row decimalColumn(String column, BigDecimal value) {
     ColumnBuffer buffer = writer.column(column, QwpType.DECIMAL256);
     if (value == null) {
-      buffer.putNull();
+      putNull(buffer);
     } else {
       buffer.putDecimal(value);
     }
@@ -124,7 +138,7 @@ public final class Row {
   public Row uuidColumn(String column, UUID value) {
     ColumnBuffer buffer = writer.column(column, QwpType.UUID);
     if (value == null) {
-      buffer.putNull();
+      putNull(buffer);
     } else {
       buffer.putUuid(value.getMostSignificantBits(), value.getLeastSignificantBits());
     }
@@ -147,7 +161,7 @@ public final class Row {
   public Row binaryColumn(String column, byte[] value) {
     ColumnBuffer buffer = writer.column(column, QwpType.BINARY);
     if (value == null) {
-      buffer.putNull();
+      putNull(buffer);
     } else {
       buffer.putBytes(value, 0, value.length);
     }
@@ -185,7 +199,7 @@ public final class Row {
    */
   public Row timestampColumn(String column, Instant value) {
     if (value == null) {
-      writer.column(column, QwpType.TIMESTAMP).putNull();
+      putNull(writer.column(column, QwpType.TIMESTAMP));
       return this;
     }
     return timestampColumn(column, micros(value), ChronoUnit.MICROS);
@@ -200,7 +214,7 @@ public final class Row {
    * Ends the row with its designated timestamp, and auto-flushes if due. If the flush throws, the
    * row is kept: do not write it again. A time before 1970 or after 9999 (nanoseconds: after 2261)
    * is refused, and the row then stays open. A row that its table is known not to take is refused
-   * and discarded.
+   * and discarded, unless it becomes a dead letter; see {@link Sender}.
    */
   public void at(long timestamp, ChronoUnit unit) throws InterruptedException {
     writer.designated(timestampType(unit)).putLong(scaled(timestamp, unit));

@@ -3,8 +3,13 @@ package org.questdbsf.sender;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.Refit;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -28,66 +33,95 @@ final class RowJudge {
       boolean typesFit,
       List<ColumnBuffer> needValues) {}
 
+  /** Ended rows [from, to) of a block, and the folded names of the columns given as null. */
+  record Rows(TableBlock block, int from, int to, Origin origin, Set<String> nulls) {}
+
   private final KnownTables tables;
+  private final boolean refusesValues;
   private final Map<String, Verdict> verdicts = new HashMap<>();
   private final MessageEncoder encoder = new MessageEncoder();
 
-  RowJudge(KnownTables tables) {
+  /**
+   * @param refusesValues false to leave a value that does not fit to the send loop, which keeps its
+   *     row as a dead letter; rows with the wrong columns are still refused
+   */
+  RowJudge(KnownTables tables, boolean refusesValues) {
     this.tables = tables;
+    this.refusesValues = refusesValues;
   }
 
   /**
-   * Judges the ended rows [from, to).
+   * Judges rows.
    *
    * @param firstNumber the number of the block's first row in error messages; negative for none
    * @throws SfException VALUE_INVALID or TABLE_MISMATCH
    */
-  void check(TableBlock block, int from, int to, Origin origin, long firstNumber)
-      throws InterruptedException {
-    KnownTables.Entry table = tables.lookUp(block.table(), Long.MAX_VALUE);
-    if (fault(block, from, to, origin, table) == null) {
+  void check(Rows rows, long firstNumber) throws InterruptedException {
+    String table = rows.block.table();
+    if (fault(rows, tables.lookUp(table, Long.MAX_VALUE)) == null) {
       return;
     }
     // The table may have been corrected since it was last seen.
-    Refit.Fault fault = fault(block, from, to, origin, tables.lookUp(block.table(), 0));
+    Refit.Fault fault = fault(rows, tables.lookUp(table, 0));
     if (fault != null) {
-      String row = firstNumber < 0 ? ", " : ", row " + (firstNumber + from + fault.row()) + ", ";
+      long number = firstNumber + rows.from + fault.row();
+      String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
       String place = fault.column() == null ? " cannot take the rows: " : row;
-      throw new SfException(
-          fault.error().code(),
-          "table '%s'%s%s".formatted(block.table(), place, TableFit.describe(fault)));
+      String message = "table '%s'%s%s".formatted(table, place, TableFit.describe(fault));
+      throw isOfValue(fault)
+          ? new ValueMismatchException(message)
+          : new SfException(fault.error().code(), message);
     }
   }
 
-  private Refit.Fault fault(
-      TableBlock block, int from, int to, Origin origin, KnownTables.Entry table) {
+  private static boolean isOfValue(Refit.Fault fault) {
+    return fault.error().code() == ErrorCode.VALUE_INVALID;
+  }
+
+  private Refit.Fault fault(Rows rows, KnownTables.Entry table) {
     if (table == null) {
       return null;
     }
-    Verdict verdict = verdict(block, origin, table);
+    Verdict verdict = verdict(rows.block, rows.origin, nullKeys(rows.nulls, table), table);
     boolean fits = verdict.typesFit;
     for (int i = 0; fits && i < verdict.needValues.size(); i++) {
-      fits = !verdict.needValues.get(i).hasNulls(from, to);
+      fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
     }
     if (fits) {
       return null;
     }
-    encoder.encode(block, from, to, block.dictionary(), 0, 0);
+    TableBlock block = rows.block;
+    encoder.encode(block, rows.from, rows.to, block.dictionary(), 0, 0);
     return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
-        .flatMap(frame -> verdict.fit.refit(frame, column -> origin))
-        .flatMap(refit -> refit.faults().stream().findFirst())
+        .flatMap(frame -> verdict.fit.refit(frame, column -> rows.origin))
+        .flatMap(
+            refit ->
+                refit.faults().stream().filter(one -> refusesValues || !isOfValue(one)).findFirst())
         .orElse(null);
   }
 
+  /** Only the nulls of keys change a verdict, so a table has few verdicts. */
+  private static Set<String> nullKeys(Set<String> nulls, KnownTables.Entry table) {
+    if (nulls.isEmpty() || table.facts() == null) {
+      return Set.of();
+    }
+    Set<String> keys = new TreeSet<>();
+    table.facts().dedupKeys().forEach(key -> keys.add(Names.fold(key)));
+    keys.retainAll(nulls);
+    return keys;
+  }
+
   @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
-  private Verdict verdict(TableBlock block, Origin origin, KnownTables.Entry table) {
-    Verdict verdict = verdicts.get(block.table());
+  private Verdict verdict(
+      TableBlock block, Origin origin, Set<String> nullKeys, KnownTables.Entry table) {
+    String name = nullKeys.isEmpty() ? block.table() : block.table() + "/" + nullKeys;
+    Verdict verdict = verdicts.get(name);
     if (verdict == null
         || verdict.block != block
         || verdict.table != table
         || verdict.columns != block.columnChanges()) {
-      TableFit fit =
-          new TableFit(TableSpec.leftToServer(block.table(), List.of(), null), table.facts());
+      TableSpec spec = TableSpec.leftToServer(block.table(), List.of(), null);
+      TableFit fit = new TableFit(spec.with(FitRules.PLAIN.withNullsIn(nullKeys)), table.facts());
       verdict =
           new Verdict(
               block,
@@ -96,7 +130,7 @@ final class RowJudge {
               fit,
               fit.takesColumnsOf(block),
               fit.needingValues(block, origin));
-      verdicts.put(block.table(), verdict);
+      verdicts.put(name, verdict);
     }
     return verdict;
   }

@@ -4,11 +4,15 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.MessageEncoder;
@@ -24,6 +28,7 @@ import org.questdbsf.table.TableSpec;
  */
 final class RowWriter {
   private static final int ROWS_PER_SIZE_CHECK = 16;
+  private static final int MAX_NULL_NAMES = 8 * QwpLimits.MAX_COLUMNS;
 
   private final SenderConfig config;
   private final Clock clock;
@@ -33,6 +38,8 @@ final class RowWriter {
   private final SymbolEpochs symbols;
   private final Map<String, TableBlock> blocks = new HashMap<>();
   private final FilledBlocks filled = new FilledBlocks(TableBlock::encodedBytes);
+  private final Map<String, String> nullNames = new HashMap<>(); // valid ones, with their folds
+  private final Set<String> nulls = new HashSet<>(); // the open row's, folded
   private TableBlock row;
   private int symbolsBeforeRow;
   private int rows;
@@ -65,6 +72,7 @@ final class RowWriter {
       block.moveTo(symbols.current());
     }
     symbolsBeforeRow = block.dictionary().size();
+    nulls.clear();
     row = block;
   }
 
@@ -79,6 +87,22 @@ final class RowWriter {
     ColumnBuffer column = current().column(name, type);
     column.keepUnjudged(); // or a refit would turn an unset BOOLEAN into 0 or "false"
     return column;
+  }
+
+  /** Notes that the open row's null in a column is meant. */
+  void giveNull(String name) {
+    current();
+    String folded = nullNames.get(name);
+    if (folded == null) {
+      // A name that no column can have is no key. The limit keeps a slot's target file small.
+      if (nullNames.size() >= MAX_NULL_NAMES
+          || Names.columnFault(name, config.maxNameLen()).isPresent()) {
+        return;
+      }
+      folded = Names.fold(name);
+      nullNames.put(name, folded);
+    }
+    nulls.add(folded);
   }
 
   ColumnBuffer designated(QwpType type) {
@@ -111,7 +135,7 @@ final class RowWriter {
     publisher.checkRow(current());
     row.endRow();
     try {
-      publisher.judgeLastRow(row);
+      publisher.judgeLastRow(row, nulls);
     } catch (SfException | InterruptedException e) {
       row.reopenRow();
       cancel();
@@ -172,7 +196,7 @@ final class RowWriter {
 
   private void publishAll() throws InterruptedException {
     for (TableBlock block : filled.blocks()) {
-      if (tables != null && block.hasNewColumns()) {
+      if (tables != null && tables.isNew(block)) {
         tables.expect(block, TableSpec.Origin.SPARSE);
       }
     }

@@ -29,7 +29,8 @@ import org.questdbsf.table.TableSpec;
  * <p>Unless the builder was given another admission check, tables are checked by SQL before rows go
  * to them. Each value is stored exactly, converted if the column has another type, or its row is
  * refused: at once if the table is known, else by the send loop, which drops it as a dead letter or
- * fails with TABLE_MISMATCH.
+ * fails with TABLE_MISMATCH. A sender that has both a place for dead letters and an error handler
+ * leaves all values that do not fit to the send loop.
  *
  * <p>One producer thread at a time. {@link #awaitAcked}, {@link #checkError}, the accessors, {@link
  * #discard} and {@link #close} may be called from any thread; the producer must have stopped before

@@ -56,14 +56,10 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
     }
     Delivery delivery = open(check == null ? admission : check);
     try {
-      boolean drops =
-          config
-              .errorPolicy(ConnectKey.ON_SCHEMA_ERROR)
-              .or(() -> config.errorPolicy(ConnectKey.ON_SERVER_ERROR))
-              .filter(Policy.DROP::equals)
-              .isPresent();
       PlainTables tables =
-          check == null ? null : new PlainTables(check, delivery.targetFile(), !drops);
+          check == null
+              ? null
+              : new PlainTables(check, delivery.targetFile(), judge(check, delivery));
       Sender sender = new Sender(config, context.clock(), delivery, tables);
       delivery.start();
       sender.adopt(adopter());
@@ -75,6 +71,18 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
       delivery.discard();
       throw e;
     }
+  }
+
+  /** Returns null if the user has asked for all unfit rows to be dropped instead of refused. */
+  private RowJudge judge(TableCheck check, Delivery delivery) {
+    boolean drops =
+        config
+            .errorPolicy(ConnectKey.ON_SCHEMA_ERROR)
+            .or(() -> config.errorPolicy(ConnectKey.ON_SERVER_ERROR))
+            .filter(Policy.DROP::equals)
+            .isPresent();
+    boolean handled = errorHandler != null && delivery.dropsUnfitRows();
+    return drops ? null : new RowJudge(check.known(), !handled);
   }
 
   /** The adopter of a plain sender, or null. A caller that supplies slots runs its own. */

@@ -57,7 +57,13 @@ public final class TableFit {
       facts.columns().forEach((name, type) -> types.put(Names.fold(name), type));
       facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));
       keys.remove(Names.fold(designated));
+      keys.removeIf(key -> spec.rules().givenAsNull().contains(key) && storesNull(key));
     }
+  }
+
+  /** In the other types a null key would become zero, and replace the row that has that key. */
+  private boolean storesNull(String column) {
+    return target(column).filter(type -> type.hasNull() || type.type() == QwpType.CHAR).isPresent();
   }
 
   /** Whether this was made from exactly these objects. */
@@ -140,7 +146,11 @@ public final class TableFit {
     return !spec.isPlain() && (kind == ValueKind.DECIMAL || kind == ValueKind.GEOHASH);
   }
 
-  private static String lacksKey(String key) {
+  private String lacksKey(String key) {
+    if (spec.rules().givenAsNull().contains(Names.fold(key))) {
+      return "'%s' is a DEDUP key of the table, and %s has no null; give it a value"
+          .formatted(key, types.get(Names.fold(key)));
+    }
     return ("the rows lack '%s', a DEDUP key of the table, so rows that differ only in it would"
             + " replace each other; give them that column, or change the table's keys")
         .formatted(key);

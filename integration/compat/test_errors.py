@@ -1,0 +1,54 @@
+"""Programs for a release meet the errors that they met then, and leave the same rows."""
+
+import json
+import sys
+from pathlib import Path
+
+import pytest
+
+from integration.compat.test_programs import PROGRAMS, output
+from questdb_sf._engine.jar import jar_path
+
+RESULTS = {
+    "fb678d5": {
+        "null keys": True,
+        "went on": [True, 1],
+        "events": [["DROP", "bytes", 1, ".rejected"]],
+        "text in row": "TableError",
+        "text in write": "TableError",
+        "fraction": "TableError",
+        "infinity": "DataError",
+    },
+    "3535b3ed": {
+        "too large": ["DataError", "VALUE_INVALID", None],
+        "text": ["DataError", "VALUE_INVALID", 0],
+        "went on": [True, 0],
+        "halt": ["DataError", "VALUE_INVALID", None],
+        "no key": ["TableError", "TABLE_MISMATCH", None],
+        "null keys": True,
+    },
+}
+
+
+@pytest.fixture
+def addr(server):
+    """Every program must leave the same rows in these tables."""
+    rest = "ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL"
+    server.sql(f"CREATE TABLE bytes (n BYTE, {rest}")
+    server.sql(f"CREATE TABLE keyed (site SYMBOL, n LONG, {rest} DEDUP UPSERT KEYS(ts, site)")
+    yield server.addr
+    server.assert_rows("bytes", "n", [[1], [2]])
+    server.assert_rows("keyed", "site, n", [[None, 0], ["a", 1], [None, 2]])
+
+
+@pytest.mark.parametrize("release", RESULTS)
+def test_python(addr, tmp_path, release):
+    lines = output([sys.executable, PROGRAMS / release / "errors.py", addr, tmp_path], tmp_path)
+    assert [json.loads(line) for line in lines] == [RESULTS[release]]
+
+
+def test_java(addr, tmp_path):
+    program = Path(__file__).parent / "java/fb678d5/Errors.java"
+    lines = output(["java", "-cp", jar_path(), program, addr, tmp_path], tmp_path)
+    assert lines == ["DROP bytes 1", "text refused"]
+    assert len(list(tmp_path.glob(".rejected/*.qwp"))) == 1
