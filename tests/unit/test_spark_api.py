@@ -293,6 +293,37 @@ def test_configure_appends_to_what_is_there(monkeypatch: pytest.MonkeyPatch) -> 
         configure(Builder(), jar="maven")  # type: ignore[arg-type]
 
 
+def test_configure_adds_no_second_jar(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    pytest.importorskip("pyspark")
+    monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
+    renamed = tmp_path / "sink.jar"
+    renamed.symlink_to(jar_path())
+    for given in (
+        {"spark_jars": "/a.jar,local:///opt/questdb-sf-bundle-0.0.9.jar"},
+        {"spark_jars": f"file://{renamed}"},
+        {"spark_jars_packages": f"a:b:1,org.questdbsf:questdb-sf-bundle:{__version__}"},
+        {"spark_driver_extraClassPath": f"/a.jar:{tmp_path}/*", "spark_master": "local[2]"},
+        {f"spark_{side}_extraClassPath": str(renamed) for side in ("driver", "executor")},
+    ):
+        for jar in ("wheel", "packages"):
+            settings = configure(Builder(**given), jar=jar, plugin=False)._options
+            assert settings == Builder(**given)._options
+    # Executors do not get the driver's class path.
+    builder = configure(Builder(spark_driver_extraClassPath=str(renamed), spark_master="yarn"))
+    assert builder._options["spark.jars"] == str(renamed)
+    monkeypatch.setenv("PYSPARK_SUBMIT_ARGS", f"--jars={renamed} pyspark-shell")
+    assert configure(Builder(), plugin=False)._options == {}
+
+
+def test_configure_spells_secrets_so_that_spark_hides_them(monkeypatch: pytest.MonkeyPatch) -> None:
+    pytest.importorskip("pyspark")
+    monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)
+    options = {"Pass": "a", "connect_string": "ws::addr=h; pass=b;;pass=c;"}
+    settings = configure(Builder(), catalog=options, catalog_name="q")._options
+    assert settings["spark.sql.catalog.q.password"] == "a"
+    assert settings["spark.sql.catalog.q.connect_string"] == "ws::addr=h; password=b;;pass=c;"
+
+
 def test_configure_registers_a_catalog(monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.importorskip("pyspark")
     monkeypatch.setattr("questdb_sf.spark._session._check_jvm", lambda plugin: True)

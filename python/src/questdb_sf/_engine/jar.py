@@ -2,7 +2,13 @@
 
 from __future__ import annotations
 
+import atexit
 import os
+import shutil
+import tempfile
+from fnmatch import fnmatch
+from functools import cache
+from importlib import resources
 from pathlib import Path
 from typing import Any
 
@@ -13,13 +19,28 @@ MIN_JAVA = 17
 
 
 def packaged(name: str, suffix: str = "") -> Path:
-    """One of the jars that the package carries."""
-    jar = Path(__file__).parents[1] / "jars" / f"questdb-sf-{name}-{__version__}{suffix}.jar"
-    if not jar.is_file():
-        raise SetupError(
-            ErrorCode.JAR_MISSING,
-            f"cannot find {jar}; repeat the pip install that installed questdb-sf, with --force-reinstall --no-deps",
-        )
+    """One of the jars that the package carries. From a zip file, a copy that lasts until Python ends."""
+    folder = resources.files("questdb_sf") / "jars"
+    # A package without its metadata does not know its version.
+    wanted = f"questdb-sf-{name}-{'*' if __version__ == UNINSTALLED else __version__}{suffix}.jar"
+    files = folder.iterdir() if folder.is_dir() else ()
+    found = [file.name for file in files if fnmatch(file.name, wanted)]
+    if len(found) == 1:
+        return folder / found[0] if isinstance(folder, Path) else _unpacked(found[0])
+    advice = (
+        "repeat the pip install that installed questdb-sf, with --force-reinstall --no-deps"
+        if isinstance(folder, Path)
+        else "use the whole wheel in place of this archive"
+    )
+    raise SetupError(ErrorCode.JAR_MISSING, f"cannot find {folder / wanted}; {advice}")
+
+
+@cache
+def _unpacked(name: str) -> Path:
+    jar = Path(tempfile.mkdtemp(prefix="questdb-sf-")) / name
+    owner = os.getpid()  # a forked child runs the parent's exit handlers too
+    atexit.register(lambda: os.getpid() == owner and shutil.rmtree(jar.parent, ignore_errors=True))
+    jar.write_bytes((resources.files("questdb_sf") / "jars" / name).read_bytes())
     return jar
 
 

@@ -10,7 +10,7 @@ import zoneinfo
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
-from pathlib import Path
+from importlib import resources
 from typing import Any
 
 from questdb_sf.errors import ConfigError, ErrorCode
@@ -143,7 +143,7 @@ class SinkOptions(OptionFields):
 @cache
 def tables() -> dict[str, Any]:
     """The JVM's tables of options and metrics."""
-    text = (Path(__file__).parent / "_tables.json").read_text(encoding="utf-8")
+    text = (resources.files("questdb_sf.spark") / "_tables.json").read_text(encoding="utf-8")
     return dict(json.loads(text))
 
 
@@ -263,6 +263,15 @@ def _connect_string_options(text: str | None) -> dict[str, str]:
     pairs = [(name.lstrip(), value) for name, value in found]
     known = _by_alias()
     return {known[name]["key"]: value.replace(";;", ";") for name, value in pairs if name in known}
+
+
+def without_pass(name: str, text: str) -> tuple[str, str]:
+    """Spells ``pass`` as ``password`` in an option or a connect string. Spark hides only settings with that word."""
+    if name.lower() == "connect_string" and "::" in text:
+        scheme, pairs = text.split("::", 1)
+        spelled = _PAIR.sub(lambda pair: re.sub(r"^(\s*)pass=", r"\1password=", pair[0]), pairs)
+        return name, f"{scheme}::{spelled}"
+    return "password" if name.lower() == "pass" else name, text
 
 
 def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None:

@@ -6,14 +6,16 @@ import os
 import re
 import shutil
 import warnings
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf import __version__
 from questdb_sf._engine.jar import MIN_JAVA, mismatch, packaged
 from questdb_sf.errors import ErrorCode, SetupError, UseError
+from questdb_sf.spark import _jars
 from questdb_sf.spark._failures import shorten_errors
+from questdb_sf.spark._options import without_pass
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -56,7 +58,7 @@ def configure(
     """Adds the sink to a session that is not built yet, and returns the builder.
 
     Call it before ``getOrCreate()``: a running session loads neither jars nor plugins. Settings from the builder,
-    ``spark-submit`` and ``spark-defaults.conf`` are kept.
+    ``spark-submit`` and ``spark-defaults.conf`` are kept. If they bring the jar, no second one is added.
 
     Afterwards PySpark prints an error of the sink as one sentence, even if it comes from a task or ends a query.
     ``spark.sql.pyspark.jvmStacktrace.enabled=true`` brings the Java stack traces back.
@@ -92,11 +94,7 @@ def configure(
             f"--packages {_COORDINATES}:{__version__} --conf spark.plugins={PLUGIN}. Options, progress metrics and "
             "history() then work from here without configure()",
         )
-    if remote or _check_jvm(plugin):
-        if jar == "wheel":
-            _append(builder, "spark.jars", str(jar_path()))
-        else:
-            _append(builder, "spark.jars.packages", f"{_COORDINATES}:{__version__}")
+    _add_jar(builder, jar, loaded=not remote and not _check_jvm(plugin))
     if not remote:  # where pyspark starts a Connect server it overwrites spark.plugins itself
         shorten_errors()
         if plugin:
@@ -107,8 +105,24 @@ def configure(
         builder.config(prefix, _CATALOG)
         for key, value in catalog.items():
             if value is not None:
-                builder.config(f"{prefix}.{key}", str(value))
+                name, text = without_pass(key, str(value))
+                # With both spellings given, the JVM reports whether they conflict.
+                builder.config(f"{prefix}.{key if catalog.get(name) else name}", text)
     return builder
+
+
+def _add_jar(builder: SparkSession.Builder, source: str, *, loaded: bool) -> None:
+    from pyspark import SparkConf
+
+    setting = partial(_option, builder)
+    if loaded or _jars.is_arranged(setting):
+        submitted = str(SparkConf().get("spark.jars") or "") if loaded else ""
+        if jar := _jars.for_executors(setting, submitted):
+            _append(builder, "spark.jars", jar)
+    elif source == "wheel":
+        _append(builder, "spark.jars", str(jar_path()))
+    else:
+        _append(builder, "spark.jars.packages", f"{_COORDINATES}:{__version__}")
 
 
 def _append(builder: SparkSession.Builder, key: str, entry: str) -> None:
@@ -165,7 +179,7 @@ def check_spark() -> None:
 def _check_jvm(plugin: bool) -> bool:
     """Checks that a running JVM has the jar, or else that Java is installed.
 
-    Returns False if the JVM has another version of the jar; adding ours would put both on the executors.
+    Returns whether the JVM has yet to start.
     """
     from pyspark import SparkContext
 
@@ -193,7 +207,7 @@ def _check_jvm(plugin: bool) -> bool:
             f"{problem}. Writes will use that jar, but on_error, on_event, history, plan and counters will fail",
             stacklevel=3,
         )
-    return problem is None
+    return False
 
 
 def _check_java() -> None:

@@ -32,6 +32,7 @@ import org.questdbsf.spark.catalog.CachedTables;
 import org.questdbsf.spark.catalog.Caller;
 import org.questdbsf.spark.catalog.CatalogOptions;
 import org.questdbsf.spark.catalog.ColumnChanges;
+import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
@@ -52,6 +53,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public void initialize(String name, CaseInsensitiveStringMap given) {
+    Redaction.ofCatalog(name, given);
     this.name = name;
     this.cached = new CachedTables(name);
     this.options = raised(() -> new CatalogOptions(given));

@@ -9,6 +9,7 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
+import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.read.ReadTable;
 
@@ -50,6 +51,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   @Override
   public Table getTable(
       StructType schema, Transform[] partitioning, Map<String, String> properties) {
+    Redaction.ofOptions(properties);
     Table read = loaded;
     loaded = null;
     if (read != null) {

@@ -12,6 +12,7 @@ import org.apache.spark.api.plugin.ExecutorPlugin;
 import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.api.plugin.SparkPlugin;
 import org.questdbsf.Stable;
+import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.Reporter;
@@ -57,6 +58,7 @@ public final class SfPlugin implements SparkPlugin {
   private static final class Driver implements DriverPlugin {
     @Override
     public Map<String, String> init(SparkContext context, PluginContext plugin) {
+      Redaction.extend(plugin.conf()); // before the event log records the settings
       register(plugin.metricRegistry(), QueryRegistry.shared()::value);
       return Map.of();
     }

@@ -33,6 +33,7 @@ public final class CatalogOptions {
   public CatalogOptions(Map<String, String> given) {
     this.own = lowerCase(given);
     own.remove("defaultdatabase"); // Spark's
+    own.values().removeIf(Redaction.OF_A_SESSION::equals); // another session's
     refuse(own, TARGET, "each statement names its table");
   }
 

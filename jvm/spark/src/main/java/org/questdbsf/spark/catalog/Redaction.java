@@ -1,0 +1,73 @@
+package org.questdbsf.spark.catalog;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.internal.config.ConfigEntry;
+import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.config.ConnectKey;
+import org.questdbsf.spark.options.SfOption;
+
+/**
+ * Makes Spark hide the secrets among the options. Spark hides a setting if its key or its value
+ * matches a pattern, which by default knows {@code password} and {@code token}. Driver only.
+ */
+public final class Redaction {
+  /** What stands in the application's settings for a secret that only a session has. */
+  static final String OF_A_SESSION = "(set in a session)";
+
+  /** {@code pass} as a key, on a command line or in a connect string; other clients' {@code auth}. */
+  private static final Pattern OTHER_SPELLINGS =
+      Pattern.compile("(?i:(^|\\.)pass($|=)|(;|::)\\s*(pass|auth)=)");
+
+  private static final String OF_SETTINGS = "spark.redaction.regex";
+  private static final String OF_OPTIONS = "spark.sql.redaction.options.regex";
+
+  private Redaction() {}
+
+  /** Hides all spellings in the UI, in the event log, and in sessions that begin later. */
+  public static void extend(SparkConf application) {
+    String byDefault = ConfigEntry.findEntry(OF_SETTINGS).defaultValueString();
+    application.set(OF_SETTINGS, extended(application.get(OF_SETTINGS, byDefault)));
+  }
+
+  /** Hides the secrets among these options in the active session's plans and in its SET. */
+  public static void ofOptions(Map<String, String> options) {
+    if (options.entrySet().stream().anyMatch(e -> matches(e.getKey()) || matches(e.getValue()))) {
+      SQLConf session = SQLConf.get();
+      session.setConfString(OF_OPTIONS, extended(session.getConfString(OF_OPTIONS)));
+    }
+  }
+
+  /**
+   * Also hides a catalog's secrets in the event log. A session's settings travel with each job, and
+   * the log looks for secrets only in those whose key the application's settings have too.
+   */
+  public static void ofCatalog(String name, CaseInsensitiveStringMap options) {
+    ofOptions(options);
+    for (String key : options.asCaseSensitiveMap().keySet()) {
+      if (isSecret(key.toLowerCase(Locale.ROOT))) {
+        SparkConf application = SparkEnv.get().conf();
+        extend(application);
+        application.setIfMissing("spark.sql.catalog." + name + "." + key, OF_A_SESSION);
+      }
+    }
+  }
+
+  private static boolean isSecret(String key) {
+    return key.equals(SfOption.CONNECT_STRING.key())
+        || ConnectKey.named(key).filter(ConnectKey::isSecret).isPresent();
+  }
+
+  private static boolean matches(String text) {
+    return text != null && OTHER_SPELLINGS.matcher(text).find();
+  }
+
+  private static String extended(String pattern) {
+    String ours = OTHER_SPELLINGS.pattern();
+    return pattern.contains(ours) ? pattern : pattern + "|" + ours;
+  }
+}
