@@ -178,8 +178,8 @@ FAULTS = (
     Fault(
         "dictionary not forced: frames reach the disk before their symbols",
         f"{ENGINE}/slot/log/RingMaintenance.java",
-        "storage.writeSymbols(state.symbols, true);",
-        "storage.writeSymbols(state.symbols, false);",
+        "state.coverage.store(true);",
+        "state.coverage.store(false);",
         (JUnit(("org.questdbsf.sender.SlotFormatsTest",)),),
     ),
     Fault(

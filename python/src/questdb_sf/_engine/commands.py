@@ -28,6 +28,7 @@ FROM_ENVIRONMENT = "-"
 _QUIET = "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"
 _SILENT = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"
 _FAST_START = "-XX:TieredStopAtLevel=1"
+_JNA_BYTES = 1 << 20
 _MAX_CONNECT_STRING = 1 << 16
 
 
@@ -69,12 +70,33 @@ def drain(
     timestamp_unit: str | None = None,
 ) -> tuple[int, dict[str, Any]]:
     """Drains a slot; progress goes to standard error. Returns the exit status and the last report."""
-    command = ["-jar", str(jar.jar_path()), "drain", str(slot)]
+    command = [*_room_for_jna(), "-jar", str(jar.jar_path()), "drain", str(slot)]
     command += ["--any-target"] if any_target else []
     command += ["--dead-letters"] if dead_letters else []
     command += ["--timestamp-unit", timestamp_unit] if timestamp_unit else []
     result = _run(command, server, silent=False)
     return result.returncode, _report(result)
+
+
+def _room_for_jna() -> list[str]:
+    """JNA unpacks its library into the user's cache, which may be on the full disk that a drain is to free."""
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path(os.environ.get("HOME", "/"), ".cache"))
+    nearest = next((path for path in (cache, *cache.parents) if os.access(path, os.F_OK)), cache)
+    if _takes_library(nearest):
+        return []
+    others = (os.environ.get("TMPDIR"), "/tmp", os.environ.get("XDG_RUNTIME_DIR"), "/dev/shm")
+    return [f"-Djna.tmpdir={other}" for other in others if other and _takes_library(Path(other))][
+        :1
+    ]
+
+
+def _takes_library(directory: Path) -> bool:
+    if not hasattr(os, "statvfs") or not os.access(directory, os.W_OK):
+        return False
+    found = os.statvfs(directory)
+    return found.f_bavail * found.f_frsize >= _JNA_BYTES and not found.f_flag & getattr(
+        os, "ST_NOEXEC", 0
+    )
 
 
 def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:

@@ -29,6 +29,11 @@ import org.slf4j.Logger;
 public final class Delivery implements AutoCloseable {
   private static final Logger LOG = ShownLog.of(Delivery.class);
   private static final long STALL_MILLIS = 100;
+  private static final String DISK_IS_FULL =
+      "the disk of sf_dir is full, or its free space is below sf_min_free_bytes";
+
+  /** When the ring was first seen to take no frames. */
+  private record Impaired(SenderState.Kind kind, long publishedFsn, Instant since) {}
 
   /** Publishes the producer's buffered rows. */
   @FunctionalInterface
@@ -68,6 +73,7 @@ public final class Delivery implements AutoCloseable {
   private final SlotTargetFile targetFile; // null for an in-memory ring
   private final AtomicBoolean closing = new AtomicBoolean();
   private volatile AutoCloseable alsoClosed; // may be null
+  private volatile Impaired impaired; // may be null
 
   /**
    * @param storage the slot, or the ring in memory
@@ -136,15 +142,35 @@ public final class Delivery implements AutoCloseable {
     return ring.backpressureStalls();
   }
 
-  /** The send loop's state, or BACKPRESSURE if the loop is well and the producer waits. */
+  /**
+   * The send loop's state, unless the ring takes no frames: FAILED if it never will again, and
+   * BACKPRESSURE if the loop is well and frames have to wait.
+   */
   public SenderState state() {
-    SenderState state = context.progress().state();
-    long stalled = outbox.stalledMillis();
-    if (state.kind() != SenderState.Kind.OK || stalled < STALL_MILLIS) {
-      return state;
+    Optional<SfException> failure = ring.failure(); // first: the loop fails before its ring
+    SenderState loopState = context.progress().state();
+    if (failure.isPresent() && loopState.kind() != SenderState.Kind.FAILED) {
+      return impaired(SenderState.Kind.FAILED, 0, failure.get().getMessage(), loopState);
     }
-    Instant began = context.clock().now().minusMillis(stalled);
-    return new SenderState(SenderState.Kind.BACKPRESSURE, began, state.cause(), state.host(), 0);
+    long stalled = outbox.stalledMillis();
+    if (loopState.kind() == SenderState.Kind.OK && (stalled >= STALL_MILLIS || ring.isBlocked())) {
+      String cause = ring.lacksDiskSpace() ? DISK_IS_FULL : loopState.cause();
+      return impaired(SenderState.Kind.BACKPRESSURE, stalled, cause, loopState);
+    }
+    impaired = null;
+    return loopState;
+  }
+
+  /** The state dates from when it was first seen, unless a frame has been published since. */
+  private SenderState impaired(
+      SenderState.Kind kind, long stalledMillis, String cause, SenderState loopState) {
+    Impaired last = impaired;
+    long published = ring.publishedFsn();
+    if (last == null || last.kind() != kind || last.publishedFsn() != published) {
+      last = new Impaired(kind, published, context.clock().now().minusMillis(stalledMillis));
+      impaired = last;
+    }
+    return new SenderState(kind, last.since(), cause, loopState.host(), loopState.attempts());
   }
 
   public Optional<SenderError> terminalError() {

@@ -3,6 +3,7 @@ package org.questdbsf.deliver;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.Stable;
 import org.questdbsf.config.ClearCredentials;
@@ -11,6 +12,8 @@ import org.questdbsf.config.Policy;
 import org.questdbsf.config.SafeMaximum;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
@@ -41,6 +44,7 @@ import org.questdbsf.target.SlotTargetFile;
 @Stable
 public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private static final PerContext<AtomicLong> UNNAMED = PerContext.of(AtomicLong::new);
+  private static final long FULL_RETRY_MILLIS = 250;
 
   protected final SenderConfig config;
   protected EngineContext context = EngineContext.shared();
@@ -189,6 +193,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     SymbolEpochs symbols = plan.epochs(slot == null || slot.format() > 1);
     if (symbols.canContinue() && !symbols.inEachFrame()) {
       // The dictionary file may lack symbols of frames that are about to be deleted.
+      ring.symbolsCover(plan.coveredFsn());
       ring.refersTo(new Symbols(symbols.current().size(), symbols.current()::encoded));
     }
     SlotTargetFile targetFile = null;
@@ -245,11 +250,27 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
     return slot != null ? slot.name() : "memory-" + UNNAMED.in(context).incrementAndGet();
   }
 
+  /** A new slot's directory and lock files wait for space as long as a frame would. */
   private Slot openSlot() throws InterruptedException {
     Path sfDir = config.sfDir().orElse(null);
     if (sfDir == null) {
       return null;
     }
+    long start = context.clock().nanoTime();
+    for (long pause = 1; ; pause = Math.min(2 * pause, FULL_RETRY_MILLIS)) {
+      try {
+        return openSlot(sfDir);
+      } catch (SfException e) {
+        long waited = TimeUnit.NANOSECONDS.toMillis(context.clock().nanoTime() - start);
+        if (e.code() != ErrorCode.DISK_FULL || waited >= config.appendDeadlineMillis()) {
+          throw e;
+        }
+      }
+      Thread.sleep(pause);
+    }
+  }
+
+  private Slot openSlot(Path sfDir) throws InterruptedException {
     SegmentBudget.Share share = share();
     try {
       return Slot.openReadOnly(

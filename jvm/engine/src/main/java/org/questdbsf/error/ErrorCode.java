@@ -70,7 +70,7 @@ public enum ErrorCode {
           + " be loaded.",
       "Use a local disk. JNA needs a directory that allows execution: `-Djna.tmpdir=DIR`."),
   DISK_FULL(
-      "There is no space for another segment, or free space is below `sf_min_free_bytes`.",
+      "There is no space for a new slot's directory, or for the files of a repair.",
       "Free disk space, or restore the server so that slots drain. Rows already in slots are"
           + " safe."),
   DISK_FAILED(

@@ -243,7 +243,11 @@ public final class DrainCommand {
       published = drainer.publishedFsn();
       Optional<SfException> error = drainer.error();
       if (error.isPresent()) {
-        drainer.recordError(error.get());
+        try {
+          drainer.recordError(error.get());
+        } catch (SfException writeFailure) {
+          progress.println("the error is not recorded in the slot: " + writeFailure.getMessage());
+        }
         throw error.get();
       }
       if (acked >= published) {

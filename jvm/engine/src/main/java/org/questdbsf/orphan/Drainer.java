@@ -66,6 +66,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
             budget.open(config.segmentBytes()),
             setup.keeper(),
             context.disk());
+    slot.ring().drainOnly();
     builder.openedSlot(slot).keeper(setup.keeper()).deadLetters(setup.deadLetters());
     if (errors != null) {
       builder.errorHandler(errors);

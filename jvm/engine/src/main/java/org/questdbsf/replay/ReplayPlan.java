@@ -31,7 +31,9 @@ public final class ReplayPlan {
   private final long acked;
   private final long last;
   private final boolean distinct;
+  private final int storedSymbols;
 
+  private long firstUncovered = NONE; // the first frame with a symbol that the file lacks
   private long tailFirst = NONE; // NONE if the last group is complete
   private long bytes;
   private boolean deltas; // an unacknowledged frame needs the symbols of earlier ones
@@ -49,6 +51,7 @@ public final class ReplayPlan {
   public ReplayPlan(SegmentRing ring, List<byte[]> stored) throws InterruptedException {
     acked = ring.ackedFsn();
     last = ring.publishedFsn();
+    storedSymbols = stored.size();
     RecoveredSymbols symbols = new RecoveredSymbols(stored);
     ring.forEachRecovered((fsn, frame, length) -> read(fsn, frame, length, symbols));
     distinct = symbols.into(dictionary);
@@ -68,6 +71,9 @@ public final class ReplayPlan {
     if (redefined && redefinition == null) {
       redefinition =
           "frame " + fsn + " gives a symbol another text than .symbol-dict or an earlier frame";
+    }
+    if (peek.deltaEnd() > storedSymbols) {
+      firstUncovered = Math.min(firstUncovered, fsn);
     }
     if (fsn <= acked) {
       return;
@@ -105,6 +111,11 @@ public final class ReplayPlan {
     boolean holes = skips || tailFirst != NONE || (carried >= 0 && carried < dictionary.size());
     int catchUp = holes && (deltas || (sound && !inEachFrame)) ? dictionary.size() : 0;
     return new SymbolEpochs(inEachFrame, dictionary, dictionaryStarts, sound, catchUp);
+  }
+
+  /** The FSN up to which the dictionary file has the symbols of all frames. */
+  public long coveredFsn() {
+    return Math.min(last, firstUncovered - 1);
   }
 
   /** The total size of the unacknowledged frames. */

@@ -20,7 +20,7 @@ public record SenderState(Kind kind, Instant since, String cause, String host, i
   public enum Kind {
     /** Connected. */
     OK,
-    /** Connected; the producer is waiting for space in the ring. */
+    /** Connected; new frames have to wait for space in the ring or on its disk. */
     BACKPRESSURE,
     /** Connected; frames were sent, and none has been acknowledged for 5 seconds or more. */
     UNANSWERED,
@@ -28,7 +28,7 @@ public record SenderState(Kind kind, Instant since, String cause, String host, i
     REJECTING,
     /** Not connected yet, or disconnected, and trying to connect. */
     RECONNECTING,
-    /** Ended by a terminal error. */
+    /** Takes no more rows, after a terminal error or a failure of its disk. */
     FAILED
   }
 }

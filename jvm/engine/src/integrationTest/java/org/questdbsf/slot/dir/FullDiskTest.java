@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Texts.assertNames;
 
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -16,6 +18,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.FaultyDiskIo;
 import org.questdbsf.fixture.SlotFixture;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.RingSettings.Durability;
@@ -69,6 +72,29 @@ class FullDiskTest {
         slot.ring().acknowledge(published - 1);
         assertEquals(published + 1, slot.ring().append(frame, 0, frame.length, 30_000, () -> ""));
       }
+    } finally {
+      run("umount", mount.toString());
+    }
+  }
+
+  @Test
+  void eachCallThatNeedsABlockOrAnInodeTellsAFullDiskFromOtherErrors() throws Exception {
+    Path mount = Files.createDirectory(fix.sfDir.resolve("mount"));
+    Assumptions.assumeTrue(
+        run("mount", "-t", "tmpfs", "-o", "size=64k,nr_inodes=2", "tmpfs", mount.toString()) == 0,
+        "may not mount");
+    try {
+      DiskIo io = DiskIo.PRODUCTION;
+      Path only = mount.resolve("only");
+      Path other = mount.resolve("other");
+      assertThrows(DiskFullException.class, () -> io.rewrite(only, new byte[1 << 20]));
+      assertThrows(DiskFullException.class, () -> io.write(only, 1 << 20, new byte[1]));
+      assertThrows(DiskFullException.class, () -> io.rewrite(other, new byte[0]));
+      assertThrows(DiskFullException.class, () -> io.create(other, 1));
+      assertThrows(DiskFullException.class, () -> io.createDirectory(other));
+      assertThrows(DiskFullException.class, () -> io.lock(other));
+      assertThrows(FileAlreadyExistsException.class, () -> io.createDirectory(only));
+      assertThrows(NoSuchFileException.class, () -> io.rename(other, only));
     } finally {
       run("umount", mount.toString());
     }

@@ -19,6 +19,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.files.DiskStorage;
 import org.questdbsf.slot.files.DiskStorage.SegmentFile;
 import org.questdbsf.slot.files.MetadataFile;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.RingEnd;
 import org.questdbsf.slot.log.RingSettings;
@@ -48,6 +49,7 @@ public final class Slot implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private final Object outageLock = new Object();
   private volatile boolean active;
+  private volatile boolean corrected;
   private volatile Map<String, String> outage = Map.of();
 
   /** The arguments of {@link #open}. */
@@ -170,9 +172,10 @@ public final class Slot implements AutoCloseable {
   }
 
   /**
-   * Applies recovery's corrections and enables appends to the ring. Idempotent.
+   * Applies recovery's corrections and enables appends to the ring. On a full disk the frames can
+   * be sent at once, and appends wait until the keeper has made the corrections. Idempotent.
    *
-   * @throws SfException {@link ErrorCode#DISK_FAILED}, {@link ErrorCode#DISK_FULL}
+   * @throws SfException {@link ErrorCode#DISK_FAILED}
    */
   public void activate() {
     if (!active) {
@@ -183,12 +186,28 @@ public final class Slot implements AutoCloseable {
   private void doActivate() throws IOException {
     lock.writePid();
     SlotDirectory.mark(directory.getParent(), io);
-    int position = recovery.activate();
+    try {
+      int position = recovery.activate();
+      corrected = true;
+      ring.start(position, recovery.marks());
+    } catch (DiskFullException e) {
+      ring.startUnmarked(this::correct);
+    }
     active = true;
     if (!report.notes().isEmpty()) {
       LOG.warn("slot {}: recovered; {}", directory, String.join("; ", report.notes()));
     }
-    ring.start(position, recovery.marks());
+  }
+
+  /** Makes the corrections that found no space when the slot was activated. */
+  private void correct() throws IOException {
+    if (!corrected) {
+      lock.writePid();
+      SlotDirectory.mark(directory.getParent(), io);
+      recovery.activate();
+      corrected = true;
+      ring.marked(recovery.marks());
+    }
   }
 
   /** The slot's frames; closed by {@link #close}. */
@@ -237,20 +256,39 @@ public final class Slot implements AutoCloseable {
 
   /**
    * Writes and forces {@code .target}. Call before the first frame. Keys consist of {@code A-Z a-z
-   * 0-9 _ . -}. Values can be any text but must not contain secrets.
+   * 0-9 _ . -}. Values can be any text but must not contain secrets. If the disk is full, the
+   * keeper writes the file later, and appends wait for that. One thread at a time.
    */
   public void writeTarget(Map<String, String> target) {
-    write(MetadataFile.TARGET, MetadataFile.encode(target));
+    String text = MetadataFile.encode(target);
+    DiskWork write = () -> MetadataFile.write(directory, MetadataFile.TARGET, text, io);
+    change("write " + directory.resolve(MetadataFile.TARGET), () -> writeOrDefer(write));
+  }
+
+  private void writeOrDefer(DiskWork write) throws IOException {
+    try {
+      if (!ring.hasDeferred()) { // or the keeper could overwrite this with an older text
+        write.run();
+        return;
+      }
+    } catch (DiskFullException e) {
+      LOG.debug("slot {}: {}; trying again later", directory, e.getMessage());
+    }
+    ring.defer(
+        () -> {
+          correct();
+          write.run();
+        });
   }
 
   /** Writes and forces {@code .failed}. Adopters skip the slot until that file is deleted. */
   public void writeFailed(String reason) {
-    write(MetadataFile.FAILED, reason + "\n");
+    writeError(MetadataFile.FAILED, reason);
   }
 
   /** Writes and forces {@code .last_error}, which is informational only. */
   public void writeLastError(String text) {
-    write(MetadataFile.LAST_ERROR, text + "\n");
+    writeError(MetadataFile.LAST_ERROR, text);
   }
 
   /**
@@ -292,8 +330,10 @@ public final class Slot implements AutoCloseable {
         });
   }
 
-  private void write(String file, String text) {
-    change("write " + directory.resolve(file), () -> MetadataFile.write(directory, file, text, io));
+  private void writeError(String file, String text) {
+    change(
+        "write " + directory.resolve(file),
+        () -> MetadataFile.writeError(directory, file, text, io));
   }
 
   private void change(String what, DiskWork work) {
@@ -351,6 +391,9 @@ public final class Slot implements AutoCloseable {
     if (!end.isDrained()) {
       end.keepAll();
       return;
+    }
+    if (!corrected) {
+      recovery.deleteUnkeptSegments();
     }
     end.removeAll();
     io.forceDirectory(directory);

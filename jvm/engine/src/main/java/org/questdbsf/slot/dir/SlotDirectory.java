@@ -2,6 +2,7 @@ package org.questdbsf.slot.dir;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -204,7 +205,7 @@ public final class SlotDirectory {
     try {
       SlotLock lock = SlotLock.acquire(sfDir, name, io);
       try (lock) {
-        MetadataFile.write(sfDir.resolve(name), MetadataFile.FAILED, reason + "\n", io);
+        MetadataFile.writeError(sfDir.resolve(name), MetadataFile.FAILED, reason, io);
       }
     } catch (IOException e) {
       throw failed("mark slot " + sfDir.resolve(name) + " as failed", e);
@@ -274,12 +275,21 @@ public final class SlotDirectory {
     return directory;
   }
 
-  /** Marks {@code sf_dir} as ours once one of its slots is in use. */
+  /** Marks {@code sf_dir} as ours once one of its slots is in use, unless the disk is full. */
   static void mark(Path root, DiskIo io) throws IOException {
     Path marker = root.resolve(MARKER);
     if (!io.exists(marker)) {
-      io.rewrite(marker, MARKER_TEXT.getBytes(StandardCharsets.UTF_8)); // a race is harmless
-      io.force(marker);
+      try {
+        io.rewrite(marker, MARKER_TEXT.getBytes(StandardCharsets.UTF_8)); // a race is harmless
+      } catch (DiskFullException e) {
+        io.delete(marker); // the next slot that is opened tries again
+        return;
+      }
+      try {
+        io.force(marker);
+      } catch (NoSuchFileException e) {
+        return; // another slot found the disk full at the same time
+      }
       io.forceDirectory(root);
     }
   }

@@ -16,6 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.io.LockHolder;
 import org.slf4j.Logger;
@@ -83,13 +84,24 @@ public final class SlotLock implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns null if an existing slot has no outer lock file and there is no space for one. Nobody
+   * holds that lock then, and whoever takes it later still finds the inner one held.
+   */
   private DiskIo.Lock takeOuter(String slot) throws IOException {
-    createLockDirectory();
     try {
-      return take(outerFile, slot);
-    } catch (NoSuchFileException e) { // the directory's creator has just removed it
       createLockDirectory();
-      return take(outerFile, slot);
+      try {
+        return take(outerFile, slot);
+      } catch (NoSuchFileException e) { // the directory's creator has just removed it
+        createLockDirectory();
+        return take(outerFile, slot);
+      }
+    } catch (DiskFullException e) {
+      if (io.exists(innerFile)) {
+        return null;
+      }
+      throw e;
     }
   }
 
@@ -101,13 +113,19 @@ public final class SlotLock implements AutoCloseable {
     }
   }
 
-  /** Records this process as the holder in the pid files. */
+  /** Records this process as the holder in the pid files, as far as there is space. */
   void writePid() throws IOException {
     byte[] pid = (ProcessHandle.current().pid() + "\n").getBytes(StandardCharsets.US_ASCII);
-    io.rewrite(pidFile(outerFile), pid);
-    io.rewrite(pidFile(innerFile), pid);
+    try {
+      if (outer != null) {
+        io.rewrite(pidFile(outerFile), pid);
+      }
+      io.rewrite(pidFile(innerFile), pid);
+      clearsPid = !io.platform().listsLocks();
+    } catch (DiskFullException e) {
+      LOG.debug("the holder of {} is not recorded: {}", innerFile, e.getMessage());
+    }
     created.clear();
-    clearsPid = !io.platform().listsLocks();
   }
 
   private DiskIo.Lock take(Path file, String slot) throws IOException {

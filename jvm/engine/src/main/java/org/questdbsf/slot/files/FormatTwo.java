@@ -2,6 +2,7 @@ package org.questdbsf.slot.files;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
@@ -78,7 +79,7 @@ final class FormatTwo implements SlotFormat {
         ackedForced = true;
       }
     } catch (IOException e) {
-      throw new IOException(AckWatermark.FILE + ": " + e.getMessage(), e);
+      throw DiskFullException.naming(AckWatermark.FILE, e);
     }
   }
 

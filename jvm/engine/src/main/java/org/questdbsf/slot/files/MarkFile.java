@@ -3,6 +3,7 @@ package org.questdbsf.slot.files;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
@@ -37,7 +38,7 @@ final class MarkFile {
         force();
       }
     } catch (IOException e) {
-      throw new IOException(file.getFileName() + ": " + e.getMessage(), e);
+      throw DiskFullException.naming(file.getFileName().toString(), e);
     }
   }
 
@@ -48,7 +49,7 @@ final class MarkFile {
     if (exists || (io.exists(file) && io.readHead(file, bytes.length + 1).length == bytes.length)) {
       io.write(file, 0, bytes);
     } else {
-      io.rewrite(file, bytes);
+      DiskIo.replace(io, file, bytes, false); // recovery takes even an empty file as evidence
     }
     exists = true;
     content = bytes;

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
@@ -45,6 +46,19 @@ public final class MetadataFile {
     }
     DiskIo.replace(io, directory.resolve(name), bytes, true);
     io.forceDirectory(directory);
+  }
+
+  /**
+   * Writes {@code .failed} or {@code .last_error}. On a full disk the file is created without its
+   * text, which takes no block: that it exists keeps a halted slot from looking healthy.
+   */
+  public static void writeError(Path directory, String name, String text, DiskIo io)
+      throws IOException {
+    try {
+      write(directory, name, text + "\n", io);
+    } catch (DiskFullException e) {
+      write(directory, name, "", io);
+    }
   }
 
   /** Reads {@code .target}; empty when there is none. */

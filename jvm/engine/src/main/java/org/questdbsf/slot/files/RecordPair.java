@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 
 /**
@@ -70,7 +72,7 @@ final class RecordPair {
 
   /**
    * Replaces a file atomically by one whose records both have these values. The caller forces the
-   * directory.
+   * directory. On a full disk, an existing file is overwritten instead.
    *
    * @return the newer record
    */
@@ -78,7 +80,32 @@ final class RecordPair {
     Entry newer = older.next(older.first, older.second);
     ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES);
     bytes.put(older.offset(), older.encode()).put(newer.offset(), newer.encode());
-    DiskIo.replace(io, file, bytes.array(), true);
+    try {
+      DiskIo.replace(io, file, bytes.array(), true);
+      return newer;
+    } catch (DiskFullException e) {
+      byte[] existing = io.exists(file) ? io.readHead(file, FILE_BYTES + 1) : new byte[0];
+      if (existing.length != FILE_BYTES) {
+        throw e;
+      }
+      long last = newest(existing, older.magic, any -> true).map(Entry::generation).orElse(0L);
+      return overwrite(file, older, last, io);
+    }
+  }
+
+  /** Writes both records in turn, the one that counts last, so that one is always valid. */
+  private static Entry overwrite(Path file, Entry values, long lastGeneration, DiskIo io)
+      throws IOException {
+    long generation = Math.max(lastGeneration + 1, values.generation);
+    if (generation % 2 == lastGeneration % 2) {
+      generation++;
+    }
+    Entry older = new Entry(values.magic, generation, values.first, values.second);
+    Entry newer = older.next(values.first, values.second);
+    for (Entry entry : List.of(older, newer)) {
+      io.write(file, entry.offset(), entry.encode());
+      io.force(file);
+    }
     return newer;
   }
 

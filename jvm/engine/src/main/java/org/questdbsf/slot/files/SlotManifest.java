@@ -84,6 +84,10 @@ public final class SlotManifest {
 
   /** Forces without the lock, so that the producer never waits for the disk. */
   void force() throws IOException {
+    if (region == null) { // a full disk has delayed create, so the file is the previous owner's
+      io.force(file);
+      return;
+    }
     long generation = generation();
     if (generation > forcedGeneration) {
       try {

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Symbols;
 
@@ -141,7 +142,7 @@ public final class SymbolFile {
         forced = true;
       }
     } catch (IOException e) {
-      throw new IOException(FILE + ": " + e.getMessage(), e);
+      throw DiskFullException.naming(FILE, e);
     }
   }
 
@@ -150,8 +151,14 @@ public final class SymbolFile {
     count = 0;
     end = 0;
     whole = false;
-    if (exists) {
-      prepare();
+    try {
+      if (exists) {
+        prepare();
+      }
+    } catch (DiskFullException e) { // the next write creates the file
+      io.delete(file);
+      io.forceDirectory(directory);
+      exists = false;
     }
   }
 

@@ -10,6 +10,9 @@ import java.util.List;
  * The only place that opens, maps, forces, renames, deletes or lists files, so that tests can fail
  * each call. An interrupt closes the file and fails the call, so slots use threads that are never
  * interrupted. New files get mode 0600, new directories 0700.
+ *
+ * <p>Each call that creates, writes or renames throws {@link DiskFullException} if space is
+ * lacking. A force never does: after its failure the state of the unwritten pages is unknown.
  */
 public interface DiskIo {
   /** The real disk. */
@@ -98,14 +101,22 @@ public interface DiskIo {
 
   void rename(Path from, Path to) throws IOException;
 
-  /** Writes a file atomically. For durability, set {@code force} and then force the directory. */
+  /**
+   * Writes a file atomically. For durability, set {@code force} and then force the directory. A
+   * full disk leaves the directory as it was.
+   */
   static void replace(DiskIo io, Path file, byte[] bytes, boolean force) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY_SUFFIX);
-    io.rewrite(temporary, bytes);
-    if (force) {
-      io.force(temporary);
+    try {
+      io.rewrite(temporary, bytes);
+      if (force) {
+        io.force(temporary);
+      }
+      io.rename(temporary, file);
+    } catch (DiskFullException e) {
+      cleanUp(e, () -> io.delete(temporary));
+      throw e;
     }
-    io.rename(temporary, file);
   }
 
   /** Runs a cleanup after a failure. An I/O error in the cleanup does not hide that failure. */

@@ -17,6 +17,8 @@ import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
@@ -31,6 +33,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** The real disk. Stateless; JNA is loaded by {@link #lock}, {@link #create} and {@link #fence}. */
 final class FileDiskIo implements DiskIo {
@@ -39,6 +42,7 @@ final class FileDiskIo implements DiskIo {
   private static final FileAttribute<Set<PosixFilePermission>> DIRECTORY_MODE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(1 << 20).asReadOnlyBuffer();
+  private static final Pattern NO_SPACE = Pattern.compile("No space left|[Qq]uota exceeded");
   private static final int CHUNK = 1 << 16;
   private static final int LOCK_ATTEMPTS = 10;
   private static final int S_IFMT = 0170000;
@@ -138,7 +142,11 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public void createDirectory(Path directory) throws IOException {
-    Files.createDirectory(directory, DIRECTORY_MODE);
+    try {
+      Files.createDirectory(directory, DIRECTORY_MODE);
+    } catch (IOException e) {
+      throw detectDiskFull(e, directory, 0);
+    }
   }
 
   @Override
@@ -183,6 +191,8 @@ final class FileDiskIo implements DiskIo {
   public void write(Path file, long at, byte[] bytes) throws IOException {
     try (FileChannel channel = channel(file, WRITE, CREATE)) {
       writeFully(channel, ByteBuffer.wrap(bytes), at);
+    } catch (IOException e) {
+      throw detectDiskFull(e, file, bytes.length);
     }
   }
 
@@ -194,6 +204,8 @@ final class FileDiskIo implements DiskIo {
         int count = (int) Math.min(CHUNK, bytes.length - at);
         writeFully(channel, ByteBuffer.wrap(bytes, (int) at, count), at);
       }
+    } catch (IOException e) {
+      throw detectDiskFull(e, file, bytes.length);
     }
   }
 
@@ -207,7 +219,11 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public void create(Path file, long bytes) throws IOException {
-    FileChannel.open(file, Set.of(WRITE, CREATE_NEW), FILE_MODE).close();
+    try {
+      FileChannel.open(file, Set.of(WRITE, CREATE_NEW), FILE_MODE).close();
+    } catch (IOException e) {
+      throw detectDiskFull(e, file, 0);
+    }
     // Allocate all blocks up front if possible, to detect a full disk before writing.
     platform.preallocate(file, bytes);
     // Write zeros too: loading pages by large writes costs a quarter as much as faulting them in.
@@ -250,14 +266,28 @@ final class FileDiskIo implements DiskIo {
   }
 
   /**
-   * Detects a full disk. The error message depends on the locale, so this also checks free space.
+   * Detects a full disk or quota. Java has no class for these errors, and their message depends on
+   * the locale, so this also checks free space.
    */
-  private static IOException detectDiskFull(IOException e, Path file, long bytes)
-      throws IOException {
-    boolean full =
-        String.valueOf(e.getMessage()).contains("No space left")
-            || Files.getFileStore(file).getUsableSpace() < bytes;
-    return full ? new DiskFullException("no space for " + bytes + " bytes of " + file, e) : e;
+  private static IOException detectDiskFull(IOException e, Path file, long bytes) {
+    if (e.getClass() != IOException.class && e.getClass() != FileSystemException.class) {
+      return e;
+    }
+    String reason = e instanceof FileSystemException named ? named.getReason() : e.getMessage();
+    if (!NO_SPACE.matcher(String.valueOf(reason)).find() && !lacks(file, Math.max(1, bytes))) {
+      return e;
+    }
+    String what = bytes == 0 ? "" : bytes + " bytes of ";
+    return new DiskFullException("no space for " + what + file + " (" + reason + ")", e);
+  }
+
+  private static boolean lacks(Path file, long bytes) {
+    try {
+      FileStore store = Files.getFileStore(file.toAbsolutePath().getParent());
+      return !store.isReadOnly() && store.getTotalSpace() > 0 && store.getUsableSpace() < bytes;
+    } catch (IOException unknown) {
+      return false; // the caller reports the first error
+    }
   }
 
   @Override
@@ -332,7 +362,11 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    try {
+      Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw detectDiskFull(e, to, 0);
+    }
   }
 
   @Override
@@ -355,7 +389,11 @@ final class FileDiskIo implements DiskIo {
   @Override
   public Lock lock(Path file) throws IOException {
     for (int attempt = 0; attempt < LOCK_ATTEMPTS; attempt++) {
-      channel(file, WRITE, CREATE).close();
+      try {
+        channel(file, WRITE, CREATE).close();
+      } catch (FileSystemException e) {
+        throw detectDiskFull(e, file, 0);
+      }
       final int fd = LibC.openExisting(file);
       if (fd < 0) {
         continue;

@@ -10,8 +10,9 @@ import org.questdbsf.slot.log.RingSettings.Durability;
 import org.slf4j.Logger;
 
 /**
- * The keeper's work for one ring, in order: trim, clear, create a spare, force, write marks. Keeper
- * thread only.
+ * The keeper's work for one ring, in order: a deferred write, trim, clear, create a spare, force,
+ * write marks. Work that finds the disk full is tried again; any other failure to force is final.
+ * Keeper thread only.
  */
 final class RingMaintenance implements SegmentKeeper.Task {
   private static final Logger LOG = ShownLog.of(RingMaintenance.class);
@@ -37,6 +38,8 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private long nextTrimAt;
   private long retryTrimAt;
   private long trimPause;
+  private long retryDeferredAt;
+  private long fullPause;
   private boolean namesDirty;
   private long lastFullWarning;
 
@@ -56,6 +59,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     this.lastSync = now;
     this.nextTrimAt = now;
     this.retryTrimAt = now;
+    this.retryDeferredAt = now;
     this.lastFullWarning = now - DISK_FULL_WARN_NANOS;
   }
 
@@ -75,7 +79,11 @@ final class RingMaintenance implements SegmentKeeper.Task {
   @Override
   public long service(long now) {
     try {
-      long pause = trim(now, /* urgent= */ spaceIsNeeded());
+      long pause = writeDeferred(now);
+      if (state.unmarked) {
+        return Math.min(pause, force(now));
+      }
+      pause = Math.min(pause, trim(now, /* urgent= */ spaceIsNeeded()));
       clear();
       pause = Math.min(pause, createSpare(now));
       pause = Math.min(pause, force(now));
@@ -85,6 +93,28 @@ final class RingMaintenance implements SegmentKeeper.Task {
       state.failDisk("maintenance failed: " + e, e);
       return Long.MAX_VALUE;
     }
+  }
+
+  private long writeDeferred(long now) {
+    SegmentRing.DeferredWrite write = state.deferred.get();
+    if (write == null || state.diskFailed()) {
+      return Long.MAX_VALUE;
+    }
+    if (retryDeferredAt - now > 0) {
+      return retryDeferredAt - now;
+    }
+    try {
+      write.run();
+      fullPause = 0;
+      state.written(write);
+    } catch (DiskFullException e) {
+      long pause = diskFull(e.getMessage(), now);
+      retryDeferredAt = now + pause;
+      return pause;
+    } catch (IOException e) {
+      state.failDisk("cannot write its files: " + e + "; its existing frames are still sent", e);
+    }
+    return Long.MAX_VALUE;
   }
 
   /** Forces the marks, then deletes fully acknowledged segments. */
@@ -101,7 +131,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
       return nextTrimAt - now;
     }
     if (storage.durable() && !forceMarks(acked)) {
-      return Long.MAX_VALUE;
+      return state.diskFailed() ? Long.MAX_VALUE : retryTrim(now);
     }
     if (storage.durable()) {
       long done = clock.nanoTime();
@@ -121,19 +151,31 @@ final class RingMaintenance implements SegmentKeeper.Task {
         }
       }
     } catch (IOException e) {
-      trimPause = Math.min(FULL_RETRY_NANOS, Math.max(FIRST_RETRY_NANOS, trimPause * 2));
-      retryTrimAt = now + trimPause;
       LOG.warn(
           "slot {}: cannot delete {} ({}); trying again", state.slot, oldest.label(), e.toString());
-      return trimPause;
+      return retryTrim(now);
+    }
+    forceNames();
+    if (storage.durable() && forced.acked() < acked) { // the dictionary is behind
+      return retryTrim(now);
     }
     trimPause = 0;
-    forceNames();
     return Long.MAX_VALUE;
+  }
+
+  private long retryTrim(long now) {
+    trimPause = longer(trimPause);
+    retryTrimAt = now + trimPause;
+    return trimPause;
+  }
+
+  private static long longer(long pause) {
+    return Math.min(FULL_RETRY_NANOS, Math.max(FIRST_RETRY_NANOS, pause * 2));
   }
 
   private boolean spaceIsNeeded() {
     return state.clearing
+        || state.deferred.get() != null
         || state.shortage() != RingState.Shortage.NONE
         || state.share.budgetIsHalfFull();
   }
@@ -154,9 +196,11 @@ final class RingMaintenance implements SegmentKeeper.Task {
 
   /** The symbols go first: once the marks release a frame, nobody reads those in it. */
   private void writeMarks(Marks marks, boolean force) throws IOException {
-    storage.writeSymbols(state.symbols, force);
-    storage.writeMarks(marks, force);
-    written = marks;
+    state.coverage.store(force);
+    long releasable = state.coverage.releasable(marks.acked());
+    Marks covered = releasable < marks.acked() ? state.marks(releasable) : marks;
+    storage.writeMarks(covered, force);
+    written = covered;
   }
 
   private boolean forceMarks(long acked) {
@@ -166,8 +210,10 @@ final class RingMaintenance implements SegmentKeeper.Task {
     }
     try {
       writeMarks(marks, true);
-      forced = marks;
+      forced = written;
       return true;
+    } catch (DiskFullException e) { // some file systems need space even to overwrite
+      return false;
     } catch (IOException e) {
       failForce("watermark and witness", e);
       return false;
@@ -191,7 +237,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
       state.share.stopWaiting(); // leave freed space to other rings
       return Long.MAX_VALUE;
     }
-    if (state.spare.get() != null || state.closed) {
+    if (state.spare.get() != null || state.closed || state.drainOnly) {
       return Long.MAX_VALUE;
     }
     int bytes = (int) state.settings.segmentBytes();
@@ -200,15 +246,18 @@ final class RingMaintenance implements SegmentKeeper.Task {
       return Long.MAX_VALUE; // the share wakes us
     }
     try {
-      if (storage.usableBytes() - bytes < state.settings.minFreeBytes()) {
-        return diskFull(bytes, now);
+      // The symbols get their space first, or the segments that fill a disk could never go.
+      if (!state.coverage.store(false)
+          || storage.usableBytes() - bytes < state.settings.minFreeBytes()) {
+        return noSpaceForSpare(bytes, now);
       }
       Segment spare = storage.create();
       namesDirty = true;
+      fullPause = 0;
       state.offerSpare(spare);
       return Long.MAX_VALUE;
     } catch (DiskFullException e) {
-      return diskFull(bytes, now);
+      return noSpaceForSpare(bytes, now);
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       releaseBudget(bytes);
       state.failSpare(e);
@@ -216,19 +265,24 @@ final class RingMaintenance implements SegmentKeeper.Task {
     }
   }
 
-  private long diskFull(int bytes, long now) {
+  private long noSpaceForSpare(int bytes, long now) {
     releaseBudget(bytes);
     state.shortage(RingState.Shortage.DISK);
+    return diskFull(
+        "not enough disk space for a segment of %s bytes plus sf_min_free_bytes=%s"
+            .formatted(bytes, state.settings.minFreeBytes()),
+        now);
+  }
+
+  /** Warns now and then, and returns the pause before the next attempt. */
+  private long diskFull(String what, long now) {
     if (now - lastFullWarning >= DISK_FULL_WARN_NANOS) {
       lastFullWarning = now;
-      LOG.warn(
-          "slot {}: not enough disk space for a segment of {} bytes plus sf_min_free_bytes={}; the"
-              + " producer is blocked",
-          state.slot,
-          bytes,
-          state.settings.minFreeBytes());
+      String effect = state.drainOnly ? "its frames are sent anyway" : "the producer is blocked";
+      LOG.warn("slot {}: {}; {}", state.slot, what, effect);
     }
-    return FULL_RETRY_NANOS;
+    fullPause = longer(fullPause);
+    return fullPause;
   }
 
   private void releaseBudget(int bytes) {
@@ -260,7 +314,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private void forceUpTo(long published) {
     String what = "the dictionary";
     try {
-      storage.writeSymbols(state.symbols, true);
+      state.coverage.store(true);
       for (Segment at = state.head; at != null && at.baseFsn() <= published; at = at.next()) {
         if (!at.endsBy(state.forcedFsn)) {
           what = "segment " + at.label();

@@ -23,6 +23,22 @@ final class RingState {
   final SegmentBudget.Share share;
   final RingSettings settings;
   final AtomicReference<Segment> spare = new AtomicReference<>();
+  final SymbolCoverage coverage;
+
+  /** What must be written before the next frame, or null. The keeper retries it and resets it. */
+  final AtomicReference<SegmentRing.DeferredWrite> deferred = new AtomicReference<>();
+
+  /** Set while the files lack this owner's marks. No segment is then created or deleted. */
+  volatile boolean unmarked;
+
+  /** Set before the start of a ring that has no producer. */
+  volatile boolean drainOnly;
+
+  /** Whether the producer has given up waiting for the next segment. */
+  volatile boolean turnedAway;
+
+  /** Highest recovered FSN whose symbols were found in the dictionary, −1 for none. */
+  volatile long recoveredCoveredFsn = -1;
 
   /** Oldest segment. Written by the producer once, while null, and then by the keeper. */
   volatile Segment head;
@@ -76,6 +92,7 @@ final class RingState {
     this.forcedEarlier = contents.forced();
     this.forcedFsn = -1; // frames left by a crash may be in the page cache only
     this.forceTarget = -1;
+    this.coverage = new SymbolCoverage(this, contents.ackedFsn());
   }
 
   void publish(long fsn) {
@@ -214,6 +231,20 @@ final class RingState {
     if (clearing && failure == null && !closed) {
       wait(millis);
     }
+  }
+
+  /** Waits for {@link #written}, a failure, a close or the timeout. May return early. */
+  @SuppressWarnings("WaitNotInLoop") // the caller loops
+  synchronized void awaitWritten(long millis) throws InterruptedException {
+    if (deferred.get() != null && failure == null && !closed) {
+      wait(Math.max(1, millis));
+    }
+  }
+
+  /** Lets the producer go on, unless a later write has taken the place of this one. */
+  synchronized void written(SegmentRing.DeferredWrite write) {
+    deferred.compareAndSet(write, null);
+    notifyAll();
   }
 
   synchronized void cleared() {

@@ -1,5 +1,6 @@
 package org.questdbsf.slot.log;
 
+import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -88,9 +89,48 @@ public final class SegmentRing implements AutoCloseable {
    */
   public void start(int at, Marks onDisk) {
     position = at;
-    maintenance.begin(onDisk);
+    marked(onDisk);
     state.share.claim(registration::wake);
     registration.wake();
+  }
+
+  /** A write that found the disk full. It runs on the keeper's thread. */
+  @FunctionalInterface
+  public interface DeferredWrite {
+    void run() throws IOException;
+  }
+
+  /**
+   * Starts a ring whose marks found no space. Its frames can be read, forced and acknowledged. New
+   * frames wait for {@code marking}, which must call {@link #marked}, and go to a new segment.
+   */
+  public void startUnmarked(DeferredWrite marking) {
+    state.unmarked = true;
+    position = active == null ? 0 : active.capacity();
+    state.share.claim(registration::wake);
+    defer(marking);
+  }
+
+  /** Records the marks that have been stored in the slot's files. */
+  public void marked(Marks onDisk) {
+    maintenance.begin(onDisk);
+    state.unmarked = false;
+  }
+
+  /** Holds back new frames until the keeper has done a write. It replaces an earlier such write. */
+  public void defer(DeferredWrite write) {
+    state.deferred.set(write);
+    registration.wake();
+  }
+
+  /** Whether a deferred write is still to be done. Any thread. */
+  public boolean hasDeferred() {
+    return state.deferred.get() != null;
+  }
+
+  /** Declares, before the start, that nothing will be appended. The ring then creates no spare. */
+  public void drainOnly() {
+    state.drainOnly = true;
   }
 
   /**
@@ -142,6 +182,9 @@ public final class SegmentRing implements AutoCloseable {
     if (len < 1 || len > maxFrameBytes) {
       throw badLength(len);
     }
+    if (hasDeferred()) {
+      awaitDeferred(len, deadlineMillis, stallDetail);
+    }
     final int bytes = SegmentFormat.FRAME_HEADER_BYTES + len;
     if (active == null || bytes > active.capacity() - position) {
       rotate(len, deadlineMillis, stallDetail);
@@ -190,8 +233,14 @@ public final class SegmentRing implements AutoCloseable {
       throws InterruptedException {
     Segment next = state.spare.getAndSet(null);
     if (next == null) {
-      next = awaitSpare(len, deadlineMillis, stallDetail);
+      try {
+        next = awaitSpare(len, deadlineMillis, stallDetail);
+      } catch (SfException e) {
+        state.turnedAway = true;
+        throw e;
+      }
     }
+    state.turnedAway = false;
     try {
       fence();
       state.storage.begin(next, nextFsn, clock);
@@ -226,22 +275,50 @@ public final class SegmentRing implements AutoCloseable {
       if (failure != null) {
         throw failure;
       }
-      long waited = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start);
-      if (deadlineMillis >= 0 && waited >= deadlineMillis) {
-        throw new SfException(
-            ErrorCode.BACKPRESSURE_TIMEOUT,
-            describeStall(len, shortage, waited, stallDetail)
-                + "; raise sf_append_deadline_millis, provide more space, or find out why the"
-                + " server is not acknowledging");
-      }
+      long millis = nextWait(len, shortage, start, deadlineMillis, stallDetail);
       if (shortage != Shortage.NONE && !counted) {
         counted = true;
         state.stalls++;
       }
-      warnOfStall(len, shortage, waited, stallDetail);
-      long left = deadlineMillis < 0 ? WARN_MILLIS : deadlineMillis - waited;
-      state.awaitSpare(shortage, Math.min(left, WARN_MILLIS));
+      state.awaitSpare(shortage, millis);
     }
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // only the producer counts stalls
+  private void awaitDeferred(int len, long deadlineMillis, Supplier<String> stallDetail)
+      throws InterruptedException {
+    state.stalls++;
+    registration.wake();
+    for (long start = clock.nanoTime(); hasDeferred(); state.checkUsable()) {
+      state.awaitWritten(nextWait(len, Shortage.DISK, start, deadlineMillis, stallDetail));
+    }
+  }
+
+  /** Returns for how many milliseconds a stalled producer waits next. Throws at the deadline. */
+  private long nextWait(
+      int len, Shortage why, long start, long deadlineMillis, Supplier<String> stallDetail) {
+    long waited = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start);
+    if (deadlineMillis >= 0 && waited >= deadlineMillis) {
+      throw new SfException(
+          ErrorCode.BACKPRESSURE_TIMEOUT,
+          describeStall(len, why, waited, stallDetail)
+              + "; raise sf_append_deadline_millis, provide more space, or find out why the"
+              + " server is not acknowledging");
+    }
+    warnOfStall(len, why, waited, stallDetail);
+    return deadlineMillis < 0 ? WARN_MILLIS : Math.min(deadlineMillis - waited, WARN_MILLIS);
+  }
+
+  /** Whether a new frame would have to wait, even if the producer is not trying now. Any thread. */
+  public boolean isBlocked() {
+    boolean needsSegment =
+        state.turnedAway || ((state.head == null || state.clearing) && lacksDiskSpace());
+    return !state.drainOnly && (hasDeferred() || (needsSegment && state.spare.get() == null));
+  }
+
+  /** Whether the next segment or a deferred write lacks disk space. Any thread. */
+  public boolean lacksDiskSpace() {
+    return hasDeferred() || state.shortage() == Shortage.DISK;
   }
 
   /** Sets when a wait for the budget needs no warning, because the log has its cause already. */
@@ -295,6 +372,11 @@ public final class SegmentRing implements AutoCloseable {
    */
   public void refersTo(Symbols symbols) {
     state.symbols = symbols;
+  }
+
+  /** Records that the stored symbols cover the recovered frames up to this FSN. */
+  public void symbolsCover(long fsn) {
+    state.recoveredCoveredFsn = fsn;
   }
 
   /**

@@ -177,21 +177,31 @@ public final class SlotRecovery {
    * Prepares the slot for use. Can be retried after a failure.
    *
    * @return the append offset in the last segment, or its size if it accepts no more frames
+   * @throws DiskFullException if the marks or the tail need space; the frames can still be read
    */
   public int activate() throws IOException {
     forgetEarlierUse();
     writeMarks();
-    deleteObsolete();
-    if (files.format().number() > 1) {
-      files.symbols().prepare();
+    deleteUnkeptSegments();
+    int position = repairTail();
+    try {
+      if (files.format().number() > 1) {
+        files.symbols().prepare();
+      }
+    } catch (DiskFullException e) {
+      return position; // the dictionary prepares itself before it takes more symbols
     }
-    return repairTail();
+    return position;
   }
 
   /**
    * Deletes the files that speak of frames which are gone, before new marks could vouch for them.
    */
   private void forgetEarlierUse() throws IOException {
+    delete(
+        names.stream()
+            .filter(name -> MetadataFile.isTemporary(name) || name.equals(MetadataFile.OUTAGE))
+            .toList());
     if (foreign) {
       delete(List.of(MetadataFile.TARGET, SlotWitness.FILE));
     }
@@ -239,13 +249,11 @@ public final class SlotRecovery {
         segments, decision.publishedFsn(), decision.ackedFsn(), decision.forcedFsn());
   }
 
-  /** Pass 7: deletes the files that recovery does not keep. */
-  private void deleteObsolete() throws IOException {
+  /** Pass 7: deletes the segments that recovery does not keep. */
+  public void deleteUnkeptSegments() throws IOException {
     List<String> obsolete = new ArrayList<>();
     decision.drop().forEach(f -> obsolete.add(f.name()));
     decision.empty().forEach(f -> obsolete.add(f.name()));
-    obsolete.add(MetadataFile.OUTAGE); // left by the previous owner
-    names.stream().filter(MetadataFile::isTemporary).forEach(obsolete::add);
     delete(obsolete);
   }
 
