@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
  * Detects acknowledgement timeouts and schedules PINGs, which make servers flush their
  * acknowledgements. While frames are unacknowledged, a PING is due after each second without
  * progress, or sooner if the timeout is short. While durable acks are pending, a PING is due every
- * keepalive interval.
+ * keepalive interval. An idle connection gets one every five seconds, because servers and proxies
+ * close a silent one.
  *
  * <p>Only acknowledgements count as progress: a server may answer PINGs and never acknowledge a
  * frame. Durable acks may take {@link #DURABLE_FACTOR} times the timeout. One per connection;
@@ -23,7 +24,7 @@ final class KeepaliveMonitor {
   static final int DURABLE_FACTOR = 10;
 
   private static final long IDLE_BEFORE_PING = TimeUnit.SECONDS.toNanos(1);
-  private static final long FOREVER = TimeUnit.SECONDS.toNanos(3600);
+  private static final long LONGEST_SILENCE = TimeUnit.SECONDS.toNanos(5);
 
   private final long idleBeforePing;
   private final long ackTimeout;
@@ -107,21 +108,25 @@ final class KeepaliveMonitor {
         return Verdict.PING;
       }
     }
-    return confirmationsPending && keepalive > 0 && now - lastOutbound >= keepalive
-        ? Verdict.PING
-        : Verdict.NOTHING;
+    return now - lastOutbound >= silence(confirmationsPending) ? Verdict.PING : Verdict.NOTHING;
+  }
+
+  /** How long the connection may go without a message or a PING. */
+  private long silence(boolean confirmationsPending) {
+    return confirmationsPending && keepalive > 0
+        ? Math.min(keepalive, LONGEST_SILENCE)
+        : LONGEST_SILENCE;
   }
 
   /** Nanoseconds until {@link #check} may return a different verdict. */
   long nanosToNextCheck(long now, boolean confirmationsPending) {
-    long next = FOREVER;
+    long next = lastOutbound + silence(confirmationsPending) - now;
     if (waiting) {
       long ping = later(lastPing, waitingSince) + idleBeforePing;
-      next = Math.min(ping - now, waitingSince + ackTimeout - now);
+      next = Math.min(next, Math.min(ping - now, waitingSince + ackTimeout - now));
     }
     if (confirmationsPending) {
       next = Math.min(next, confirmingSince + DURABLE_FACTOR * ackTimeout - now);
-      next = keepalive > 0 ? Math.min(next, lastOutbound + keepalive - now) : next;
     }
     return Math.max(1, next);
   }

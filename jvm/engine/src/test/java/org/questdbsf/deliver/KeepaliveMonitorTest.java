@@ -3,6 +3,7 @@ package org.questdbsf.deliver;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,11 @@ class KeepaliveMonitorTest {
   @Test
   void keepalive() {
     KeepaliveMonitor watch = new KeepaliveMonitor(30_000, 0, 0);
-    assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(SECONDS.toNanos(90), false));
+    assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(SECONDS.toNanos(4), false));
+    assertEquals(KeepaliveMonitor.Verdict.PING, watch.check(SECONDS.toNanos(90), false), "idle");
+    watch.pinged(SECONDS.toNanos(90));
+    assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(SECONDS.toNanos(94), false));
+    watch.sent(SECONDS.toNanos(100));
     watch.unacknowledged(true, SECONDS.toNanos(100));
     assertEquals(
         KeepaliveMonitor.Verdict.NOTHING,
@@ -42,9 +47,7 @@ class KeepaliveMonitorTest {
         long next = watch.nanosToNextCheck(now, pending);
         long before = now + random.nextLong(next);
         assertEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(before, pending), "early");
-        boolean idle = next >= SECONDS.toNanos(3600);
-        assertEquals(
-            idle, watch.check(now + next, pending) == KeepaliveMonitor.Verdict.NOTHING, "late");
+        assertNotEquals(KeepaliveMonitor.Verdict.NOTHING, watch.check(now + next, pending), "late");
       }
     }
   }
