@@ -54,6 +54,7 @@ def configure(
     plugin: bool = True,
     catalog: Mapping[str, object] | None = None,
     catalog_name: str = "questdb",
+    real_time: bool = False,
 ) -> SparkSession.Builder:
     """Adds the sink to a session that is not built yet, and returns the builder.
 
@@ -72,6 +73,8 @@ def configure(
     :param catalog: options such as ``{"addr": "localhost:9000"}``. If given, QuestDB's tables are in Spark SQL as
         ``questdb.TABLE``, and every read and write of them has these options
     :param catalog_name: the catalog's name in SQL. Call ``configure`` again with another for a second server
+    :param real_time: whether to let queries in Real-Time Mode (Spark 4.1 and later) use the sink. It turns off Spark's
+        check of sinks and operators in that mode, and its asynchronous progress tracking, and warns of that
     :raises ~questdb_sf.errors.UseError: for an unsupported Spark, a remote Spark Connect server, or a JVM that already
         runs without the jar
     :raises ~questdb_sf.errors.SetupError: if PySpark, Java or the jar is missing
@@ -86,6 +89,8 @@ def configure(
             f"catalog_name={catalog_name!r} is invalid; use letters, digits and _, and not Spark's own name",
         )
     check_spark()
+    if real_time:
+        _allow_real_time(builder)
     remote = _option(builder, "spark.remote") or os.environ.get("SPARK_REMOTE", "")
     if remote.startswith("sc://"):
         raise UseError(
@@ -123,6 +128,26 @@ def _add_jar(builder: SparkSession.Builder, source: str, *, loaded: bool) -> Non
         _append(builder, "spark.jars", str(jar_path()))
     else:
         _append(builder, "spark.jars.packages", f"{_COORDINATES}:{__version__}")
+
+
+def _allow_real_time(builder: SparkSession.Builder) -> None:
+    import pyspark
+
+    if _spark_version() < (4, 1):
+        raise UseError(
+            ErrorCode.SPARK_UNSUPPORTED,
+            f"real_time=True needs Spark 4.1 or later, but pyspark {pyspark.__version__} is installed; upgrade it, or "
+            "remove real_time and use trigger(processingTime=...)",
+        )
+    for check in ("allowlistCheck", "asyncProgressTrackingByDefault.enabled"):
+        key = f"spark.sql.streaming.realTimeMode.{check}"
+        builder.config(key, _option(builder, key) or "false")
+    warnings.warn(
+        "Spark does not vouch for this sink in Real-Time Mode: it is not on Spark's allowlist. real_time=True sets "
+        "spark.sql.streaming.realTimeMode.allowlistCheck=false, so Spark also accepts other sinks and operators that "
+        "it has not approved for that mode; see `questdb-sf manual writing`",
+        stacklevel=3,
+    )
 
 
 def _append(builder: SparkSession.Builder, key: str, entry: str) -> None:
@@ -166,14 +191,19 @@ def check_spark() -> None:
             ErrorCode.PACKAGE_MISSING,
             "pyspark is not installed: pip install 'pyspark>=3.5,<5'",
         ) from error
-    numbers = re.match(r"(\d+)\.(\d+)", pyspark.__version__)
-    found = tuple(int(part) for part in numbers.groups()) if numbers else (0, 0)
-    if not _SPARK[0] <= found < _SPARK[1]:
+    if not _SPARK[0] <= _spark_version() < _SPARK[1]:
         raise UseError(
             ErrorCode.SPARK_UNSUPPORTED,
             f"pyspark {pyspark.__version__} is installed; this sink works with {_SPARK_RANGE}: "
             "pip install 'pyspark>=3.5,<5'",
         )
+
+
+def _spark_version() -> tuple[int, ...]:
+    import pyspark
+
+    numbers = re.match(r"(\d+)\.(\d+)", pyspark.__version__)
+    return tuple(int(part) for part in numbers.groups()) if numbers else (0, 0)
 
 
 def _check_jvm(plugin: bool) -> bool:

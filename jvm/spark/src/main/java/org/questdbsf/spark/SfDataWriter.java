@@ -30,6 +30,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfErrorEvent;
+import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
@@ -61,6 +62,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private long rowsInParts;
   private long metricsDue;
   private boolean committed;
+  private String firstLetter;
+  private boolean letterAnnounced;
 
   SfDataWriter(
       LanePools pools,
@@ -117,6 +120,44 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
   }
 
+  /** Writes a row without staging it, so that its error comes from this call. */
+  void writeAtOnce(InternalRow row) throws IOException {
+    writeRows(flatten.apply(row));
+  }
+
+  /** Publishes the rows of {@link #writeAtOnce}, although they fill no frame. */
+  void publish() throws InterruptedException {
+    try {
+      if (rows != null) {
+        rows.publishAll();
+      }
+    } catch (SfException e) {
+      throw withContext(e);
+    }
+  }
+
+  /**
+   * Shows a stream's counts and its first dead letter before the task commits.
+   *
+   * @throws SfException the error that has ended the lane
+   */
+  void watch() {
+    if (settings.streaming()) { // batch writes share a pool, and would get each other's counts
+      lanes.count(output());
+      if (firstLetter != null && !letterAnnounced) {
+        letterAnnounced = true;
+        lanes.announce(SfEvent.ofDeadLetters(task.queryId(), firstLetter));
+      }
+    }
+    try {
+      if (rows != null) {
+        rows.checkLane();
+      }
+    } catch (SfException e) {
+      throw withContext(e);
+    }
+  }
+
   /** Writes the staged rows, and then {@code last} unless it is null. */
   private void writeRows(InternalRow last) throws IOException {
     try {
@@ -158,6 +199,11 @@ final class SfDataWriter implements DataWriter<InternalRow> {
         throw withRowNumber(e);
       }
       deadLetters.add(row, seen, RowDeadLetters.forUser(settings, e));
+      if (firstLetter == null) {
+        firstLetter =
+            "%s goes to dead_letter_dir when its batch ends: %s"
+                .formatted(currentRow(), settings.forUser(e).getMessage());
+      }
       return;
     }
     appended(1);
@@ -206,9 +252,12 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private SfException withRowNumber(SfException error) {
     SfException e = settings.forUser(error);
     lanes.reportError(SfErrorEvent.of(e, task, settings.forUser(settings.plan().table()), seen));
+    return new SfException(e.code(), currentRow() + " cannot be written: " + e.detail(), e);
+  }
+
+  private String currentRow() {
     String batch = task.batch() == SfWriterFactory.NO_EPOCH ? "" : ", batch " + task.batch() + ",";
-    String row = "row %s of partition %s%s".formatted(seen, task.partition(), batch);
-    return new SfException(e.code(), row + " cannot be written: " + e.detail(), e);
+    return "row %s of partition %s%s".formatted(seen, task.partition(), batch);
   }
 
   private SfException withContext(SfException error) {

@@ -3,6 +3,7 @@ package org.questdbsf.spark;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
+import java.util.Optional;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
@@ -12,6 +13,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /** Creates each task's writer. Serialized to the executors. */
@@ -31,12 +33,15 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId) {
-    return new SfDataWriter(LanePools.shared(), settings, schema, partitionId, taskId, NO_EPOCH);
+    return createWriter(partitionId, taskId, NO_EPOCH);
   }
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
-    return new SfDataWriter(LanePools.shared(), settings, schema, partitionId, taskId, epochId);
+    LanePools pools = LanePools.shared();
+    SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);
+    Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
+    return linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());
   }
 
   /** Writes the version first, because another version might fail on the rest or misread it. */

@@ -7,9 +7,9 @@
  * <p>Reading order. On the driver: {@link org.questdbsf.spark.QuestDbSfProvider} (and {@link
  * org.questdbsf.spark.QuestDbProvider}, its other name), {@link org.questdbsf.spark.SfTable}
  * (options and schema), {@code SfWriteBuilder}, {@code SfWrite}, {@code SfStreamingWrite} and
- * {@code SfBatchWrite}. On the executors: {@code SfWriterFactory}, {@code SfDataWriter} (one task).
- * Back to the driver: {@code SfCommitMessage}; between commits {@link
- * org.questdbsf.spark.SfPlugin}, if enabled.
+ * {@code SfBatchWrite}. On the executors: {@code SfWriterFactory}, {@code SfDataWriter} (one task)
+ * and {@code LingeringWriter} (publishes its rows by age). Back to the driver: {@code
+ * SfCommitMessage}; between commits {@link org.questdbsf.spark.SfPlugin}, if enabled.
  *
  * <p>The packages, each depending only on those before it:
  *

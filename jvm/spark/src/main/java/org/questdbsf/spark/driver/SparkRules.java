@@ -1,11 +1,16 @@
 package org.questdbsf.spark.driver;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.Join;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
@@ -21,17 +26,41 @@ import org.slf4j.Logger;
 public final class SparkRules {
   private static final Logger LOG = ShownLog.of(SparkRules.class);
 
+  /** Short enough for rows to be visible within 100 ms, long enough for few transactions. */
+  private static final String REAL_TIME_LINGER_MILLIS = "50";
+
+  /** The names of the operators that keep state if their input is a stream, except joins. */
+  private static final Pattern STATEFUL =
+      Pattern.compile("Aggregate|Distinct|Deduplicate.*|GlobalLimit|.*WithState.*");
+
   private SparkRules() {}
 
-  /** Spark's description of a running query; unknown values are null. */
-  record Running(String outputMode, String trigger) {
+  /**
+   * Spark's description of a running query; unknown values are null.
+   *
+   * @param stateless whether the query is known to keep no state, so that it emits each row once
+   */
+  record Running(String outputMode, String trigger, boolean stateless) {
+    Running(String outputMode, String trigger) {
+      this(outputMode, trigger, false);
+    }
+
     /** The query that the options imply, for checks that run without one. */
     static Running impliedBy(SfOptions options) {
       return new Running(options.isSet(SfOption.UPDATE_KEYS) ? "Update" : null, null);
     }
 
-    boolean updates() {
+    boolean inUpdateMode() {
       return "Update".equalsIgnoreCase(outputMode);
+    }
+
+    /** Whether rows replace earlier ones. Otherwise update mode is the same as append mode. */
+    boolean updates(SfOptions options) {
+      return inUpdateMode() && (!stateless || options.isSet(SfOption.UPDATE_KEYS));
+    }
+
+    boolean realTime() {
+      return trigger != null && trigger.startsWith("RealTime");
     }
   }
 
@@ -61,7 +90,8 @@ public final class SparkRules {
       Map<?, ?> queries = session.sharedState().activeStreamingQueries();
       Object query = queries.get(UUID.fromString(queryId));
       if (query != null) {
-        return new Running(invoke(query, "outputMode"), invoke(query, "trigger"));
+        return new Running(
+            invoke(query, "outputMode"), invoke(query, "trigger"), isStateless(query));
       }
       // A continuous query builds its write before it is registered, on the thread of start().
       if (!queryId.equals(session.sparkContext().getLocalProperty("sql.streaming.queryId"))) {
@@ -71,6 +101,33 @@ public final class SparkRules {
       LOG.warn("Cannot determine the output mode of query {}; assuming append.", queryId, e);
     }
     return new Running(null, null);
+  }
+
+  /** A query whose plan cannot be read counts as stateful, which has the stricter rules. */
+  private static boolean isStateless(Object query) {
+    try {
+      LogicalPlan plan = analyzedPlan(query);
+      return IntStream.iterate(0, i -> i + 1)
+          .mapToObj(plan::apply)
+          .takeWhile(Objects::nonNull)
+          .noneMatch(SparkRules::keepsState);
+    } catch (ReflectiveOperationException | LinkageError e) {
+      LOG.warn("Cannot determine whether query {} keeps state; assuming that it does.", query, e);
+      return false;
+    }
+  }
+
+  private static boolean keepsState(Object node) {
+    if (node instanceof Join join) {
+      return join.left().isStreaming() && join.right().isStreaming();
+    }
+    return node instanceof LogicalPlan plan
+        && plan.isStreaming()
+        && STATEFUL.matcher(plan.nodeName()).matches();
+  }
+
+  private static LogicalPlan analyzedPlan(Object query) throws ReflectiveOperationException {
+    return (LogicalPlan) query.getClass().getMethod("analyzedPlan").invoke(query);
   }
 
   /**
@@ -84,7 +141,7 @@ public final class SparkRules {
       if (query != null) {
         return invoke(query, "trigger").matches("(Continuous|RealTime).*")
             ? Optional.empty()
-            : Optional.of((LogicalPlan) query.getClass().getMethod("analyzedPlan").invoke(query));
+            : Optional.of(analyzedPlan(query));
       }
     } catch (ReflectiveOperationException | IllegalArgumentException e) {
       LOG.warn("Cannot find the plan of query {}.", queryId, e);
@@ -102,7 +159,7 @@ public final class SparkRules {
       throw continuous();
     }
     boolean keys = options.isSet(SfOption.UPDATE_KEYS);
-    if (!running.updates()) {
+    if (!running.updates(options)) {
       if (keys && running.outputMode() != null) {
         throw OptionRules.conflict(
             "update_keys is set, but the stream's output mode is "
@@ -116,21 +173,52 @@ public final class SparkRules {
       refusals.add(
           OptionRules.missing(
               "outputMode(\"update\") needs update_keys, equal to the table's DEDUP UPSERT KEYS:"
-                  + " without them, each update adds a row. Set it, or use"
-                  + " outputMode(\"append\")."));
+                  + " the query is stateful, and without them each update adds a row. Set it"
+                  + (running.realTime() ? "." : ", or use outputMode(\"append\").")));
     }
     if (options.commitOn() == CommitOn.STORE) {
       refusals.add(
           OptionRules.conflict(
               "outputMode(\"update\") with commit_on=store is refused: an older value that waits in"
-                  + " a slot could arrive after a newer one and replace it. Use commit_on=ack."));
+                  + " a slot could arrive after a newer one and replace it. Use commit_on=ack"
+                  + (running.stateless() ? ", or dedup_keys in place of update_keys." : ".")));
     }
     refusals.throwIfAny("");
   }
 
+  /** A batch of Real-Time Mode lasts minutes, so its rows cannot wait for its end. */
+  static SfOptions withLinger(SfOptions options, Running running) {
+    return running.realTime() && !options.isSet(SfOption.LINGER_MILLIS)
+        ? options.with(SfOption.LINGER_MILLIS, REAL_TIME_LINGER_MILLIS)
+        : options;
+  }
+
+  /**
+   * The warning for a stateless query in update mode whose table has no keys.
+   *
+   * @param tableKeys the keys of the table; null if it is missing or unknown
+   */
+  static Optional<String> duplicatesWarning(
+      SfOptions options, Running running, List<String> tableKeys) {
+    boolean keyed =
+        tableKeys == null
+            ? options.isSet(SfOption.DEDUP_KEYS) || options.on(SfOption.REQUIRE_DEDUP)
+            : !tableKeys.isEmpty();
+    if (keyed || !running.inUpdateMode() || running.updates(options)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("No DEDUP UPSERT KEYS are known for %s, so a restart writes the rows of the unfinished"
+                + " batch again, as duplicates%s. Give the table keys; dedup_keys sets those of a"
+                + " new one.")
+            .formatted(
+                options.target(),
+                running.realTime() ? " (in Real-Time Mode also after stop())" : ""));
+  }
+
   /** The warning for update mode beside speculation, whose losing copy of a task may send late. */
-  static Optional<String> speculationWarning(Running running, SparkConf conf) {
-    if (!running.updates() || !conf.getBoolean("spark.speculation", false)) {
+  static Optional<String> speculationWarning(boolean updates, SparkConf conf) {
+    if (!updates || !conf.getBoolean("spark.speculation", false)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -160,7 +160,10 @@ public final class StartCheck {
       recoverOverwrite(table);
     }
     boolean answers = table != null && server != null && readTable(table);
-    options = ImpliedOptions.of(options, schema, live, running.updates());
+    options = ImpliedOptions.of(options, schema, live, running.updates(options));
+    options = SparkRules.withLinger(options, running);
+    SparkRules.duplicatesWarning(options, running, live == null ? null : live.dedupKeys())
+        .ifPresent(warnings::add);
     plan = SchemaCheck.plan(options, schema, live);
     if (plan.designated() == null) {
       OptionRules.checkServerTime(options);
@@ -222,7 +225,7 @@ public final class StartCheck {
     refusals.check(() -> SparkRules.checkDisks(options, conf));
     refusals.throwIfAny("");
     if (streaming) {
-      SparkRules.speculationWarning(running, conf).ifPresent(warnings::add);
+      SparkRules.speculationWarning(running.updates(options), conf).ifPresent(warnings::add);
     }
   }
 

@@ -13,6 +13,7 @@ import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
+import org.questdbsf.spark.report.TaskReport;
 
 /**
  * What outlives the lanes of a pool: their counters, their last progress, and the slots that
@@ -50,6 +51,11 @@ final class PoolHistory implements LanePool.Listener {
   /** Counts how long a task waited for acknowledgements when it committed. */
   synchronized void waited(long nanos) {
     ackWaitNanos += nanos;
+  }
+
+  /** Counts the output of a task that has not committed yet. */
+  synchronized void wrote(TaskReport.Output output) {
+    output.addTo(counters);
   }
 
   /** Adds counts that belong to no lane of the pool, and returns all counters. */

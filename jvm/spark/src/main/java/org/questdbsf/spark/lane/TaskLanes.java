@@ -21,6 +21,7 @@ public final class TaskLanes {
   private final TaskMetrics metrics = new TaskMetrics();
   private final AtomicReference<Loan> loan = new AtomicReference<>();
   private MeteredPool pool;
+  private TaskReport.Output counted = TaskReport.Output.NONE;
 
   public TaskLanes(LanePools pools, LaneSettings settings) {
     this.pools = pools;
@@ -66,6 +67,15 @@ public final class TaskLanes {
     pool.history().waited(nanos);
   }
 
+  /**
+   * Moves what the task has written so far into the pool's counters, which reach the driver between
+   * commits. Reports and metrics of the task then hold only the rest.
+   */
+  public void count(TaskReport.Output output) {
+    pool.history().wrote(output.since(counted));
+    counted = output;
+  }
+
   /** Queues an event for the next report. */
   public void enqueue(SfEvent event) {
     pool.events().add(event);
@@ -73,18 +83,23 @@ public final class TaskLanes {
 
   /** Reports an error to the driver, immediately if possible. */
   public void reportError(SfErrorEvent error) {
-    enqueue(SfEvent.of(error));
+    announce(SfEvent.of(error));
+  }
+
+  /** Sends an event to the driver, immediately if possible. */
+  public void announce(SfEvent event) {
+    enqueue(event);
     pools.reporter().publish(MeteredPool.run(settings), pool);
   }
 
   /** Builds the report of a task that commits. */
   public TaskReport report(TaskReport.Output output) {
-    return pools.reporter().report(MeteredPool.run(settings), pool, output);
+    return pools.reporter().report(MeteredPool.run(settings), pool, output.since(counted));
   }
 
   /** The values for the SQL tab, given what the task has written so far. */
   public CustomTaskMetric[] metrics(TaskReport.Output output) {
-    return metrics.values(pool, output);
+    return metrics.values(pool, output.since(counted));
   }
 
   /** Leaves the lanes' counts in the SQL tab to other tasks, because this one was aborted. */

@@ -248,8 +248,13 @@ public final class TaskRows {
     }
   }
 
-  /** Publishes all buffered rows. */
-  void publishAll() throws InterruptedException {
+  /** Throws the error that has ended the lane, if there is one. */
+  public void checkLane() {
+    sender.checkError();
+  }
+
+  /** Publishes all buffered rows, waiting for space. */
+  public void publishAll() throws InterruptedException {
     if (only != null) {
       publish(only);
     } else {

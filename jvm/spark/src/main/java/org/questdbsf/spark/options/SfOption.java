@@ -164,8 +164,8 @@ public enum SfOption {
       null,
       Where.STREAM,
       "The columns by which outputMode(\"update\") replaces rows, in addition to the designated"
-          + " timestamp. Must match the table's DEDUP UPSERT KEYS. Required in that mode, where the"
-          + " default is dedup_keys."),
+          + " timestamp. Must match the table's DEDUP UPSERT KEYS. A stateful query requires it in"
+          + " that mode, and its default is then dedup_keys."),
 
   // Delivery
   COMMIT_ON(
@@ -239,6 +239,12 @@ public enum SfOption {
   FRAME_BYTES(
       ConnectKey.FRAME_BYTES,
       "Maximum frame size, capped at 90% of the server's limit, or at 120k until that is known."),
+  LINGER_MILLIS(
+      ValueType.millis(0),
+      null,
+      "How long a row may wait in its task for a frame to fill. Each frame is a transaction."
+          + " Default: 50 in Real-Time Mode; otherwise rows wait until a frame is full or the task"
+          + " ends."),
 
   // Refusals
   ON_SCHEMA_ERROR(ConnectKey.ON_SCHEMA_ERROR, false, "whose rows do not fit the table"),

@@ -10,7 +10,8 @@ import java.util.List;
  * @param series the counters are cumulative among snapshots of one series. An executor that has
  *     forgotten an idle run begins another series at 0
  * @param number orders an executor's snapshots; a task's arrives only when its batch ends
- * @param metrics the counters and gauges of the lanes, without the output of tasks; never modified
+ * @param metrics the counters and gauges of the lanes, without what a task reports as its output;
+ *     never modified
  * @param lanes the progress of each lane, recently closed ones included
  * @param adopted orphaned slots that the executor has fully drained, or has found empty
  * @param disk identifies the executor's {@code sf_dir} across hosts; null if it is not known

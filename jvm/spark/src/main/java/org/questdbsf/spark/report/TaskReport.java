@@ -24,6 +24,12 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events)
       implements Serializable {
     public static final Output NONE = new Output(List.of(), 0, 0, 0);
 
+    /** Returns this output with all its parts, but only the counts that an earlier one lacks. */
+    public Output since(Output earlier) {
+      return new Output(
+          parts, rows - earlier.rows, bytes - earlier.bytes, rowsDropped - earlier.rowsDropped);
+    }
+
     /** Adds this output to the counters. */
     public void addTo(MetricValues counters) {
       counters.add(SfMetric.ROWS_WRITTEN, rows);
