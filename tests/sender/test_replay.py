@@ -9,6 +9,7 @@ from questdb_sf import cli, dead_letters, doctor, slot_commands
 from questdb_sf.sender import Micros, Sender
 from tests.harness.ports import free_port
 from tests.harness.sending import START
+from tests.harness.slotfiles import message
 
 TIME = "2024-01-01T00:00:00Z"
 REFUSED = object()
@@ -147,3 +148,38 @@ def test_the_command_that_doctor_names_frees_a_halted_slot(
     server.assert_count(table, 3)
     (letter,) = dead_letters.find(tmp_path)
     assert [one["row"]["n"] for one in dead_letters.show(letter)] == [2**40]
+
+
+def test_no_letter_is_sent_twice_and_equal_rows_are_all_sent(server, table, tmp_path):
+    """The files are those of a repeated micro-batch, also of earlier releases, and of a second fetch."""
+    create(server, table, "n LONG")
+    server.sql(
+        "CREATE TABLE t (n LONG, timestamp TIMESTAMP) TIMESTAMP(timestamp) PARTITION BY DAY WAL"
+    )
+    query = "4a9f92d1-8f6c-4850-bb53-76764a3c2ff9"
+    files = {
+        "4-0-a_0-1": [1, 2],
+        "4-1-a_0-2": [1],
+        "4-0-b_0-1": [1, 1, 1, 3, "bad"],
+        "4-1-b_0-2": [2],
+        "4-1-b_0-3": [2],
+        "5-0-7-1a2b308a01b": [1, 4],
+        "5-0-9-1a2b308a02c": [4, 1],
+    }
+
+    def fetch_and_replay():
+        for name, values in files.items():
+            lines = [line(table, at, {"n": n, "ts": TIME}) for at, n in enumerate(values)]
+            (tmp_path / f"rows-{query}-{name}.jsonl").write_text("\n".join(lines))
+        (tmp_path / "frame.qwp").write_bytes(message(7))
+        outcomes = dead_letters.replay(tmp_path, f"ws::addr={server.addr};sf_min_free_bytes=0;")
+        assert [letter.rows for letter in dead_letters.find(tmp_path)] == [1]
+        return sum(one.sent for one in outcomes), sum(one.repeated for one in outcomes)
+
+    assert fetch_and_replay() == (8, 6)
+    with (tmp_path / ".sent").open("a") as journal:
+        journal.write('\n[["cut short')
+    assert fetch_and_replay() == (0, 14)
+    server.assert_count(table, 7)
+    assert server.sql(f"SELECT n FROM {table} ORDER BY n") == [[n] for n in (1, 1, 1, 1, 2, 3, 4)]
+    server.assert_count("t", 1)

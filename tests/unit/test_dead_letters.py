@@ -1,11 +1,12 @@
 """Files of dead letters stay readable after a user has corrected them in an editor."""
 
 import json
+import os
 
 import pytest
 
-from questdb_sf import dead_letters
-from questdb_sf.errors import DataError, ErrorCode
+from questdb_sf import _platform, cli, dead_letters
+from questdb_sf.errors import DataError, ErrorCode, StorageError
 
 ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
 LINES = [json.dumps({"table": "t", "row": row}, ensure_ascii=False) for row in ROWS]
@@ -42,3 +43,30 @@ def test_what_cannot_be_read_is_refused_by_name(tmp_path, content, cause):
     with pytest.raises(DataError, match=rf"rows\.jsonl.*{cause}") as refused:
         dead_letters.find(tmp_path)
     assert refused.value.code is ErrorCode.MESSAGE_MALFORMED
+
+
+def test_a_uri_is_read_or_the_command_that_fetches_it_is_named(tmp_path, capsys):
+    place = tmp_path / "dead letters"
+    place.mkdir()
+    (place / "rows.jsonl").write_text(LINES[1])
+    for uri in (place.as_uri(), f"file:{place}"):
+        assert [letter.rows for letter in dead_letters.find(uri)] == [1]
+    for uri, command in (
+        ("hdfs:///dl", "hdfs dfs -get 'hdfs:///dl/*'"),
+        ("s3a://key:secret@bucket/dl/", "hadoop fs -get 's3a://key:***@bucket/dl/*'"),
+        (f"{tmp_path}/none", f"hadoop fs -get '{tmp_path}/none/*'"),
+    ):
+        for words in (["list"], ["show"], ["replay", "--to", "127.0.0.1:1"]):
+            assert cli.main(["dlq", *words, uri]) == 2
+            said = capsys.readouterr().err
+            assert command in said and ":secret" not in said
+
+
+def test_a_second_replay_at_the_same_time_is_refused(tmp_path):
+    held = os.open(tmp_path, os.O_RDONLY)
+    assert _platform.try_lock(held)
+    with pytest.raises(StorageError) as refused:
+        dead_letters.replay(tmp_path, "127.0.0.1:1")
+    os.close(held)
+    assert refused.value.code is ErrorCode.SLOT_LOCKED
+    assert dead_letters.replay(tmp_path, "127.0.0.1:1") == []

@@ -148,7 +148,8 @@ def replay_letters(options: argparse.Namespace) -> int:
         print(json.dumps([asdict(one) for one in outcomes]))
     else:
         for one in outcomes:
-            say(f"{Path(one.file).name}: {one.sent} rows sent")
+            repeated = f"; {one.repeated} were sent before" if one.repeated else ""
+            say(f"{Path(one.file).name}: {one.sent} rows sent{repeated}")
             for why in one.left:
                 say(f"    not sent: {why}")
         if not outcomes:

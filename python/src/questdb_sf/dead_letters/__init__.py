@@ -3,7 +3,8 @@
 A ``rows-….jsonl`` file holds rows that could not be encoded, one per line. A ``….qwp`` file holds a refused frame,
 with the server's message in ``….txt``. The engine replays both, frames from a temporary slot, and judges each value
 against the live table. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
-Only local directories work; for others read the files with Spark.
+``.sent`` records what was sent.
+Only local directories and ``file:`` URIs work; for others the error names the command that fetches the files.
 """
 
 from __future__ import annotations
@@ -22,14 +23,13 @@ from typing import Any, Final
 from questdb_sf import _platform, frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import saved, times
-from questdb_sf.dead_letters import _symbols
+from questdb_sf.dead_letters import _place, _sent, _symbols
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
 from questdb_sf.slot_commands import unused_name
 
 ROWS: Final = "rows"
 FRAME: Final = "frame"
 REPLAYED: Final = ".replayed"
-_REJECTED = ".rejected"
 _BATCH_ROWS = 5_000
 _BATCH_CHARACTERS = 1 << 22
 _NO_TABLE = "table {} does not exist; create it"
@@ -80,22 +80,27 @@ class Replay:
     """Rows that the server took."""
     left: list[str] = field(default_factory=list)
     """A line for each row, or for the frame, that was not sent: which, and why."""
+    repeated: int = 0
+    """Rows that were not sent, because a replay has sent the same letters before."""
 
 
 def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
     """Returns the dead letters in a directory, oldest first.
 
-    :param directory: a ``dead_letter_dir``, or an ``sf_dir`` that contains ``.rejected``
+    :param directory: a ``dead_letter_dir``, or an ``sf_dir`` that contains ``.rejected``; a path or a ``file:`` URI
     :raises ~questdb_sf.slots.SlotUnreadable: if the directory cannot be read
     :raises ~questdb_sf.errors.DataError: if a file is not a valid dead letter
     """
-    root = Path(directory)
-    if (root / _REJECTED).is_dir():
-        root = root / _REJECTED
+    root = _place.local(directory)
     try:
         files = [file for file in root.iterdir() if file.suffix in (".jsonl", ".qwp")]
     except OSError as error:
-        raise slots.SlotUnreadable(f"cannot list {root}: {error.strerror}") from error
+        text = f"cannot list {root}: {error.strerror}"
+        if isinstance(error, FileNotFoundError) and root == Path(directory):
+            text += (
+                f". If it is on a cluster's default file system, {_place.how_to_fetch(str(root))}"
+            )
+        raise slots.SlotUnreadable(text) from error
     letters = [_letter(file) for file in files if not file.name.startswith(".")]
     return sorted(letters, key=lambda letter: (letter.at, letter.file))
 
@@ -200,7 +205,8 @@ def replay(
 ) -> list[Replay]:
     """Sends the dead letters in a directory to a server, oldest first. Returns the outcome for each file.
 
-    If this process is killed midway, the next replay repeats the rows whose file was not yet renamed.
+    A letter that was sent before is skipped. If this process is killed, the next replay repeats only what was on its
+    way: up to 5,000 rows, or the frames.
 
     :param directory: as for :func:`find`, with the same errors
     :param server: ``host:port``, a connect string, or ``-`` for the one in ``QDB_CLIENT_CONF``
@@ -210,11 +216,20 @@ def replay(
     :param timestamp_unit: ``s``, ``ms``, ``us`` or ``ns``: the unit of integers that go to a column of times
     :raises ~questdb_sf.errors.DeliveryError: if the server cannot be used; nothing was sent
     :raises ~questdb_sf.errors.SetupError: if Java or the jar is missing
+    :raises ~questdb_sf.errors.StorageError: if another process is replaying the directory
     """
-    letters = find(directory)
-    if not letters:
-        return []
-    target = commands.connect_string(server)
+    flags = {
+        "table": table,
+        "timestamp": timestamp,
+        "table_column": table_column,
+        "timestamp_unit": timestamp_unit,
+    }
+    with _sent.exclusive(_place.local(directory)):
+        letters = find(directory)
+        return _replay(letters, commands.connect_string(server), flags) if letters else []
+
+
+def _replay(letters: list[DeadLetter], target: str, flags: dict[str, str | None]) -> list[Replay]:
     tables = {name for letter in letters if letter.kind == FRAME for name in letter.tables}
     report = commands.check(target, *sorted(tables))
     for finding in report["findings"]:
@@ -224,41 +239,59 @@ def replay(
                 f"{finding['what']} ({finding['about']}); nothing was sent",
             )
     found = {name.lower() for name in report["tables"]}
-    flags = {
-        "table": table,
-        "timestamp": timestamp,
-        "table_column": table_column,
-        "timestamp_unit": timestamp_unit,
-    }
+    root = letters[0].file.parent
     outcomes = []
     if files := [one.file for one in letters if one.kind == ROWS]:
+        rows_sent = _sent.Sent(root)
         with commands.RowReplay(target) as engine:
-            outcomes = [_replay_rows(file, flags, engine) for file in files]
+            outcomes = [_replay_rows(file, flags, engine, rows_sent) for file in files]
+    kept = [one for one in letters if one.kind == FRAME]
+    # Beside the slots, a new frame may get the name of one that was sent.
+    sent = _sent.Sent(root) if kept and root.name != _place.REJECTED else None
     ready = []
-    for letter in (one for one in letters if one.kind == FRAME):
-        if missing := [name for name in letter.tables if name.lower() not in found]:
+    for letter in kept:
+        if sent and sent.has(_sent.Entry(letter.file.name)):
+            _mark_replayed(letter.file, b"")
+            outcomes.append(Replay(str(letter.file), repeated=letter.rows))
+        elif missing := [name for name in letter.tables if name.lower() not in found]:
             outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
         elif (frame := _symbols.self_contained(letter.file.read_bytes())) is None:
             # The engine would refuse the whole temporary slot for it.
             outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
         else:
             ready.append((letter, frame))
-    return outcomes + (_replay_frames(ready, target, timestamp_unit) if ready else [])
+    unit = flags["timestamp_unit"]
+    return outcomes + (_replay_frames(ready, target, unit, sent) if ready else [])
 
 
-def _replay_rows(file: Path, flags: dict[str, str | None], engine: commands.RowReplay) -> Replay:
+def _replay_rows(
+    file: Path, flags: dict[str, str | None], engine: commands.RowReplay, sent: _sent.Sent
+) -> Replay:
     outcome = Replay(str(file))
     unsent = []
     for batch in _batches(file):
-        requests = [_request(text, line, flags) for text, line in batch]
-        for (text, line), why in zip(batch, engine.send(requests), strict=True):
+        done, new = [], []
+        for text, line in batch:
+            entry = _sent.Entry.of(file, text, line)
+            if sent.has(entry):
+                continue
+            if sent.add(entry):
+                new.append((text, line, entry))
+            else:
+                done.append(entry)
+        outcome.repeated += len(batch) - len(new)
+        requests = [_request(text, line, flags) for text, line, _ in new]
+        for (text, line, entry), why in zip(new, engine.send(requests), strict=True):
             if why is None:
                 outcome.sent += 1
+                done.append(entry)
                 continue
+            sent.withdraw(entry)
             unsent.append(text + "\n")
             partition = f" of partition {line['partition']}" if "partition" in line else ""
             outcome.left.append(f"row {line.get('row_number')}{partition}: {why}")
-    if outcome.sent:
+        sent.record(done)
+    if outcome.sent or outcome.repeated:
         _mark_replayed(file, "".join(unsent).encode())
     return outcome
 
@@ -308,7 +341,10 @@ def _replace(file: Path, content: bytes) -> None:
 
 
 def _replay_frames(
-    ready: list[tuple[DeadLetter, bytes]], target: str, timestamp_unit: str | None
+    ready: list[tuple[DeadLetter, bytes]],
+    target: str,
+    timestamp_unit: str | None,
+    sent: _sent.Sent | None,
 ) -> list[Replay]:
     """Drains the frames from a temporary slot. Rows that are refused again stay."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
@@ -324,8 +360,10 @@ def _replay_frames(
                 why = str(report["error"] or "not acknowledged")
                 outcomes.append(Replay(str(letter.file), 0, [why]))
             else:
-                refused = Path(scratch, _REJECTED).glob(f"replay-{fsn:016x}*.qwp")
-                outcomes.append(_keep_refused(letter, [_letter(file) for file in sorted(refused)]))
+                refused = sorted(Path(scratch, _place.REJECTED).glob(f"replay-{fsn:016x}*.qwp"))
+                if sent and not refused:
+                    sent.record([_sent.Entry(letter.file.name)])
+                outcomes.append(_keep_refused(letter, [_letter(file) for file in refused]))
         return outcomes
 
 

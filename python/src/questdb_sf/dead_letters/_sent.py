@@ -1,0 +1,121 @@
+"""Remembers what a replay has sent, so that no letter is sent twice.
+
+A repeated task or micro-batch saves its rows again, and equal rows in one batch are letters of their own. So a batch
+has a row as often as the run that has it most often, and a task as often as the attempt that has it most often. A
+line is sent if it raises that count among the lines that are done. The sink's ``RepeatedLetters`` counts alike.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import os
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+from questdb_sf import _platform
+from questdb_sf.errors import ErrorCode, StorageError
+
+JOURNAL: Final = ".sent"
+_NAME = re.compile(
+    r"(?P<batch>rows-(?:[0-9a-f-]{36}|\w+)--?\d+)-(?P<partition>\d+)-"
+    r"(?:(?P<run>[0-9a-f]+)_(?P<write>[0-9a-f]+)-)?[\w-]+\.jsonl"
+)
+_ROW = re.compile(r'"row"\s*:\s*(\{.*)\}', re.DOTALL)
+
+
+class Entry(NamedTuple):
+    """A letter that is done: its file's name, and the hashes of its row and its text. A frame has no hashes."""
+
+    file: str
+    row: str = ""
+    text: str = ""
+
+    @classmethod
+    def of(cls, file: Path, text: str, line: dict[str, Any]) -> Entry:
+        """The entry of a line. Earlier releases record no ``row_hash``."""
+        found = _ROW.search(text)
+        row = line.get("row_hash") or _hash(f"{line['table'] or ''}\n{found[1] if found else text}")
+        return cls(file.name, str(row), _hash(text))
+
+
+def _hash(text: str) -> str:
+    return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:32]
+
+
+class Sent:
+    """The journal of a directory. It has a line of JSON for each batch that the server has acknowledged."""
+
+    def __init__(self, directory: Path) -> None:
+        self._journal = directory / JOURNAL
+        self._earlier: Counter[Entry] = Counter()
+        self._files: defaultdict[tuple[str, str], Counter[str]] = defaultdict(Counter)
+        # Opening it to append fails now, before a row is sent that could not be recorded.
+        with os.fdopen(self._open(), "rb") as journal:
+            lines = journal.readlines()
+        for line in lines:
+            with contextlib.suppress(ValueError, TypeError):  # a kill may cut a line short
+                self._earlier.update([Entry(*entry) for entry in json.loads(line)])
+        for entry in self._earlier.elements():
+            self._copies(entry)[entry.file] += 1
+
+    def _open(self) -> int:
+        return os.open(self._journal, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o600)
+
+    def _copies(self, entry: Entry) -> Counter[str]:
+        """How often each file of the entry's batch has its row among the lines that are done."""
+        name = _NAME.fullmatch(entry.file)
+        return self._files[name["batch"] if name else entry.file, entry.row]
+
+    def has(self, entry: Entry) -> bool:
+        """Whether an earlier replay was done with this very letter. Each record answers for one line."""
+        self._earlier[entry] -= 1
+        return self._earlier[entry] >= 0
+
+    def add(self, entry: Entry) -> bool:
+        """Counts a line as done. Returns whether it must be sent; if that fails, call :meth:`withdraw`."""
+        copies = self._copies(entry)
+        before = _letters(copies)
+        copies[entry.file] += 1
+        return _letters(copies) > before
+
+    def withdraw(self, entry: Entry) -> None:
+        """Takes back :meth:`add`."""
+        self._copies(entry)[entry.file] -= 1
+
+    def record(self, entries: Iterable[Entry]) -> None:
+        """Forces the entries to the journal."""
+        if done := list(entries):
+            with os.fdopen(self._open(), "ab") as journal:
+                journal.write(b"\n" + json.dumps(done).encode())
+                journal.flush()
+                _platform.full_sync(journal.fileno())
+
+
+def _letters(copies: Counter[str]) -> int:
+    """How many letters the copies of one row stand for. Files that name no run count as one run."""
+    runs: defaultdict[str | None, Counter[Any]] = defaultdict(Counter)
+    for file, count in copies.items():
+        name = _NAME.fullmatch(file)
+        run, task = (name["run"], name.group("write", "partition")) if name else (None, file)
+        runs[run][task] = max(runs[run][task], count)
+    return max((tasks.total() for tasks in runs.values()), default=0)
+
+
+@contextlib.contextmanager
+def exclusive(directory: Path) -> Iterator[None]:
+    """Keeps a second replay out of a directory, where the system can lock one."""
+    with contextlib.ExitStack() as stack:
+        with contextlib.suppress(OSError):
+            descriptor = os.open(directory, os.O_RDONLY)
+            stack.callback(os.close, descriptor)
+            if _platform.try_lock(descriptor) is False:
+                raise StorageError(
+                    ErrorCode.SLOT_LOCKED,
+                    f"another process is replaying {directory}; nothing was sent. Wait until it has ended",
+                )
+        yield
