@@ -76,6 +76,11 @@ public final class Refit {
     return refit;
   }
 
+  /** Neither converts nor refuses a row; only {@link #original} is of use. */
+  public static Refit unconverted(StoredFrame frame) {
+    return new Refit(frame);
+  }
+
   private TableBlock newBlock() {
     return new TableBlock(frame.table(), new SymbolDictionary(), Integer.MAX_VALUE);
   }

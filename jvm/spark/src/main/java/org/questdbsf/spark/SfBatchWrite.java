@@ -53,6 +53,7 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public void commit(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
+      SfCommitMessage.removeRepeatedLetters(run.settings(), SfWriterFactory.NO_EPOCH, messages);
       job.committed(SfCommitMessage.reports(messages));
     }
   }

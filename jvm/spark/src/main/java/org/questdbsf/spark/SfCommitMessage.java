@@ -8,7 +8,10 @@ import java.io.ObjectOutputStream;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.questdbsf.spark.letters.RepeatedLetters;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
@@ -19,6 +22,7 @@ final class SfCommitMessage implements WriterCommitMessage {
   private static final long serialVersionUID = 1L;
 
   private final byte[] bytes;
+  private final boolean retried;
 
   SfCommitMessage(TaskReport report) {
     ByteArrayOutputStream buffer = new ByteArrayOutputStream();
@@ -28,6 +32,17 @@ final class SfCommitMessage implements WriterCommitMessage {
       throw new UncheckedIOException(e); // cannot happen in memory
     }
     this.bytes = buffer.toByteArray();
+    TaskContext task = TaskContext.get();
+    this.retried = task != null && task.attemptNumber() + task.stageAttemptNumber() > 0;
+  }
+
+  /** Leaves each dead letter of a batch once. Call it only when all its tasks have committed. */
+  static void removeRepeatedLetters(
+      LaneSettings settings, long epoch, WriterCommitMessage[] messages) {
+    boolean anyRetried =
+        Arrays.stream(messages).anyMatch(m -> m instanceof SfCommitMessage own && own.retried);
+    boolean stored = settings.options().commitOn().onDisk();
+    RepeatedLetters.remove(settings.letters(), stored, epoch, anyRetried);
   }
 
   /** Returns the task reports of one batch; messages may be null. */

@@ -73,7 +73,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       long taskId,
       long epoch) {
     this.settings = settings;
-    this.task = new TaskRef(settings.queryId(), epoch, partition);
+    this.task = RowDeadLetters.task(settings, epoch, partition, taskId);
     this.context = TaskContext.get();
     if (epoch != SfWriterFactory.NO_EPOCH
         && context != null
@@ -86,26 +86,18 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     this.flatten = flat.rows();
     this.staged = new StagedRows(flat.schema().fields().length);
     this.metricsDue = clock.nanoTime();
-    this.deadLetters = deadLetters(flat.schema(), taskId);
+    this.deadLetters = deadLetters(flat.schema());
     if (context != null) { // Spark calls this however the task ends
       TaskCompletionListener release = ended -> lanes.release(false);
       context.addTaskCompletionListener(release);
     }
   }
 
-  private RowDeadLetters deadLetters(StructType schema, long taskId) {
+  private RowDeadLetters deadLetters(StructType schema) {
     if (!settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")) {
       return null;
     }
-    String attempt = taskId + "-" + Long.toHexString(clock.epochMillis());
-    return new RowDeadLetters(
-        settings.options(),
-        settings.plan(),
-        settings.recorded().session(),
-        task,
-        attempt,
-        schema,
-        clock);
+    return new RowDeadLetters(settings, task, schema, clock);
   }
 
   @Override

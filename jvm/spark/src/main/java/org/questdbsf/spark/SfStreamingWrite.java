@@ -33,6 +33,11 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
 
   @Override
   public void commit(long epochId, WriterCommitMessage[] messages) {
+    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
+    end(messages);
+  }
+
+  private void end(WriterCommitMessage[] messages) {
     run.gate().leave();
     run.ledger().commit(SfCommitMessage.reports(messages));
   }
@@ -41,7 +46,7 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
-      commit(epochId, messages);
+      end(messages);
     } catch (RuntimeException e) { // rethrowing would hide why the batch failed
       LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }

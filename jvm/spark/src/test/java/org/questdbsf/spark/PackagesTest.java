@@ -20,13 +20,14 @@ class PackagesTest {
       """
       options
       read      options
-      plan      options
+      letters   options
+      plan      letters options
       encode    options plan
       report
-      lane      encode options plan report
-      driver    options plan report
+      lane      encode letters options plan report
+      driver    letters options plan report
       catalog   options plan
-      top       catalog driver encode lane options plan read report
+      top       catalog driver encode lane letters options plan read report
       """;
 
   private static final JavaClasses SINK =

@@ -15,6 +15,7 @@ import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.letters.DeadLetterCheck;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.Refusals;
@@ -259,11 +260,7 @@ public final class SparkRules {
     if (options.commitOn() != CommitOn.STORE || options.on(SfOption.SF_DIR_IS_PERSISTENT)) {
       return;
     }
-    String master = conf.get("spark.master", "");
-    String why =
-        conf.getBoolean("spark.dynamicAllocation.enabled", false)
-            ? "dynamic allocation (spark.dynamicAllocation.enabled)"
-            : master.startsWith("k8s") ? "Kubernetes" : master.startsWith("yarn") ? "YARN" : null;
+    String why = DeadLetterCheck.whyDisksGo(conf).orElse(null);
     if (why != null) {
       throw OptionRules.conflict(
           "commit_on=store with "

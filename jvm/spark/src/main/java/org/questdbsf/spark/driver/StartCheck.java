@@ -24,6 +24,8 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.driver.SparkRules.Running;
+import org.questdbsf.spark.letters.DeadLetterCheck;
+import org.questdbsf.spark.letters.DeadLetterDir;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
@@ -75,6 +77,7 @@ public final class StartCheck {
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
   private RecordedColumns recorded;
+  private DeadLetterDir letters;
   private TableSpec spec; // null if the rows name the tables
   private long ttlFloorMicros = RetentionFloor.NONE;
 
@@ -115,7 +118,8 @@ public final class StartCheck {
         mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
         ttlFloorMicros,
         false,
-        recorded);
+        recorded,
+        letters);
   }
 
   /**
@@ -150,6 +154,7 @@ public final class StartCheck {
 
   private void check(Running running, Reach reach) throws InterruptedException {
     checkOptions(running);
+    letters = DeadLetterCheck.run(options, queryId, reach == Reach.CREATE);
     config = SenderSettings.of(options, streaming, senderId(), TaskSlots.lanes(options));
     if (reach != Reach.NONE) {
       ClearCredentials.warn(config, EngineContext.shared().warnOnce());

@@ -71,7 +71,11 @@ final class LaneOpener {
   }
 
   /** What the openers of all pools share. */
-  record Shared(EngineContext engine, Housekeeper housekeeper, IdleLanes idleLanes) {}
+  record Shared(
+      EngineContext engine,
+      Housekeeper housekeeper,
+      IdleLanes idleLanes,
+      FrameDeadLetters deadLetters) {}
 
   private final Shared shared;
   private final LaneSettings settings;
@@ -79,7 +83,7 @@ final class LaneOpener {
   private final SegmentBudget budget;
   private final ErrorListener errors;
   private final SuspendedTables suspended;
-  private final DeadLetterSink deadLetters;
+  private final FrameDeadLetters deadLetters;
   private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
   private final AtomicLong newestRun = new AtomicLong();
@@ -92,8 +96,7 @@ final class LaneOpener {
       SenderConfig config,
       SegmentBudget budget,
       ErrorListener errors,
-      SuspendedTables suspended,
-      DeadLetterSink deadLetters) {
+      SuspendedTables suspended) {
     this.shared = shared;
     this.engine = shared.engine();
     this.settings = settings;
@@ -101,7 +104,7 @@ final class LaneOpener {
     this.budget = budget;
     this.errors = errors;
     this.suspended = suspended;
-    this.deadLetters = deadLetters;
+    this.deadLetters = shared.deadLetters();
   }
 
   /** Records a run that borrows lanes: a new lane must not judge its tables as an earlier one. */
@@ -201,8 +204,9 @@ final class LaneOpener {
     FrameRows frameRows = new FrameRows();
     SenderBuilder builder =
         Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
-    if (deadLetters != null) {
-      builder.deadLetters(deadLetters);
+    DeadLetterSink sink = deadLetters.ofLane(settings, frameRows);
+    if (sink != null) {
+      builder.deadLetters(sink);
     }
     if (config.sfDir().isEmpty()) {
       String name = "lane-" + IN_MEMORY.in(engine).incrementAndGet();

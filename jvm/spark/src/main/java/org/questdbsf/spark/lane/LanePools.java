@@ -14,7 +14,6 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
@@ -42,6 +41,7 @@ public final class LanePools implements AutoCloseable {
 
   private final EngineContext engine;
   private final Reporter reporter;
+  private final FrameDeadLetters deadLetters;
   private final Housekeeper housekeeper = new Housekeeper();
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
   private final Map<String, SegmentBudget> budgets = new ConcurrentHashMap<>();
@@ -53,6 +53,7 @@ public final class LanePools implements AutoCloseable {
   public LanePools(EngineContext engine) {
     this.engine = engine;
     this.reporter = new Reporter(engine);
+    this.deadLetters = new FrameDeadLetters(engine.clock());
   }
 
   /** The pools of this JVM. They are never closed, but see {@link #closeLanes}. */
@@ -104,6 +105,7 @@ public final class LanePools implements AutoCloseable {
 
   /** Returns the pool for these settings, creating it on first use. */
   MeteredPool of(LaneSettings settings) {
+    deadLetters.usedBy(settings);
     return pools.computeIfAbsent(settings.identity(), key -> create(settings));
   }
 
@@ -133,23 +135,17 @@ public final class LanePools implements AutoCloseable {
         budgets.computeIfAbsent(
             config.sfDir() + "|" + config.endpoints() + "|" + config.totalBytes(),
             key -> new SegmentBudget(config.totalBytes()));
-    DeadLetterSink deadLetters =
-        options
-            .text(SfOption.DEAD_LETTER_DIR)
-            .map(dir -> DeadLetterFile.frameSink(dir, settings.queryId(), clock()))
-            .map(settings::forUser)
-            .orElse(null);
-    Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes, deadLetters) : null;
+    Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
-    var shared = new LaneOpener.Shared(engine, housekeeper, this::closeIdleLane);
+    var shared = new LaneOpener.Shared(engine, housekeeper, this::closeIdleLane, deadLetters);
     Consumer<MeteredPool> publish = pool -> reporter.publish(pool.user(), pool);
-    var pool = new MeteredPool(shared, settings, config, budget, adopter, deadLetters, publish);
+    var pool = new MeteredPool(shared, settings, config, budget, adopter, publish);
     reporter.add(pool);
     return pool;
   }
 
   /** Started once for each configuration. It outlives its pools. */
-  private Adopter adopter(LaneSettings settings, int lanes, DeadLetterSink deadLetters) {
+  private Adopter adopter(LaneSettings settings, int lanes) {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;
     }
@@ -157,7 +153,7 @@ public final class LanePools implements AutoCloseable {
     Runnable publish = () -> housekeeper.soon(reporter::publishAll);
     return adopters.computeIfAbsent(
         config.asMap().toString(),
-        key -> new Adopter(engine, settings, config, deadLetters, publish));
+        key -> new Adopter(engine, settings, config, deadLetters.ofAdopter(settings), publish));
   }
 
   private boolean closeIdleLane(SegmentBudget budget) throws InterruptedException {

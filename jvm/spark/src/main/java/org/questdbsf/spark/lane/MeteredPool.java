@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.spark.options.SfOptions;
@@ -55,7 +54,6 @@ final class MeteredPool {
       SenderConfig config,
       SegmentBudget budget,
       Adopter adopter,
-      DeadLetterSink deadLetters,
       Consumer<MeteredPool> publish) {
     this.clock = shared.engine().clock();
     this.settings = settings;
@@ -76,7 +74,7 @@ final class MeteredPool {
         };
     SuspendedTables suspended =
         adopter == null ? new SuspendedTables(notices) : adopter.suspended();
-    this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended, deadLetters);
+    this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended);
     int maxLanes = TaskSlots.lanes(settings.options());
     this.halted = new HaltedSlots(shared.engine(), settings.options(), settings.senderId());
     halted.scanSoon(shared.housekeeper());

@@ -10,6 +10,7 @@ import java.util.Optional;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.ValueKind;
@@ -17,10 +18,12 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
+import org.questdbsf.spark.letters.DeadLetterDir;
+import org.questdbsf.spark.letters.DeadLetterFile;
+import org.questdbsf.spark.letters.RowHash;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
-import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.report.Json;
@@ -31,10 +34,10 @@ import org.questdbsf.spark.report.TaskRef;
  * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
  * query, batch, partition, row number, the columns holding the designated timestamp and the table
  * name, what a replay needs to judge the values, and the row. The file gets its final name when the
- * task commits. An abort deletes it, even after the commit. Not thread-safe.
+ * task commits. Not thread-safe.
  */
 public final class RowDeadLetters {
-  private final String name;
+  private final DeadLetterDir dir;
   private final StructType schema;
   private final TaskRef task;
   private final SfOptions options;
@@ -50,35 +53,34 @@ public final class RowDeadLetters {
   /**
    * Creates the writer for one task attempt.
    *
-   * @param options the query's options, which must include {@code dead_letter_dir}
-   * @param session the time zone of the write's session
-   * @param attempt a unique id of the attempt, used in the file name
+   * @param settings must include {@code dead_letter_dir}
+   * @param task see {@link #task}
    */
-  public RowDeadLetters(
-      SfOptions options,
-      RowPlan plan,
-      ZoneId session,
-      TaskRef task,
-      String attempt,
-      StructType schema,
-      Clock clock) {
+  public RowDeadLetters(LaneSettings settings, TaskRef task, StructType schema, Clock clock) {
     this.clock = clock;
-    this.session = session;
-    plan.inOrder().forEach(column -> targets.put(column.name(), column.target()));
-    this.name =
-        "rows-%s-%s-%s-%s".formatted(task.queryId(), task.batch(), task.partition(), attempt);
+    this.dir = settings.letters();
+    this.session = settings.recorded().session();
+    settings.plan().inOrder().forEach(column -> targets.put(column.name(), column.target()));
     this.schema = schema;
     this.task = task;
-    this.options = options;
+    this.options = settings.options();
     this.maxRows = options.number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
+  }
+
+  /** Identifies an attempt of a task, with the name for its rows and frames in dead letters. */
+  public static TaskRef task(LaneSettings settings, long epoch, int partition, long taskId) {
+    DeadLetterDir dir = settings.letters();
+    String attempt = dir == null ? null : dir.origin().attempt(epoch, partition, taskId);
+    return new TaskRef(settings.queryId(), epoch, partition, attempt);
   }
 
   /**
    * Writes a row to the file.
    *
-   * @throws SfException with the row's error, if it would exceed {@code max_dead_letter_rows}
+   * @throws SfException with the row's error, if it would exceed {@code max_dead_letter_rows};
+   *     DISK_FAILED
    */
-  public void add(InternalRow row, long number, SfException reason) throws IOException {
+  public void add(InternalRow row, long number, SfException reason) {
     if (rows >= maxRows) {
       throw new SfException(
           reason.code(),
@@ -86,12 +88,30 @@ public final class RowDeadLetters {
               .formatted(maxRows, reason.detail()),
           reason);
     }
-    if (file == null) {
-      file = new DeadLetterFile(options.get(SfOption.DEAD_LETTER_DIR), name);
+    byte[] line = line(row, number, reason).getBytes(StandardCharsets.UTF_8);
+    try {
+      if (file == null) {
+        file = new DeadLetterFile(dir, "rows-" + task.attempt() + ".jsonl");
+      }
+      file.write(line);
+    } catch (IOException | RuntimeException | LinkageError e) {
+      throw failed("save row %s (%s)".formatted(number, reason.detail()), e);
     }
+    first = rows++ == 0 ? reason : first;
+  }
+
+  private SfException failed(String step, Throwable cause) {
+    return new SfException(
+        ErrorCode.DISK_FAILED,
+        "the task of partition %s cannot %s in dead_letter_dir %s: %s. Check that every executor can write there."
+            .formatted(task.partition(), step, dir, DeadLetterDir.shown(cause)));
+  }
+
+  private String line(InternalRow row, long number, SfException reason) {
     RowFault fault = reason instanceof RowFault known ? known : null;
     ObjectNode line = Json.object().put("at", clock.now().toString());
-    line.put("table", fault == null ? options.text(SfOption.TABLE).orElse(null) : fault.table());
+    String table = fault == null ? options.text(SfOption.TABLE).orElse(null) : fault.table();
+    line.put("table", table);
     line.put("column", fault == null ? null : fault.column());
     line.put("code", reason.code().name()).put("reason", reason.detail());
     line.put("query_id", task.queryId()).put("batch", task.batch());
@@ -105,12 +125,10 @@ public final class RowDeadLetters {
     SenderSettings.rules(options).toMap().forEach(line.putObject("rules")::put);
     line.put("ntz_zone", options.get(SfOption.NTZ_ZONE));
     line.put("session_zone", options.on(SfOption.RECORD_TYPES) ? session.getId() : null);
-    StringBuilder text = new StringBuilder(256).append(Json.text(line));
-    text.setLength(text.length() - 1);
-    text.append(",\"row\":");
-    JsonText.struct(text, row, schema, JsonText.Invalid.SHOWN);
-    file.write(text.append("}\n").toString().getBytes(StandardCharsets.UTF_8));
-    first = rows++ == 0 ? reason : first;
+    StringBuilder values = new StringBuilder(256);
+    JsonText.struct(values, row, schema, JsonText.Invalid.SHOWN);
+    String head = Json.text(line.put("row_hash", RowHash.of(table, values.toString())));
+    return head.substring(0, head.length() - 1) + ",\"row\":" + values + "}\n";
   }
 
   /** What a replay must take a field's JSON for. */
@@ -146,21 +164,34 @@ public final class RowDeadLetters {
     return Optional.of(SfEvent.ofDeadLetters(task.queryId(), message));
   }
 
-  /** Forces the file and renames it to its final name. */
-  public void commit() throws IOException {
+  /**
+   * Forces the file and renames it to its final name.
+   *
+   * @throws SfException DISK_FAILED
+   */
+  public void commit() {
     if (rows > 0 && committedPath == null) {
-      committedPath = file.commit(".jsonl");
+      try {
+        committedPath = file.commit();
+      } catch (IOException e) {
+        throw failed("save its bad rows", e);
+      }
     }
   }
 
   /**
-   * Deletes the file. The next attempt writes the rows again.
+   * Deletes an unfinished file; the next attempt writes the rows again. A committed file stays,
+   * because the driver may have kept it in place of another attempt's.
    *
    * @throws SfException if the file cannot be deleted
    */
   public void abort() {
-    if (file != null) {
-      file.delete();
+    if (file != null && committedPath == null) {
+      try {
+        file.discard();
+      } catch (IOException e) {
+        throw failed("remove its unfinished file", e);
+      }
       file = null;
     }
   }

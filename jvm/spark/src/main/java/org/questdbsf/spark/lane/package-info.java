@@ -9,7 +9,7 @@
  * PoolHistory}, {@code EventQueue} and {@code CounterDeltas}; {@link
  * org.questdbsf.spark.lane.Reporter} for the driver and {@link
  * org.questdbsf.spark.lane.TaskMetrics} for the SQL tab. Dead letters: {@link
- * org.questdbsf.spark.lane.RowDeadLetters} and {@code DeadLetterFile}.
+ * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
  *
  * <p>The classes form no cycle: a lower one calls back through an interface of its own.
  *

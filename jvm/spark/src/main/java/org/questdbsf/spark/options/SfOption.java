@@ -269,6 +269,11 @@ public enum SfOption {
       of(STRING),
       null,
       "Directory (any Hadoop path) for dropped frames and rows. Required by drop and dead_letter."),
+  DEAD_LETTER_DIR_IS_PERSISTENT(
+      bool(),
+      "off",
+      "Confirms that a local dead_letter_dir outlives executors. Required for one with Kubernetes,"
+          + " YARN or dynamic allocation."),
   MAX_DEAD_LETTER_ROWS(
       ints(1, Integer.MAX_VALUE),
       "10000",

@@ -9,6 +9,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.replay.FramePeek;
+import org.questdbsf.spark.letters.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.RetentionFloor;
@@ -31,6 +32,7 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  *     RetentionFloor.NONE} if there is none or it is not known
  * @param overwrite whether {@code plan} names the staging table of an overwrite
  * @param recorded fits the plan to a table's recorded Spark types
+ * @param letters null without {@code dead_letter_dir}
  */
 public record LaneSettings(
     SfOptions options,
@@ -43,7 +45,8 @@ public record LaneSettings(
     OnMissingTable onMissing,
     long ttlFloorMicros,
     boolean overwrite,
-    RecordedColumns recorded)
+    RecordedColumns recorded,
+    DeadLetterDir letters)
     implements Serializable {
 
   /**
@@ -52,7 +55,8 @@ public record LaneSettings(
    */
   public String identity() {
     String owner = streaming ? queryId : options.commitOn().onDisk() ? senderId : "";
-    return streaming + "|" + owner + "|" + options.identity() + "|" + onMissing + "|" + plan;
+    String place = letters == null ? "" : letters.uri(); // sessions may resolve a path differently
+    return streaming + "|" + owner + "|" + options.identity() + place + onMissing + "|" + plan;
   }
 
   /** Returns these settings for an empty staging table, which lanes must never create. */
@@ -68,7 +72,8 @@ public record LaneSettings(
         OnMissingTable.FAIL,
         RetentionFloor.NONE,
         true,
-        recorded);
+        recorded,
+        letters);
   }
 
   /** Puts the user's table in place of an overwrite's staging table in a name or a message. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -12,6 +13,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
@@ -23,43 +25,36 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
+import org.questdbsf.spark.letters.DeadLetterDir;
+import org.questdbsf.spark.letters.Origin;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.RecordedColumns;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.TaskRef;
+import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Dead letters contain row data, so other users on the host must not be able to read them. */
 class DeadLetterFilesTest {
+  private static final StructType SCHEMA = new StructType().add("x", DataTypes.LongType);
+
   @TempDir Path temporary;
 
   @Test
   void rowsAreForTheirOwnerOnly() throws Exception {
     Path dir = temporary.resolve("rows");
-    StructType schema = new StructType().add("x", DataTypes.LongType);
-    SfOptions options =
-        SfOptions.of(
-            Map.of(
-                "addr", "h",
-                "table", "t",
-                "timestamp", "x",
-                "on_row_error", "dead_letter",
-                "dead_letter_dir", dir.toString()));
-    TaskRef task = new TaskRef("q", 5, 3);
-    RowDeadLetters letters =
-        new RowDeadLetters(
-            options,
-            SchemaCheck.plan(options, schema, null),
-            ZoneOffset.UTC,
-            task,
-            "1",
-            schema,
-            new ManualClock());
+    LaneSettings settings = settings(dir);
+    TaskRef task = RowDeadLetters.task(settings, 5, 3, 1);
+    RowDeadLetters letters = new RowDeadLetters(settings, task, SCHEMA, new ManualClock());
     SfException reason = new SfException(ErrorCode.VALUE_INVALID, "no");
     letters.add(new GenericInternalRow(new Object[] {7L}), 1, reason);
     assertOwnersOnly(dir);
     assertTrue(letters.event().isEmpty(), "reported before the task has committed");
     letters.commit();
+    letters.abort(); // the driver may rely on a committed file
     assertOwnersOnly(dir);
-    String line = Files.readString(dir.resolve("rows-q-5-3-1.jsonl"));
+    String line = Files.readString(dir.resolve("rows-q-5-3-a_0-1.jsonl"));
     assertEquals(
         "\"table\":\"t\",\"column\":null,\"code\":\"VALUE_INVALID\",\"reason\":\"no\","
             + "\"query_id\":\"q\",\"batch\":5,\"partition\":3,\"row_number\":1,"
@@ -67,7 +62,7 @@ class DeadLetterFilesTest {
         line.substring(line.indexOf("\"table\""), line.indexOf("\"rules\"")));
     assertTrue(line.endsWith(",\"row\":{\"x\":7}}\n"), line);
     String told = letters.event().orElseThrow().message();
-    assertTrue(told.startsWith("1 row of partition 3, batch 5 went to " + dir), told);
+    assertTrue(told.startsWith("1 row of partition 3, batch 5 went to file:" + dir), told);
   }
 
   @Test
@@ -76,9 +71,29 @@ class DeadLetterFilesTest {
     SenderError error =
         new SenderError(
             Category.WRITE_ERROR, Policy.DROP, 9, 0, 0, 0, "t", 1, "no", "h", Instant.EPOCH, null);
-    DeadLetterFile.frameSink(dir.toString(), "query", new ManualClock())
-        .store("slot", 0, new byte[] {1}, error);
+    String location =
+        new FrameDeadLetters(new ManualClock())
+            .ofLane(settings(dir), new FrameRows())
+            .store("slot", 0, new byte[] {1}, error);
+    assertTrue(Files.exists(Path.of(location)), location);
     assertOwnersOnly(dir);
+  }
+
+  private static LaneSettings settings(Path dir) throws IOException {
+    SfOptions options = SfOptions.of(Map.of("addr", "h", "table", "t", "timestamp", "x"));
+    return new LaneSettings(
+        options,
+        null,
+        SchemaCheck.plan(options, SCHEMA, null),
+        true,
+        "q",
+        1,
+        "family",
+        OnMissingTable.FAIL,
+        RetentionFloor.NONE,
+        false,
+        new RecordedColumns(ZoneOffset.UTC, null),
+        new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")));
   }
 
   private static void assertOwnersOnly(Path dir) throws Exception {

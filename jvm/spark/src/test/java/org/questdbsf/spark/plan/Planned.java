@@ -32,7 +32,8 @@ public final class Planned {
         OnMissingTable.FAIL,
         RetentionFloor.NONE,
         false,
-        new RecordedColumns(ZoneOffset.UTC, null));
+        new RecordedColumns(ZoneOffset.UTC, null),
+        null);
   }
 
   /** A stream's first run; see {@link #run}. */

@@ -1,0 +1,87 @@
+package org.questdbsf.spark.lane;
+
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.reject.DeadLetterSink;
+import org.questdbsf.reject.LocalDeadLetters;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.letters.DeadLetterFile;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+
+/**
+ * Saves the frames that an executor drops. A frame in a slot outlives its run, so it goes where the
+ * newest run of its slots and table wants it, whichever lane or adopter holds it. Thread-safe.
+ */
+final class FrameDeadLetters {
+  private static final Comparator<LaneSettings> BY_RUN =
+      Comparator.comparingLong(LaneSettings::run);
+
+  /** Stands for the table of a run with {@code table_column}. */
+  private static final String ANY_TABLE = "";
+
+  private final Clock clock;
+  private final Map<List<String>, LaneSettings> newest = new ConcurrentHashMap<>();
+
+  FrameDeadLetters(Clock clock) {
+    this.clock = clock;
+  }
+
+  /** Lets a run's {@code dead_letter_dir} apply to the frames in its slots. */
+  void usedBy(LaneSettings run) {
+    if (run.options().isSet(SfOption.SF_DIR)) {
+      newest.merge(key(run, run.plan().table()), run, BinaryOperator.maxBy(BY_RUN));
+    }
+  }
+
+  /** The sink of a lane; null if its frames are in memory and have no place to go. */
+  DeadLetterSink ofLane(LaneSettings settings, FrameRows rows) {
+    boolean stored = settings.options().commitOn().onDisk();
+    return stored || settings.letters() != null
+        ? settings.forUser(sink(settings, rows, stored))
+        : null;
+  }
+
+  /** The sink of adopted slots, whose tasks are unknown. */
+  DeadLetterSink ofAdopter(LaneSettings first) {
+    return sink(first, new FrameRows(), true);
+  }
+
+  private DeadLetterSink sink(LaneSettings own, FrameRows rows, boolean stored) {
+    DeadLetterSink besideSlots =
+        stored ? new LocalDeadLetters(Path.of(own.options().get(SfOption.SF_DIR))) : null;
+    return (slot, fsn, frame, error) -> {
+      LaneSettings run = stored ? newest(own, error.table()) : own;
+      if (run.letters() == null) {
+        return besideSlots.store(slot, fsn, frame, error);
+      }
+      // An attempt may use several lanes, and each counts its own FSNs.
+      String unique = "%d_%x".formatted(fsn, clock.nanoTime());
+      String name =
+          rows.find(fsn)
+              .map(range -> range.task().attempt())
+              .map(attempt -> "frame-" + attempt + "." + unique)
+              .orElse(run.queryId() + "-" + slot + "-" + unique);
+      return DeadLetterFile.saveFrame(run.letters(), name, frame, error.describe());
+    };
+  }
+
+  private LaneSettings newest(LaneSettings own, String table) {
+    return Stream.of(newest.get(key(own, table)), newest.get(key(own, null)))
+        .filter(Objects::nonNull)
+        .max(BY_RUN)
+        .orElse(own);
+  }
+
+  private static List<String> key(LaneSettings run, String table) {
+    String folded = table == null ? ANY_TABLE : Names.fold(table);
+    return List.of(run.options().get(SfOption.SF_DIR), run.senderId(), folded);
+  }
+}
