@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 import subprocess
 import sys
@@ -11,7 +12,8 @@ from typing import Any
 import pytest
 
 from integration.cluster.standalone import Standalone
-from questdb_sf.spark import counters
+from questdb_sf.errors import ErrorCode
+from questdb_sf.spark import counters, failure
 from tests.harness.server import REPOSITORY
 from tests.harness.servers import new_server, scriptable
 from tests.harness.spark import batches_done, feed, keyed, rows, session, sink_metrics, write_stream
@@ -40,6 +42,7 @@ def application(work: Path) -> None:
             "spark.driver.defaultJavaOptions": hosts(work / "driver.hosts"),
             "spark.executor.extraJavaOptions": hosts(work / "executor.hosts", "inside"),
         }
+        os.environ["DRIVER_ONLY"] = "secret"  # the worker has started without it
         spark = session("outage", work, settings=settings)
 
         source = feed(work / "in", 1, SIZE)
@@ -49,6 +52,12 @@ def application(work: Path) -> None:
         server.assert_count("t", SIZE)
         assert counters(query).health == "ok"
         query.stop()
+
+        lacking = options | {"token": "${env:DRIVER_ONLY}"}
+        query = write_stream(source.stream(spark), work / "no-secret", lacking)
+        eventually("the stream fails", lambda: not query.isActive)
+        error = failure(query)
+        assert error is not None and error.code is ErrorCode.SECRET_UNRESOLVED, error
 
         query = write_stream(source.stream(spark), work / "route", keyed(server.addr, work, "ack"))
         eventually("the first micro-batch", lambda: batches_done(query) == 1)

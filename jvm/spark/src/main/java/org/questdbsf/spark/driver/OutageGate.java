@@ -66,7 +66,7 @@ public final class OutageGate implements AutoCloseable {
     this.streamId = streamId;
     this.clock = clock;
     this.config = run.settings().config();
-    this.probe = new ServerProbe(config);
+    this.probe = new ServerProbe(run.settings());
     this.watch = new ServerWatch(probe, streamId, new Watched());
     this.status = new QueryStatus(session, streamId);
     this.phaseBegan = clock.nanoTime();

@@ -6,18 +6,19 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.spark.api.java.function.Function;
-import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.spark.plan.LaneSettings;
 
 /**
  * One round of connection attempts as a lane makes it, on the driver or as a task. Sends no row.
  */
-record ServerProbe(SenderConfig config) implements Function<Integer, ServerProbe.Away> {
+record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.Away> {
   /**
    * Why a lane would wait.
    *
@@ -32,7 +33,7 @@ record ServerProbe(SenderConfig config) implements Function<Integer, ServerProbe
 
   /** As {@link #attempt()}, and hands over the connection if there is one. */
   Away attempt(ConnectionEvents events, Consumer<QwpConnection> owner) throws InterruptedException {
-    ConnectSettings settings = config.connectSettings();
+    ConnectSettings settings = lanes.config().connectSettings();
     List<ConnectFailure> failures = new ArrayList<>();
     for (Endpoint endpoint : settings.endpoints()) {
       try {
@@ -53,6 +54,11 @@ record ServerProbe(SenderConfig config) implements Function<Integer, ServerProbe
 
   @Override
   public Away call(Integer ignored) throws InterruptedException {
+    try {
+      lanes.requireSecrets();
+    } catch (SfException e) {
+      return null; // this is no outage, and the tasks will say what is missing
+    }
     return attempt();
   }
 }
