@@ -26,6 +26,7 @@ import org.questdbsf.status.SenderState;
 public final class HaltedSlots {
   private static final List<String> MARKS = List.of(MetadataFile.FAILED, MetadataFile.LAST_ERROR);
   private static final int MAX_MARK_BYTES = 1 << 20;
+  private static final String NO_CAUSE = "no reason is recorded, as on a full disk; see the log";
 
   private final EngineContext engine;
   private final Path sfDir; // null without slots
@@ -84,7 +85,7 @@ public final class HaltedSlots {
       if (mark.isPresent() && isInScope(slot)) {
         byte[] cause = engine.disk().read(mark.get(), MAX_MARK_BYTES);
         String text = new String(cause, StandardCharsets.UTF_8).strip();
-        causes.add(describe(slot.directory().toString(), text));
+        causes.add(describe(slot.directory().toString(), text.isEmpty() ? NO_CAUSE : text));
       }
     }
     return causes;

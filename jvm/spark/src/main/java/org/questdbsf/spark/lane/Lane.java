@@ -160,9 +160,11 @@ public final class Lane {
     return sender.terminalError().isPresent();
   }
 
-  /** Whether the lane has too many symbols or tables to serve more tasks. */
+  /** Whether the lane can serve no more tasks: too many symbols or tables, or a failed disk. */
   boolean mustRetire() {
-    return sender.mustRetire() || tables.count() > MANY_TABLES;
+    return sender.mustRetire()
+        || tables.count() > MANY_TABLES
+        || sender.state().kind() == SenderState.Kind.FAILED;
   }
 
   /** Whether everything published is acknowledged. */

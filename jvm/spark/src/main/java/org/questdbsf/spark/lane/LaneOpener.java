@@ -3,7 +3,9 @@ package org.questdbsf.spark.lane;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,6 +31,8 @@ import org.questdbsf.slot.log.SegmentBudget;
 import org.questdbsf.slot.log.SegmentKeeper;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.RowRange;
+import org.questdbsf.status.SenderState;
+import org.questdbsf.status.SenderState.Kind;
 import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
@@ -89,6 +93,7 @@ final class LaneOpener {
   private final AtomicLong newestRun = new AtomicLong();
   private volatile boolean secretsResolved;
   private volatile String disk;
+  private final Map<Thread, SenderState> waitingForDisk = new ConcurrentHashMap<>();
 
   LaneOpener(
       Shared shared,
@@ -127,24 +132,43 @@ final class LaneOpener {
 
   /**
    * Opens a lane, which connects in the background. If the shared budget is full, closes idle lanes
-   * of other queries, or waits without a deadline for acknowledgements to free space.
+   * of other queries, or waits without a deadline for acknowledgements to free space. It also
+   * waits while the disk has no space for a slot's directory.
    *
    * @param late receives the lane or the failure after an {@link AbandonedException}
-   * @throws SfException SLOT_*, DISK_*, SECRET_UNRESOLVED
+   * @throws SfException SLOT_*, DISK_FAILED, SECRET_UNRESOLVED
    */
   Lane open(BiConsumer<Lane, Throwable> late) throws InterruptedException {
     if (!secretsResolved) { // later, a file may be missing for a moment while it is rotated
       settings.requireSecrets();
       secretsResolved = true;
     }
+    try {
+      return openWhenThereIsRoom(late);
+    } finally {
+      waitingForDisk.remove(Thread.currentThread());
+    }
+  }
+
+  /** The states of the tasks that have no lane yet, because the disk is full. Any thread. */
+  List<SenderState> waitingForDisk() {
+    return List.copyOf(waitingForDisk.values());
+  }
+
+  private Lane openWhenThereIsRoom(BiConsumer<Lane, Throwable> late) throws InterruptedException {
     while (true) {
       try {
         return config.sfDir().isPresent() ? openOnWorker(late) : openInLogContext();
       } catch (SfException e) {
-        if (e.code() != ErrorCode.BACKPRESSURE_TIMEOUT) {
+        if (e.code() == ErrorCode.DISK_FULL) {
+          waitingForDisk.putIfAbsent(
+              Thread.currentThread(),
+              new SenderState(Kind.BACKPRESSURE, engine.clock().now(), e.detail(), null, 0));
+          warn(e);
+          Thread.sleep(POLL_MILLIS);
+        } else if (e.code() != ErrorCode.BACKPRESSURE_TIMEOUT) {
           throw e;
-        }
-        if (!shared.idleLanes().closeOne(budget)) {
+        } else if (!shared.idleLanes().closeOne(budget)) {
           warn(e);
           budget.awaitRoom(config.segmentBytes(), POLL_MILLIS, engine.clock());
         }

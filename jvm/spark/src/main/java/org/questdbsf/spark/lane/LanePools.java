@@ -71,9 +71,10 @@ public final class LanePools implements AutoCloseable {
 
   /**
    * Creates the slot directory as the first task would. If tasks run in this JVM, an unusable
-   * directory is then reported before any task starts.
+   * directory is then reported before any task starts. A full disk is left to the tasks, which
+   * wait for space.
    *
-   * @throws SfException DISK_FULL, DISK_FAILED, SLOT_FILESYSTEM
+   * @throws SfException DISK_FAILED, SLOT_FILESYSTEM
    */
   public void prepareDisk(SfOptions options) throws InterruptedException {
     if (!options.commitOn().onDisk()) {
@@ -90,6 +91,9 @@ public final class LanePools implements AutoCloseable {
           .get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof SfException refused) {
+        if (refused.code() == ErrorCode.DISK_FULL) {
+          return;
+        }
         throw refused;
       }
       throw new SfException(

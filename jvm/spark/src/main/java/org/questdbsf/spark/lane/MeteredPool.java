@@ -190,6 +190,7 @@ final class MeteredPool {
               return open;
             });
     List<Health> states = new ArrayList<>(List.of(halted.health()));
+    opener.waitingForDisk().forEach(state -> states.add(Health.of(state, state.cause())));
     for (Lane lane : reporting) {
       SenderState state = lane.sender().state();
       if (!isJustOpened(state)) {

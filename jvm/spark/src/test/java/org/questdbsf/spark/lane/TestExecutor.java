@@ -17,8 +17,17 @@ import org.questdbsf.spark.report.Snapshot;
 /** Lane pools of one test, on a manual clock. Register it as an extension, which closes them. */
 public final class TestExecutor implements AfterEachCallback {
   public final ManualClock clock = new ManualClock();
-  private final EngineContext engine = new EngineContext(clock, DiskIo.PRODUCTION);
-  public final LanePools pools = new LanePools(engine);
+  private final EngineContext engine;
+  public final LanePools pools;
+
+  public TestExecutor() {
+    this(DiskIo.PRODUCTION);
+  }
+
+  TestExecutor(DiskIo disk) {
+    engine = new EngineContext(clock, disk);
+    pools = new LanePools(engine);
+  }
 
   /** A lane and the task that holds it. */
   public record Loan(TaskLanes task, Lane lane) {
