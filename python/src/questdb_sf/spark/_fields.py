@@ -185,8 +185,8 @@ class OptionFields:
 
     update_keys: str | Sequence[str] | None = None
     """The columns by which outputMode("update") replaces rows, in addition to the designated
-    timestamp. Must match the table's DEDUP UPSERT KEYS. Required in that mode, where the default
-    is dedup_keys. Streams only.
+    timestamp. Must match the table's DEDUP UPSERT KEYS. A stateful query requires it in that
+    mode, and its default is then dedup_keys. Streams only.
     """
 
     commit_on: Literal["ack", "store", "durable"] | None = None
@@ -272,6 +272,11 @@ class OptionFields:
     Default: 1m.
     """
 
+    linger_millis: int | None = None
+    """How long a row may wait in its task for a frame to fill. Each frame is a transaction.
+    Default: 50 in Real-Time Mode; otherwise rows wait until a frame is full or the task ends.
+    """
+
     on_schema_error: _Policy | None = None
     """What to do when the server refuses a frame whose rows do not fit the table. halt: fail the
     query with the server's message. drop: write the frame to dead_letter_dir and continue.
@@ -320,6 +325,11 @@ class OptionFields:
 
     dead_letter_dir: str | None = None
     """Directory (any Hadoop path) for dropped frames and rows. Required by drop and dead_letter."""
+
+    dead_letter_dir_is_persistent: bool | None = None
+    """Confirms that a local dead_letter_dir outlives executors. Required for one with
+    Kubernetes, YARN or dynamic allocation. Default: off.
+    """
 
     max_dead_letter_rows: int | None = None
     """Maximum number of rows that a task may write to dead_letter_dir before it fails. Default:

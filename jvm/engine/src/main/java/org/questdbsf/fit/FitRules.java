@@ -22,8 +22,8 @@ import org.questdbsf.qwp.QwpType;
  * @param refusesNewColumns whether a column that the table lacks is an error
  * @param dropsRows whether rows that do not fit become dead letters
  * @param namesOptions whether refusals may advise the sink's options
- * @param givenAsNull folded names of the columns that a plain sender was told to leave null. A frame
- *     cannot tell such a null from a column that a row forgot, which a DEDUP key must not be
+ * @param givenAsNull folded names of the columns that a plain sender was told to leave null. A
+ *     frame cannot tell such a null from a column that a row forgot, which a DEDUP key must not be
  */
 public record FitRules(
     String unit,

@@ -81,7 +81,8 @@ public final class TableOverwrite {
             .toList();
     if (stopped.isEmpty()) {
       if (!exists && !tables.isEmpty()) {
-        LOG.warn("Table '{}' does not exist, but overwrites of it left {}.", table, tables.keySet());
+        LOG.warn(
+            "Table '{}' does not exist, but overwrites of it left {}.", table, tables.keySet());
       }
       return List.copyOf(tables.keySet());
     }
@@ -89,16 +90,16 @@ public final class TableOverwrite {
     if (exists || stopped.size() > 1) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
-          ("cannot overwrite table '%s': an earlier overwrite stopped between its two renames, so"
-                  + " a table of that name may be one that the server created for another writer."
-                  + " The old rows and the definition are in table '%s', and that overwrite's rows"
-                  + " in '%s'; these tables are left: %s. If the table is as you want it, drop them."
-                  + " %s")
+          ("cannot overwrite table '%s': an earlier overwrite stopped between its two renames, so a"
+               + " table of that name may be one that the server created for another writer. The"
+               + " old rows and the definition are in table '%s', and that overwrite's rows in"
+               + " '%s'; these tables are left: %s. If the table is as you want it, drop them. %s")
               .formatted(
                   table, names.old(), names.staging(), tables.keySet(), names.howToFinish()));
     }
     sql.query(host, StagingTables.rename(names.old(), table));
-    LOG.warn("An earlier overwrite left table '{}' as '{}'; it is renamed back.", table, names.old());
+    LOG.warn(
+        "An earlier overwrite left table '{}' as '{}'; it is renamed back.", table, names.old());
     tables.remove(names.old());
     return List.copyOf(tables.keySet());
   }

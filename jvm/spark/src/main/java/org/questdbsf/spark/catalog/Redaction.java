@@ -19,7 +19,9 @@ public final class Redaction {
   /** What stands in the application's settings for a secret that only a session has. */
   static final String OF_A_SESSION = "(set in a session)";
 
-  /** {@code pass} as a key, on a command line or in a connect string; other clients' {@code auth}. */
+  /**
+   * {@code pass} as a key, on a command line or in a connect string; other clients' {@code auth}.
+   */
   private static final Pattern OTHER_SPELLINGS =
       Pattern.compile("(?i:(^|\\.)pass($|=)|(;|::)\\s*(pass|auth)=)");
 

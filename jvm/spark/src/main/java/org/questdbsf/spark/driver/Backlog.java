@@ -160,7 +160,8 @@ final class Backlog {
   synchronized Optional<Orphans> orphans() {
     Map<String, Long> bySlot = new TreeMap<>();
     orphans.forEach(
-        (key, orphan) -> bySlot.merge(key.host() + ":" + key.slot(), orphan.lane().rows, Long::sum));
+        (key, orphan) ->
+            bySlot.merge(key.host() + ":" + key.slot(), orphan.lane().rows, Long::sum));
     return orphans.values().stream()
         .map(Orphan::since)
         .min(Comparator.naturalOrder())

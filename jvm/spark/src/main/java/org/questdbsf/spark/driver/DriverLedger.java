@@ -188,7 +188,8 @@ public final class DriverLedger {
     String text = orphans.map(this::describe).orElseGet(this::health);
     try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
       if (orphans.isPresent()) {
-        LOG.warn("Query {}: health is {}. All slots: {}", run.queryId(), text, orphans.get().bySlot());
+        LOG.warn(
+            "Query {}: health is {}. All slots: {}", run.queryId(), text, orphans.get().bySlot());
       } else {
         LOG.warn("Query {}: the orphaned slots are drained; health is {}", run.queryId(), text);
       }

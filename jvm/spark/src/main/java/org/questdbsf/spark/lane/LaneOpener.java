@@ -132,8 +132,8 @@ final class LaneOpener {
 
   /**
    * Opens a lane, which connects in the background. If the shared budget is full, closes idle lanes
-   * of other queries, or waits without a deadline for acknowledgements to free space. It also
-   * waits while the disk has no space for a slot's directory.
+   * of other queries, or waits without a deadline for acknowledgements to free space. It also waits
+   * while the disk has no space for a slot's directory.
    *
    * @param late receives the lane or the failure after an {@link AbandonedException}
    * @throws SfException SLOT_*, DISK_FAILED, SECRET_UNRESOLVED

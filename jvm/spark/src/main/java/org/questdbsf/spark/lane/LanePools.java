@@ -71,8 +71,8 @@ public final class LanePools implements AutoCloseable {
 
   /**
    * Creates the slot directory as the first task would. If tasks run in this JVM, an unusable
-   * directory is then reported before any task starts. A full disk is left to the tasks, which
-   * wait for space.
+   * directory is then reported before any task starts. A full disk is left to the tasks, which wait
+   * for space.
    *
    * @throws SfException DISK_FAILED, SLOT_FILESYSTEM
    */
