@@ -44,6 +44,7 @@ OTHERS = {
     *("column_name", "column_type", "spark_type", "session_zone"),
     *BARS,  # the figures of make bench
     "zero_for_null",  # an argument of Sender.write
+    "row_hash",  # a key of a dead letter
     *("create_sink", "one_liners", "over_5_lines", "slowest_seconds"),
     *("posix_fallocate", "batch_cap", "written_on", "noted_at", "waiting_since", "row_number"),
 }

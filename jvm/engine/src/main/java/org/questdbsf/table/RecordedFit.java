@@ -8,6 +8,7 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoField;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.net.sql.SqlFailure;
@@ -89,7 +90,7 @@ public final class RecordedFit implements Serializable {
   }
 
   private Instant withDigits(Instant time) {
-    if (time.getNano() % nanosInDigit != 0) {
+    if (time.get(ChronoField.NANO_OF_SECOND) % nanosInDigit != 0) {
       throw invalid(
           "time %s has too many digits for a column of type %2$s; cast it to %2$s"
               .formatted(time, type.sparkType()));

@@ -290,8 +290,8 @@ public final class TableOverwrite {
     String late =
         swap.lateTables().isEmpty()
             ? ""
-            : ". Rows of other writers may be in tables whose names begin with '%s_late'"
-                .formatted(staging);
+            : ". Rows of other writers may be in tables whose names begin with '%s'"
+                .formatted(staging + "_late");
     return "the last step of overwriting table '%s' failed on %s: %s. %s%s. %s"
         .formatted(names.table(), host, why, where, late, names.howToFinish());
   }
