@@ -35,6 +35,9 @@ public record FitRules(
     boolean dropsRows,
     boolean namesOptions,
     Set<String> givenAsNull) {
+  /** The only key of the stored form that is left out while it is empty. */
+  public static final String GIVEN_AS_NULL = "given_as_null";
+
   /** Microseconds, unless the number looks like a time in a coarser unit. */
   public static final String UNSET = "unset";
 
@@ -158,7 +161,7 @@ public record FitRules(
     map.put("drops_rows", Boolean.toString(dropsRows));
     map.put("names_options", Boolean.toString(namesOptions));
     if (!givenAsNull.isEmpty()) {
-      map.put("given_as_null", list(givenAsNull.stream()));
+      map.put(GIVEN_AS_NULL, list(givenAsNull.stream()));
     }
     return map;
   }
@@ -183,7 +186,7 @@ public record FitRules(
         Boolean.parseBoolean(map.get("refuses_new_columns")),
         Boolean.parseBoolean(map.get("drops_rows")),
         Boolean.parseBoolean(map.get("names_options")),
-        Set.copyOf(entries(map, "given_as_null")));
+        Set.copyOf(entries(map, GIVEN_AS_NULL)));
   }
 
   private static String known(String unit) {

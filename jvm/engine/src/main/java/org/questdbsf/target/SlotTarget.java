@@ -265,9 +265,8 @@ public record SlotTarget(
   /** Slots of earlier releases record no rules. */
   private static FitRules readRules(String prefix, Map<String, String> map, boolean plain) {
     Map<String, String> rules = new HashMap<>((plain ? FitRules.PLAIN : FitRules.STRICT).toMap());
-    map.keySet().stream()
-        .filter(key -> key.startsWith(prefix))
-        .forEach(key -> rules.put(key.substring(prefix.length()), map.get(key)));
+    rules.put(FitRules.GIVEN_AS_NULL, "");
+    rules.replaceAll((key, value) -> map.getOrDefault(prefix + key, value));
     return FitRules.fromMap(rules);
   }
 

@@ -21,9 +21,6 @@ import org.questdbsf.spark.plan.LaneSettings;
  * newest run of its slots and table wants it, whichever lane or adopter holds it. Thread-safe.
  */
 final class FrameDeadLetters {
-  private static final Comparator<LaneSettings> BY_RUN =
-      Comparator.comparingLong(LaneSettings::run);
-
   /** Stands for the table of a run with {@code table_column}. */
   private static final String ANY_TABLE = "";
 
@@ -37,7 +34,7 @@ final class FrameDeadLetters {
   /** Lets a run's {@code dead_letter_dir} apply to the frames in its slots. */
   void usedBy(LaneSettings run) {
     if (run.options().isSet(SfOption.SF_DIR)) {
-      newest.merge(key(run, run.plan().table()), run, BinaryOperator.maxBy(BY_RUN));
+      newest.merge(key(run, run.plan().table()), run, BinaryOperator.maxBy(byRun()));
     }
   }
 
@@ -76,8 +73,12 @@ final class FrameDeadLetters {
   private LaneSettings newest(LaneSettings own, String table) {
     return Stream.of(newest.get(key(own, table)), newest.get(key(own, null)))
         .filter(Objects::nonNull)
-        .max(BY_RUN)
+        .max(byRun())
         .orElse(own);
+  }
+
+  private static Comparator<LaneSettings> byRun() {
+    return Comparator.comparingLong(LaneSettings::run);
   }
 
   private static List<String> key(LaneSettings run, String table) {
