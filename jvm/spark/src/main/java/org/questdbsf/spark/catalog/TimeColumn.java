@@ -44,7 +44,7 @@ record TimeColumn(StructField field, String source, Instant latest) {
     /** At least as many partitions as the times fill, if one spans this unit. */
     long partitions(ChronoUnit unit) {
       long seconds = first == null ? 0 : last.getEpochSecond() - first.getEpochSecond();
-      return seconds / unit.getDuration().getSeconds() + 2;
+      return seconds / unit.getDuration().toSeconds() + 2;
     }
   }
 
