@@ -35,7 +35,7 @@ final class CatalogTable
         SupportsWrite,
         SupportsDeleteV2,
         ReportsSinkMetrics,
-        OwnReads.Readable,
+        OwnReads.Reader,
         CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   private static final Set<TableCapability> CAPABILITIES =

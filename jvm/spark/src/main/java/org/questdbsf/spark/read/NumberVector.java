@@ -12,13 +12,13 @@ import org.questdbsf.qwp.result.ResultColumn;
 /** Numbers that a user reads as another type of number. A value that would change is refused. */
 final class NumberVector extends ReadVector {
   private final String name;
-  private final ColumnType type;
+  private final ColumnType from;
   private final PlainVector stored;
 
   NumberVector(ReadColumn planned) {
     super(planned.dataType());
     name = planned.name();
-    type = planned.requireReadable();
+    from = planned.requireReadable();
     stored = new PlainVector(planned.dataType());
   }
 
@@ -100,12 +100,12 @@ final class NumberVector extends ReadVector {
   }
 
   private Number value(int row) {
-    if (type.type() == QwpType.FLOAT) {
+    if (from.type() == QwpType.FLOAT) {
       return stored.getFloat(row);
-    } else if (type.type() == QwpType.DOUBLE) {
+    } else if (from.type() == QwpType.DOUBLE) {
       return stored.getDouble(row);
     }
-    return PlainVector.decimal(column.bytes(), column.at(row), type.type().width(), type.scale());
+    return PlainVector.decimal(column.bytes(), column.at(row), from.type().width(), from.scale());
   }
 
   private SfException refused(int row) {

@@ -45,7 +45,7 @@ public final class OwnReads {
   private static final String WRITE_ID = "questdb-sf.write";
 
   /** A Spark table that reads from QuestDB. */
-  public interface Readable {
+  public interface Reader {
     /** Its side that reads. */
     ReadTable readTable();
   }
@@ -123,7 +123,7 @@ public final class OwnReads {
     Object node = plan;
     for (int i = 1; node != null; node = plan.apply(i++)) { // subqueries are numbered too
       if (node instanceof DataSourceV2Relation relation
-          && relation.table() instanceof Readable table) {
+          && relation.table() instanceof Reader table) {
         reads.add(new Read(table.readTable().source(), table.readTable().servers()));
       } else if (node instanceof LogicalRDD rows) {
         addLineage(rows.rdd(), reads);

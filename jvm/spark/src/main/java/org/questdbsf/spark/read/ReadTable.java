@@ -29,7 +29,7 @@ import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
-public final class ReadTable implements SupportsRead, OwnReads.Readable {
+public final class ReadTable implements SupportsRead, OwnReads.Reader {
   private record Loaded(ReadSource.Shape shape, Map<String, RecordedType> recorded) {}
 
   private final Function<SfException, RuntimeException> forSpark;
@@ -165,7 +165,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Readable {
 
   private ReadOptions optionsWith(Map<String, String> more) {
     ReadOptions merged = options.with(more);
-    if (merged != options
+    if (!merged.equals(options)
         && (!merged.table().equals(options.table())
             || !new ReadSchema(
                     source, shape, merged.usesRecordedTypes() ? recorded : Map.of(), merged, null)
