@@ -38,8 +38,13 @@ def packaged(name: str, suffix: str = "") -> Path:
 @cache
 def _unpacked(name: str) -> Path:
     jar = Path(tempfile.mkdtemp(prefix="questdb-sf-")) / name
-    owner = os.getpid()  # a forked child runs the parent's exit handlers too
-    atexit.register(lambda: os.getpid() == owner and shutil.rmtree(jar.parent, ignore_errors=True))
+    owner = os.getpid()
+
+    @atexit.register
+    def remove() -> None:
+        if os.getpid() == owner:  # a forked child runs the parent's exit handlers too
+            shutil.rmtree(jar.parent, ignore_errors=True)
+
     jar.write_bytes((resources.files("questdb_sf") / "jars" / name).read_bytes())
     return jar
 
