@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from questdb_sf.spark import configure, jar_path
+from questdb_sf.spark import jar_path
 from tests.harness.sources import JARS, copy_sources
 
 REPO = Path(__file__).resolve().parents[2]
@@ -66,11 +66,13 @@ def test_the_standalone_jar_ships_the_newest_netty() -> None:
 
 
 def test_configure_names_the_jar_of_this_version() -> None:
-    from pyspark.sql import SparkSession
-
-    builder = SparkSession.Builder()
-    configure(builder, jar="packages")
-    group, artifact, version = builder._options["spark.jars.packages"].split(":")
+    # A process of its own, because configure() adds nothing beside a JVM that already has the jar.
+    program = (
+        "from pyspark.sql import SparkSession; from questdb_sf.spark import configure\n"
+        "print(configure(SparkSession.Builder(), jar='packages')._options['spark.jars.packages'])"
+    )
+    named = subprocess.check_output([sys.executable, "-c", program], text=True)
+    group, artifact, version = named.strip().split(":")
     published = REPO / "build/m2" / group.replace(".", "/") / artifact / version
     assert version == VERSION
     assert (published / f"{artifact}-{version}.jar").read_bytes() == BUNDLE.read_bytes()

@@ -31,7 +31,7 @@ _NOT_OF_SPARK = (
     "org.apache.orc:* org.apache.parquet:* org.apache.hive:* org.apache.curator:* org.apache.zookeeper:* "
     "org.apache.ivy:* org.apache.logging.log4j:* org.apache.datasketches:* org.apache.commons:* "
     "org.glassfish.jersey.core:* org.glassfish.jersey.containers:* org.glassfish.jersey.inject:* "
-    "org.fusesource.leveldbjni:* com.github.luben:* org.xerial.snappy:* com.google.crypto.tink:*"
+    "org.fusesource.leveldbjni:* org.xerial.snappy:* com.google.crypto.tink:*"
 )
 """Dependencies of Spark that javac does not need. They are most of the download."""
 
