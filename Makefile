@@ -1,7 +1,7 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
 .PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills soak drops fit reads interop torture hostile \
-  selftest audit bench docs screenshots reference format clean distclean
+  clusters proofs selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
 # The server to run against: testserver, or real (the QuestDB in QUESTDB_JAR or QUESTDB_IMAGE).
@@ -61,6 +61,9 @@ integration: build ## test the sink against QuestDB in a container; SERVER=real 
 
 kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
 	@.venv/bin/python -m integration.kills.run $(ARGS)
+
+clusters: build ## run the manual's command lines on Kafka, YARN and Kubernetes, as root; SERVER=real; ARGS="kafka" selects one
+	@.venv/bin/python -m integration.clusters.run $(ARGS)
 
 soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"
 	@tools/setup.sh network
