@@ -12,16 +12,15 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block, blocks
+from tests.harness.pages import ANY_BLOCK, BLOCK, PAGES, README, Reader, block
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
 from tests.harness.slotfiles import make_slot
 
 REPO = Path(__file__).resolve().parents[2]
-READING = REPO / "docs/reading.md"
-CATALOG = REPO / "docs/catalog.md"
-WRITING = REPO / "docs/writing.md"
-PYTHON_ERROR = re.compile(r"^(?:>>> |\.\.\. )*(?:Traceback|[A-Z]\w*Error: )", re.MULTILINE)
+DOCS = REPO / "docs"
+WRITING = DOCS / "writing.md"
+TABLE_LINE = re.compile(r"^\|.*\|$", re.MULTILINE)
 TRIPS = (
     "CREATE TABLE trips (ts TIMESTAMP, city SYMBOL, fare DOUBLE) TIMESTAMP(ts) PARTITION BY DAY WAL"
 )
@@ -52,11 +51,12 @@ def test_every_block_is_run() -> None:
     on_its_own = {
         "README.md": 2,
         "docs/writing.md": 2,
-        "docs/reading.md": 2,
-        "docs/catalog.md": 1,
         "docs/internals/development.md": 1,
     }
-    followed = {"README.md", "writing.md", "python.md", "commands.md", "troubleshooting.md"}
+    followed = {
+        *("README.md", "writing.md", "reading.md", "catalog.md", "types.md", "delivery.md"),
+        *("monitoring.md", "python.md", "commands.md", "troubleshooting.md"),
+    }
     for page in PAGES:
         text = page.read_text(encoding="utf-8")
         marked = len(BLOCK.findall(text))
@@ -70,7 +70,7 @@ def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> No
     lines = (block(README, "pip install") + block(README, "make demo")).splitlines()
     assert [line.partition("#")[0].strip() for line in lines] == [
         *('pip install ".[spark]"', "questdb-sf demo", "questdb-sf server"),
-        *("make demo", "make test"),
+        *("make build", "make demo", "make test"),
     ]
 
 
@@ -88,29 +88,27 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
     assert "SlotRecoveryTest" in "".join(p.read_text() for p in reports.glob("*.xml"))
 
 
-def test_the_readme_and_the_page_on_reading_work_with_the_local_server(
-    reader: Reader, tmp_path: Path
-) -> None:
-    addr = f"localhost:{free_port()}"
+def assert_shown_twice(reader: Reader, shown: dict[Path, list[str]]) -> None:
+    """Each page's first example shows these texts, and shows the same table when it runs again."""
+    for page, (first, second) in reader.twice(*shown).items():
+        for text in shown[page]:
+            assert text in first, f"{page.name}: {first}"
+            assert text in second, f"{page.name}: {second}"
+        rows = TABLE_LINE.findall(first)
+        assert TABLE_LINE.findall(second)[: len(rows)] == rows, page.name
+
+
+def test_make_server_starts_the_local_server(tmp_path: Path) -> None:
     with subprocess.Popen(
         ["make", "-s", "server", f"ARGS=--root {tmp_path / 'root'}"],
         cwd=REPO,
-        env={**os.environ, "QUESTDB_ADDR": addr},
+        env={**os.environ, "QUESTDB_ADDR": f"localhost:{free_port()}"},
         stdout=subprocess.PIPE,
         text=True,
         start_new_session=True,
     ) as process:
         try:
-            next(line for line in process.stdout if '"ready"' in line)
-            ((_, write),) = blocks(README)
-            script = write + block(READING, "explain") + block(READING, "printSchema")
-            script += block(CATALOG, "QuestDbCatalog")
-            # -i reads line by line like the prompt. It continues after an error, so check stderr.
-            done = reader.run(["python", "-i"], typed=script.replace("localhost:9000", addr))
-            assert not PYTHON_ERROR.search(done.stderr), done.stderr
-            assert "1000 rows" in done.stdout
-            assert "ts: timestamp_ntz" in done.stdout
-            assert "|ETH-USD|2615.54|" in done.stdout
+            assert any('"ready"' in line for line in process.stdout)
         finally:
             os.killpg(process.pid, signal.SIGTERM)
 
@@ -129,8 +127,20 @@ def test_packages_and_scala_work_as_the_page_says(
     server.assert_rows("from_scala", "id", [[n] for n in range(5)])
 
 
-def test_writing(reader: Reader, server: ServerProcess) -> None:
-    assert reader.follow(WRITING) == []
+def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
+    assert_shown_twice(
+        reader,
+        {
+            README: ["1000 rows"],
+            WRITING: ["| tea|     4.25|"],
+            DOCS / "reading.md": ["|  2|", "|   60|"],
+            DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|"],
+            DOCS / "types.md": ["VALUE_INVALID", "|10.0.0.1|  100|"],
+            DOCS / "delivery.md": ["|  4|"],
+            DOCS / "monitoring.md": ["rows_written"],
+        },
+    )
+    server.assert_count("watched", 10)
     server.assert_rows("prices", "Item, Price_USD", [["tea", 4.25]])
     server.await_count("readings", 100)
     server.settle("means")
@@ -140,7 +150,7 @@ def test_writing(reader: Reader, server: ServerProcess) -> None:
 
 
 def test_python_without_spark(reader: Reader, server: ServerProcess) -> None:
-    assert reader.follow(REPO / "docs/python.md") == []
+    assert_shown_twice(reader, {DOCS / "python.md": ["ETH-USD", "39269.98"]})
     server.assert_rows("py_trades", "Price_USD", [[2615.54], [39269.98]])
     server.assert_rows("py_readings", "degrees", [[212], [48]])
     server.assert_count("py_orders", 1)

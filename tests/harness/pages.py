@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import subprocess
@@ -18,13 +19,28 @@ README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
 _REPORT_FAILURES = """trap 'echo "failed with $?: $BASH_COMMAND" >&2' ERR"""
 _FAILURE = re.compile(r"^failed with (\d+): (.*)$", re.MULTILINE)
+_TYPE_PROGRAMS = """
+import code, json, sys
+
+class Prompt(code.InteractiveConsole):
+    def showtraceback(self, *details, **more):
+        raise
+    showsyntaxerror = showtraceback
+
+for program in json.load(sys.stdin):
+    prompt = Prompt()
+    for line in [*program.splitlines(), ""]:
+        prompt.push(line)
+    print(end="\\f")
+"""
 
 
 def blocks(page: Path) -> Iterator[tuple[str, str]]:
     """Yields the language and text of each program on the page: a runnable block, and those that continue it."""
     programs: list[tuple[str, str]] = []
     for mark, language, text in BLOCK.findall(page.read_text(encoding="utf-8")):
-        programs.append((language, programs.pop()[1] + text if mark == "continue" else text))
+        before = programs.pop()[1] + "\n" if mark == "continue" else ""
+        programs.append((language, before + text))
     yield from programs
 
 
@@ -41,18 +57,36 @@ class Reader:
         self._server = server
         self._work = work
         python = python or Path(sys.executable)
-        theirs = {k: v for k, v in os.environ.items() if not k.startswith(("PYSPARK_", "PYTHON"))}
+        ours = ("PYSPARK_", "PYTHON", "QDB_CLIENT_CONF")
+        theirs = {k: v for k, v in os.environ.items() if not k.startswith(ours)}
         self._environment = {
             **theirs,
             "PATH": f"{python.parent}{os.pathsep}{os.environ['PATH']}",
             "QUESTDB_ADDR": server.addr,
-            "QDB_CLIENT_CONF": f"ws::addr={server.addr};",
             "SF_DIR": str(work / "sf"),
             "DEAD_LETTERS": str(work / "letters"),
         }
 
+    def twice(self, *pages: Path) -> dict[Path, tuple[str, str]]:
+        """Types each page's first Python example at a prompt, and then all its programs from the start.
+
+        All programs share one process, and so one JVM, but each begins without names. Returns what each page printed
+        the first time and the second time.
+        """
+        programs = {
+            page: [BLOCK.findall(page.read_text(encoding="utf-8"))[0][2]]
+            + [text for _, text in blocks(page)]
+            for page in pages
+        }
+        typed = json.dumps([text for texts in programs.values() for text in texts])
+        printed = iter(self.run(["python", "-c", _TYPE_PROGRAMS], typed=typed).stdout.split("\f"))
+        return {
+            page: (next(printed), "".join(next(printed) for _ in texts[1:]))
+            for page, texts in programs.items()
+        }
+
     def follow(self, page: Path) -> list[tuple[int, str]]:
-        """Runs the blocks with ``<!-- run -->`` above them, in order. Returns each failed command with its status.
+        """Runs the shell and SQL blocks marked ``<!-- run -->``. Returns each failed command with its status.
 
         A command exits with 1 if a slot needs attention, so the caller says which ones may.
         """
@@ -69,8 +103,6 @@ class Reader:
                 failed += [
                     (int(status), command) for status, command in _FAILURE.findall(done.stderr)
                 ]
-            elif language == "python":
-                self.run(["python", "-c", text])
             else:
                 raise AssertionError(f"{page.name}: nobody can run {language}")
         return failed

@@ -12,6 +12,10 @@ from tests.harness.server import REPOSITORY as REPO
 FOREIGN_CLASSES = {"FileChannel", "HttpClient", "InternalError"}
 CLASSES = {path.stem for path in (REPO / "jvm").glob("*/src/*/java/**/*.java")}
 OUTSIDE = ("CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "examples/README.md")
+WITH_PROGRAMS = [
+    REPO / f"docs/{name}.md"
+    for name in ("writing", "reading", "catalog", "python", "types", "delivery", "monitoring")
+]
 
 
 def prose(page: Path) -> str:
@@ -64,11 +68,7 @@ def test_the_classes_that_the_architecture_names_exist() -> None:
     assert named - CLASSES - FOREIGN_CLASSES == set()
 
 
-@pytest.mark.parametrize(
-    "page",
-    [README, *(REPO / f"docs/{name}.md" for name in ("writing", "reading", "catalog", "python"))],
-    ids=lambda page: page.name,
-)
+@pytest.mark.parametrize("page", [README, *WITH_PROGRAMS], ids=lambda page: page.name)
 def test_code_is_narrow_enough_to_be_read_without_scrolling(page: Path) -> None:
     for _, text in ANY_BLOCK.findall(page.read_text()):
         assert [line for line in text.splitlines() if len(line) > 76] == []
