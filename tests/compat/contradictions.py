@@ -1,7 +1,7 @@
 """Where the releases contradict each other, so that no product can offer both forms. The later form stays.
 
-Only a difference between two baselines may stand here; `test_baselines.py` checks that. "Upgrading" in
-docs/compatibility.md tells users of these, and of differences in behaviour, which no baseline shows.
+Only a difference between two baselines may stand here; `test_baselines.py` checks that. The upgrade steps in
+CHANGELOG.md tell users of these, and of differences in behaviour, which no baseline shows.
 """
 
 _SHIFTED_COUNTERS = """
