@@ -92,7 +92,7 @@ class StopStressTest {
       }
       assertNothingIsLeft(slots);
     } finally {
-      stop(server);
+      server.close();
       keeper.close();
     }
     System.out.println(opened + " senders, " + interrupts + " interrupts, seed " + SEED);
@@ -119,29 +119,14 @@ class StopStressTest {
       }
       case 10 -> {
         if (random.nextInt(20) == 0) {
-          Path root = stop(server) ? server.root() : dir.resolve("db-" + random.nextLong());
-          return TestServer.start(TestServerOptions.defaults().withRoot(root).withPorts(port));
+          server.close();
+          TestServerOptions same = TestServerOptions.defaults().withRoot(server.root());
+          return TestServer.start(same.withPorts(port));
         }
       }
       default -> server.script().reset();
     }
     return server;
-  }
-
-  /**
-   * Returns whether the root can be used again. QuestDB's shutdown throws if one of its tables is
-   * still in use, which says nothing about the senders.
-   */
-  private static boolean stop(TestServer server) {
-    try {
-      server.close();
-      return true;
-    } catch (RuntimeException e) {
-      if (!String.valueOf(e.getMessage()).contains("left behind on pool shutdown")) {
-        throw e;
-      }
-      return false;
-    }
   }
 
   private void assertNothingIsLeft(Path slots) throws InterruptedException {

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.qwp.decode.ConnectionSymbols;
@@ -158,10 +159,14 @@ final class Session {
   private void run(Runnable event) {
     try {
       event.run();
+    } catch (RejectedExecutionException e) {
+      // A server that stops ends its event loops before its sessions, so a reply finds no loop.
+      // The inbox must go on, because its last event gives the writers back to QuestDB.
+      ended = true;
     } catch (RuntimeException | AssertionError e) {
       LOG.error("session ends: fault of the test server", e);
       ended = true;
-      output.close(SERVER_FAULT, String.valueOf(e));
+      post(() -> output.close(SERVER_FAULT, String.valueOf(e)));
     }
   }
 
