@@ -1,6 +1,6 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
-.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-stop integration kills soak drops fit reads interop torture hostile \
+.PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-pull docker-stop integration kills soak drops fit reads interop torture hostile \
   clusters proofs selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
@@ -26,11 +26,11 @@ test: ## the everyday tests: linters, types, JUnit, and pytest on one Spark and 
 	@tools/setup.sh system python
 	@.venv/bin/python tools/run_tests.py $(or $(ARGS),fast)
 
-test-slow: ## the tests that `make test` leaves out: clusters, Spark 3.5, docs, packaging, samples of the long proofs
+test-slow: ## the rest of what a change must pass: executors, restarts, earlier releases, docs, the wheel, Spark 3.5
 	@$(MAKE) --no-print-directory test ARGS=slow
 
-test-all: ## both tiers
-	@$(MAKE) --no-print-directory test ARGS="fast slow"
+test-all: ## both of the above, and the nightly tests: more clusters, more installs, and all of Spark 3.5
+	@$(MAKE) --no-print-directory test ARGS="fast slow nightly"
 
 lint: ## formatters, linters, types, and the wording and links of the pages
 	@$(MAKE) --no-print-directory test ARGS="venv java lint"
@@ -51,6 +51,10 @@ demo: build ## stream flights into QuestDB through an outage; SERVER=real; ARGS=
 
 docker: build ## start Docker if needed and build the image for `make integration`
 	@tools/docker.sh image
+
+docker-pull: ## download the QuestDB image that QUESTDB_IMAGE names
+	@tools/docker.sh up
+	@docker pull "$${QUESTDB_IMAGE:?name an image, such as questdb/questdb:latest}"
 
 docker-stop: ## stop everything that `make docker` started
 	@tools/docker.sh down

@@ -1,4 +1,4 @@
-"""The slower proofs. ``make test-all`` runs the tests here, except ``container`` and ``conformance``.
+"""The slow and the nightly tests, and the long proofs. ``tools/run_tests.py`` names the folders that are in no tier.
 
 Each folder with a ``run`` module is a long proof with a ``make`` target of its own. ``rows`` generates and verifies the
 data of several of them.

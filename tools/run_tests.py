@@ -1,8 +1,8 @@
-"""Runs the tests of ``make test`` (``fast``), ``make test-slow`` (``slow``), or single parts of them.
+"""Runs the tiers ``fast`` (``make test``), ``slow`` (``make test-slow``) and ``nightly``, or single parts of them.
 
-A test's folder gives its tier. The parts of a tier run side by side, each as soon as those it needs are done. A failed
-part does not stop the others. A check that is not a test (a linter, a compilation) counts as one, and the last line is
-``N passed, N failed``.
+A test's folder makes it fast or slow, unless it is marked ``nightly``; see ``tests/harness/tiers.py``. The parts of a
+tier run side by side, each as soon as those it needs are done. A failed part does not stop the others. A check that is
+not a test (a linter, a compilation) counts as one, and the last line is ``N passed, N failed``.
 
 This script needs only the standard library: it installs the packages of its own environment while Gradle builds.
 """
@@ -34,6 +34,7 @@ PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
 FAST_PATIENCE_SECONDS = 30
 PART_SECONDS = 2700
+NIGHTLY_TAG = b'@Tag("nightly")'
 WITH_SPARK = (
     "integration/cluster",
     "integration/release",
@@ -41,8 +42,21 @@ WITH_SPARK = (
     "integration/mistakes",
 )
 """The slow folders that use Spark. They take longest, so they start first and the workers finish together."""
-LONG_PROOFS = ("integration/conformance", "integration/container")
-"""These have targets of their own."""
+LONG_PROOFS = ("integration/clusters", "integration/conformance", "integration/container")
+"""These have targets of their own. Only their ``SAMPLES`` are in a tier."""
+SAMPLES = ("integration/container/test_sample.py", "integration/clusters/test_kafka.py")
+"""Each runs in a process of its own, because its folder has its own Spark session."""
+INTEGRATION = (
+    *WITH_SPARK,
+    *(
+        folder
+        for path in sorted(REPO.glob("integration/*/__init__.py"))
+        if (folder := f"integration/{path.parent.name}") not in WITH_SPARK + LONG_PROOFS
+    ),
+)
+FAST_WITH_SPARK = ("tests/compat", "tests/spark")
+"""The everyday folders that share one Spark session. The others run beside them."""
+TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
 
 Step = Callable[[Tally], None]
 
@@ -95,16 +109,23 @@ def suite(name: str, words: Sequence[str | Path], tally: Tally, directory: Path 
         tally.failures.append(f"{name} ended with exit status {status} after {found} tests")
 
 
-def junit(source_set: str) -> Step:
-    """Runs a source set of each module that has it. Not through Gradle, because other tests call that meanwhile."""
+def junit(source_set: str, nightly: bool = False) -> Step:
+    """Runs a source set of each module that has it: the tests with the tag ``nightly``, or the others.
+
+    This does not use Gradle, because other tests call that meanwhile.
+    """
 
     def step(tally: Tally) -> None:
         for sources in sorted(REPO.glob(f"jvm/*/src/{source_set}/java")):
+            if nightly and not any(NIGHTLY_TAG in f.read_bytes() for f in sources.rglob("*.java")):
+                continue
             folder = sources.parents[2]
             jvm = json.loads((folder / f"build/{source_set}-command.json").read_bytes())
-            name = f"{source_set}-{folder.name}"
+            name = f"{'nightly-' if nightly else ''}{source_set}-{folder.name}"
             java = [jvm["java"], *jvm["jvm"], "-cp", jvm["classpath"], jvm["main"]]
-            suite(name, [*java, *jvm["arguments"], "--reports-dir", RESULTS / name], tally, folder)
+            tag = "--include-tag=nightly" if nightly else "--exclude-tag=nightly"
+            words = [*java, *jvm["arguments"], tag, "--reports-dir", RESULTS / name]
+            suite(name, words, tally, folder)
 
     return step
 
@@ -117,15 +138,22 @@ def pytest(name: str, *arguments: str, python: Path = PYTHON, patience: int | No
     return lambda tally: suite(name, words, tally)
 
 
+def everyday(name: str, *arguments: str) -> Step:
+    """Runs everyday tests, whose waits fail early."""
+    return pytest(name, "-m", "not nightly", *arguments, patience=FAST_PATIENCE_SECONDS)
+
+
 @dataclass(frozen=True)
 class Part:
-    """Steps that run in order, after the parts in ``needs``."""
+    """Steps that run in order, after the parts in ``needs``, and after those in ``after`` that run too."""
 
     steps: Sequence[Step]
     needs: Sequence[str] = ()
+    after: Sequence[str] = ()
 
 
 PARTS = {
+    # The everyday tier.
     "venv": Part([command("tools/setup.sh", "venv"), class_archive(PYTHON, "spark")]),
     "java": Part([gradle("lint apiCheck fatJar testCommand")]),
     "jars": Part(
@@ -134,48 +162,75 @@ PARTS = {
     ),
     "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
     "junit": Part([junit("test")], ("java",)),
-    "pytest-4.3": Part(
-        [pytest("pytest-4.3", "tests", "--ignore=tests/lint", patience=FAST_PATIENCE_SECONDS)],
+    "pytest-4.3": Part([everyday("pytest-4.3", *FAST_WITH_SPARK)], ("jars",)),
+    "pytest-python": Part(
+        [
+            everyday(
+                "pytest-python",
+                "tests",
+                *(f"--ignore={folder}" for folder in ("tests/lint", *FAST_WITH_SPARK)),
+            )
+        ],
         ("jars",),
     ),
-    "venv-3.5": Part(
-        [command("tools/setup.sh", "spark", OLDEST_SPARK), class_archive(OLDEST_PYTHON, "spark")],
-        ("venv",),
-    ),
+    # The slow tier. Its one run of Gradle reuses what the everyday tier has built, and builds what is missing.
+    "venv-3.5": Part([command("tools/setup.sh", "maven", "spark", OLDEST_SPARK)], ("venv",)),
     "maven": Part(
-        [gradle("errorProne assemble publishToMavenLocal integrationTestCommand")], ("java",)
+        [gradle("errorProne assemble publishToMavenLocal integrationTestCommand")], after=("java",)
     ),
     "package": Part(
         [
             command(PYTHON, "tools/package.py"),
-            command("tools/setup.sh", "maven", "wheel", OLDEST_SPARK),
+            class_archive(PYTHON, "server"),
+            command("tools/setup.sh", "wheel", OLDEST_SPARK),
         ],
-        ("jars", "maven", "venv-3.5"),
+        ("maven", "venv-3.5"),
+        after=("jars",),
     ),
     "junit-integration": Part([junit("integrationTest")], ("maven",)),
     "pytest-integration": Part(
-        [
-            pytest(
-                "pytest-integration",
-                *("-n2", "--dist=loadfile", "--no-loadscope-reorder", *WITH_SPARK),
-                *(
-                    folder
-                    for path in sorted(REPO.glob("integration/*/__init__.py"))
-                    if (folder := f"integration/{path.parent.name}") not in WITH_SPARK + LONG_PROOFS
-                ),
-            )
-        ],
+        [pytest("pytest-integration", "-m", "not nightly", *TWO_WORKERS, *INTEGRATION)],
         ("package",),
     ),
     "pytest-3.5": Part(
-        [pytest("pytest-3.5", "-m", "spark", "tests/spark", *WITH_SPARK, python=OLDEST_PYTHON)],
+        [pytest("pytest-3.5", "-m", "oldest_spark", "tests/spark", python=OLDEST_PYTHON)],
+        ("package",),
+    ),
+    # It waits for JUnit only so that fewer JVMs share the cores.
+    "samples": Part(
+        [
+            pytest(f"sample-{Path(file).parent.name}", file)
+            for file in SAMPLES
+            if (REPO / file).is_file()
+        ],
+        ("package",),
+        after=("junit-integration",),
+    ),
+    # The nightly tier.
+    "junit-nightly": Part(
+        [junit("test", nightly=True), junit("integrationTest", nightly=True)], ("java", "maven")
+    ),
+    "pytest-nightly": Part(
+        [pytest("pytest-nightly", "-m", "nightly", *TWO_WORKERS, *INTEGRATION, "tests")],
+        ("package",),
+    ),
+    "nightly-3.5": Part(
+        [
+            class_archive(OLDEST_PYTHON, "spark"),
+            pytest(
+                "nightly-3.5",
+                *("-m", "spark and not oldest_spark", "tests/spark", *WITH_SPARK),
+                python=OLDEST_PYTHON,
+            ),
+        ],
         ("package",),
     ),
 }
-"""A part comes after those it needs."""
+"""A part comes after those that it waits for."""
 TIERS = {
-    "fast": ("lint", "junit", "pytest-4.3"),
-    "slow": ("junit-integration", "pytest-integration", "pytest-3.5"),
+    "fast": ("lint", "junit", "pytest-4.3", "pytest-python"),
+    "slow": ("junit-integration", "pytest-integration", "pytest-3.5", "samples"),
+    "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5"),
 }
 
 
@@ -214,7 +269,8 @@ def run_parts(names: set[str]) -> dict[str, Ran]:
     with ThreadPoolExecutor(len(PARTS)) as pool:
         try:
             for name in (name for name in PARTS if name in names):
-                after = [started[need] for need in PARTS[name].needs if need in started]
+                earlier = (*PARTS[name].needs, *PARTS[name].after)
+                after = [started[other] for other in earlier if other in started]
                 started[name] = pool.submit(run_part, name, after, stopped)
             return {name: part.result() for name, part in started.items()}
         except KeyboardInterrupt:

@@ -41,7 +41,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [junit-integration, pytest-integration, pytest-3.5]
+        part: [junit-integration, pytest-integration, pytest-3.5, samples]
         java: ["17", "21"]
         exclude:
           - part: pytest-3.5

@@ -52,7 +52,8 @@ def run(*command, directory):
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: program.parent.name)
 def test_the_program_compiles_and_writes_its_rows(program, server, tmp_path):
     libraries = f"{jar_path()}:{SPARK_HOME}/jars/*"
-    run("javac", "-proc:none", "-cp", libraries, "-d", "classes", program, directory=tmp_path)
+    javac = ("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none")
+    run(*javac, "-cp", libraries, "-d", "classes", program, directory=tmp_path)
     run("jar", "cf", "program.jar", "-C", "classes", ".", directory=tmp_path)
     printed = run(
         *(SPARK_HOME / "bin/spark-submit", "--master", "local[1]", "--jars", jar_path()),

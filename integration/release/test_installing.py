@@ -127,14 +127,24 @@ def test_from_the_git_url_with_maven_alone(tmp_path: Path) -> None:
     assert_the_demo_passes(venv, env)
 
 
-def test_from_the_wheel_without_any_build_tool(tmp_path: Path) -> None:
+@pytest.fixture
+def installed_wheel(tmp_path: Path) -> tuple[Path, dict[str, str]]:
+    """A virtual environment with the wheel, and the variables of a machine without build tools."""
     venv = new_environment(tmp_path, importlib.metadata.version("pyspark"))
     env = without(tmp_path, "gradle", "mvn", "javac")
     pip_install(venv, f"{WHEEL}[spark]", env)
+    return venv, env
+
+
+def test_from_the_wheel_without_any_build_tool(installed_wheel) -> None:
+    venv, env = installed_wheel
     page = run(venv / "bin/questdb-sf", "manual", "options", env=env, cwd=venv)
     assert page == (REPO / "docs/options.md").read_text(encoding="utf-8")
     assert_the_demo_passes(venv, env)
-    assert demo(venv, env, interrupt_at="streaming")[:2] == (130, "")
+
+
+def test_ctrl_c_ends_the_demo(installed_wheel) -> None:
+    assert demo(*installed_wheel, interrupt_at="streaming")[:2] == (130, "")
 
 
 def test_the_sdist_needs_no_build_tool(tmp_path: Path) -> None:
@@ -157,9 +167,10 @@ def with_stale_jars(tmp_path: Path) -> Path:
     return source
 
 
-def test_a_clone_with_stale_jars_and_gradle_alone(tmp_path: Path) -> None:
+@pytest.mark.parametrize("hidden", ["gradle", "mvn"], ids=["maven", "gradle"])
+def test_a_clone_with_stale_jars_and_one_build_tool(tmp_path: Path, hidden: str) -> None:
     source = with_stale_jars(tmp_path)
-    done = build_wheel(source, without(tmp_path, "mvn"))
+    done = build_wheel(source, without(tmp_path, hidden))
     assert done.returncode == 0, done.stderr
     with zipfile.ZipFile(source / "dist" / WHEEL.name) as wheel:
         wheel.extractall(tmp_path / "wheel")

@@ -14,6 +14,8 @@ from pathlib import Path
 from typing import TextIO
 from xml.etree import ElementTree
 
+from tests.harness.tiers import is_expected
+
 REPOSITORY = Path(__file__).resolve().parents[2]
 
 
@@ -65,7 +67,7 @@ def cases(folder: Path) -> Iterator[Case]:
             outcome, reason = "passed", ""
             for element in case:
                 if element.tag in OUTCOMES:
-                    outcome, reason = OUTCOMES[element.tag], element.get("message", "")
+                    outcome, reason = OUTCOMES[element.tag], _reason(element)
             yield Case(
                 case.get("classname", ""),
                 case.get("name", ""),
@@ -76,23 +78,32 @@ def cases(folder: Path) -> Iterator[Case]:
             )
 
 
+def _reason(outcome: ElementTree.Element) -> str:
+    """JUnit, and pytest for a whole module, put the reason of a skip into the element's text."""
+    message = outcome.get("message", "")
+    return (outcome.text or "") if message in ("", "collection skipped") else message
+
+
 def short(reason: str) -> str:
     """Collapses a failure message to one line and truncates it."""
     return " ".join(reason.split())[:LONGEST_REASON]
 
 
 def read_reports(folder: Path, what: str, tally: Tally) -> int:
-    """Adds all test cases in a folder to ``tally`` and returns their count."""
+    """Adds all test cases in a folder to ``tally`` and returns their count. An unexpected skip is a failure."""
     count = 0
     for case in cases(folder):
         count += 1
         tally.milliseconds[case.where] += round(1000 * case.seconds)
-        if case.outcome == "failed":
-            tally.failures.append(f"{what} {case.where}.{case.name}: {short(case.reason)}")
-        elif case.outcome == "skipped":
+        told = f"{what} {case.where}.{case.name}: {short(case.reason)}"
+        if case.outcome == "passed":
+            tally.passed += 1
+        elif case.outcome == "failed":
+            tally.failures.append(told)
+        elif is_expected(told):
             tally.skipped += 1
         else:
-            tally.passed += 1
+            tally.failures.append(f"{told} (a skip that tests/harness/tiers.py does not expect)")
     return count
 
 

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
@@ -42,6 +43,7 @@ class WideTableTest extends WithTestServer {
    * server makes of rows by itself may come with them.
    */
   @Test
+  @Tag("nightly")
   void aTableOfVeryManyColumnsIsCreatedWithThoseThatRowsWouldNotMake() throws Exception {
     TableSpec.Builder spec = TableSpec.builder("wide");
     for (int n = 0; n < 1_500; n++) {

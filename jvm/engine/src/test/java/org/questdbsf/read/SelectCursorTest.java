@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
@@ -269,6 +270,7 @@ class SelectCursorTest extends WithTestServer {
   }
 
   @Test
+  @Tag("nightly")
   void tenTimesTheRowsAndSymbolsNeedTheSameHeap() throws Exception {
     create(500_000, "x");
     server.script().readBatchRows(2000);

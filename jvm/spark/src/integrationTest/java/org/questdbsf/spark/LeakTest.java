@@ -15,6 +15,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.questdbsf.runtime.EngineContext;
@@ -62,6 +63,7 @@ class LeakTest {
   }
 
   @Test
+  @Tag("nightly")
   void lanesThatAreReplacedAndReconnectsLeaveNothing() throws Exception {
     SERVER.sql("CREATE TABLE leak_t (id LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     LaneSettings settings = settings("leak_t");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.qwp.QwpType;
@@ -93,6 +94,7 @@ class LimitsTest extends WithSharedServer {
   }
 
   @Test
+  @Tag("nightly")
   void aConnectionWritesToSoManyTables() throws IOException {
     server.script().maxTables(2);
     try (RawClient client = RawClient.open(server.port())) {

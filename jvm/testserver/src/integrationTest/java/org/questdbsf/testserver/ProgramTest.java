@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,7 @@ class ProgramTest {
   }
 
   @Test
+  @Tag("nightly")
   void rowsAndCountersSurviveSigkill() throws Exception {
     Process first = run("--root", root.toString(), "--ack-delay-millis", "60000");
     Map<?, ?> ready = ready(first);
@@ -123,6 +125,7 @@ class ProgramTest {
   }
 
   @Test
+  @Tag("nightly")
   void severalPortsOnOneDatabase() throws Exception {
     Map<?, ?> ready = ready(run("--root", root.toString(), "--ports", "2", "--token", "secret"));
     List<?> ports = (List<?>) ready.get("ports");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.questdbsf.error.ErrorCode;
@@ -21,6 +22,7 @@ import org.questdbsf.slot.log.RingSettings.Durability;
 @Timeout(300)
 class FlippedBitsTest extends WithFilledSlots {
   @Test
+  @Tag("nightly")
   void noFlippedBitOfWatermarkWitnessOrBaseLosesAFrame() throws Exception {
     for (int frames : new int[] {3, FRAMES}) {
       for (long acked : new long[] {-1, 0, frames - 2}) {
