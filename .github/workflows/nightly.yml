@@ -11,13 +11,14 @@ permissions:
   contents: read
 
 jobs:
+  # All three tiers, and each proof on the test server.
   proof:
     runs-on: ubuntu-latest
     timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance, integration, kills, drops, fit, hostile, torture, audit, docs]
+        target: [test-all, conformance, integration, kills, drops, fit, reads, interop, hostile, torture, mistakes, selftest, audit, docs]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
@@ -27,4 +28,48 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
+      - run: make ${{ matrix.target }}
+
+  # These create network namespaces or start cluster managers.
+  as-root:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [soak, clusters]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: make ${{ matrix.target }}
+        shell: sudo --preserve-env bash -e {0}
+
+  # The newest released QuestDB, in place of the test server.
+  released-questdb:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    env:
+      SERVER: real
+      QUESTDB_IMAGE: questdb/questdb:latest
+      QUESTDB_SF_TESTSERVER_LIKE: "10.1"
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [conformance, integration, drops, fit, reads]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: "17"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: make docker-pull
       - run: make ${{ matrix.target }}
