@@ -1,71 +1,63 @@
-"""From Kafka: JSON messages become columns. Messages that are sent again change nothing."""
+"""From Kafka: JSON messages become rows, and a message that cannot be parsed becomes a dead letter.
 
-import json
-import os
-import tempfile
-import time
-from urllib.parse import urlencode
-from urllib.request import urlopen
+A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare": 12.5}.
+`questdb-sf manual kafka` shows how to start this job.
+"""
+
+import argparse
 
 from pyspark.sql import SparkSession
-from pyspark.sql.functions import col, from_json
+from pyspark.sql.functions import col, from_json, struct, when
 
 from questdb_sf.spark import configure
 
-addr = os.environ.get("QUESTDB_ADDR", "localhost:9000")
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("--brokers", default="localhost:9092")
+parser.add_argument("--topic", default="rides")
+parser.add_argument("--state", required=True, help="a directory for checkpoint and dead letters")
+parser.add_argument("--real-time", metavar="BATCH", help='use Real-Time Mode, e.g. "5 minutes"')
+parser.add_argument("options", nargs="*", metavar="KEY=VALUE", help="more options of the sink")
+arguments = parser.parse_args()
 
+spark = configure(SparkSession.builder, real_time=bool(arguments.real_time)).getOrCreate()
 
-def sql(query):
-    url = f"http://{addr}/exec?" + urlencode({"query": query})
-    with urlopen(url) as answer:
-        return json.load(answer)["dataset"]
-
-
-spark = configure(SparkSession.builder).getOrCreate()
-
-# Kafka's columns, without a broker. With one, replace `messages` by
-#     spark.readStream.format("kafka")
-#     .option("kafka.bootstrap.servers", "localhost:9092").option("subscribe", "rides").load()
-# and start Spark with --packages org.apache.spark:spark-sql-kafka-0-10_2.13:4.3.0.
 messages = (
-    spark.readStream.format("rate-micro-batch")
-    .option("rowsPerBatch", 900)
-    .option("startTimestamp", 1_767_225_600_000)  # 2026-01-01
+    spark.readStream.format("kafka")
+    .option("kafka.bootstrap.servers", arguments.brokers)
+    .option("subscribe", arguments.topic)
+    .option("startingOffsets", "earliest")
     .load()
-    .selectExpr(
-        "CAST('taxi-' || value % 7 AS BINARY) AS key",
-        "CAST(to_json(named_struct('city', 'Lyon', 'fare', value / 4)) AS BINARY) AS value",
-        "CAST(value % 3 AS INT) AS partition",
-        "value DIV 3 AS offset",
-        "timestamp",
-    )
 )
 
-# FAILFAST: a message that is not JSON fails the query, instead of becoming a row of nulls.
-ride = from_json(col("value").cast("string"), "city STRING, fare DOUBLE", {"mode": "FAILFAST"})
-rides = messages.select(
-    col("key").cast("string").alias("taxi"), ride.alias("ride"), "partition", "offset", "timestamp"
-).select("taxi", "ride.*", "partition", "offset", "timestamp")
+text = col("value").cast("string")
+schema = "at TIMESTAMP, city STRING, fare DOUBLE, unparsed STRING"
+ride = from_json(text, schema, {"columnNameOfCorruptRecord": "unparsed"})
+rides = messages.withColumn("ride", ride).select(
+    # A message that was not parsed in full gets no time, so the sink makes a dead letter of it.
+    when(col("ride.unparsed").isNull(), col("ride.at")).alias("at"),
+    "ride.city",
+    "ride.fare",
+    "partition",
+    "offset",
+    # With unsupported=skip, a struct stays out of the table, but a dead letter has it.
+    struct(text.alias("text")).alias("message"),
+)
 
-# Run twice, each time with a new checkpoint, so Spark sends every message again.
-for attempt in (1, 2):
-    query = (
-        rides.writeStream.format("questdb-sf")
-        .option("addr", addr)
-        .option("table", "rides")
-        .option("timestamp", "timestamp")
-        .option("symbols", "taxi,city")
-        .option("create_table", "on")
-        # These three fields never change, and together they identify a message.
-        .option("dedup_keys", "timestamp,partition,offset")
-        .option("checkpointLocation", tempfile.mkdtemp())
-        .trigger(availableNow=True)  # stops when caught up; omit to keep running
-        .start()
-    )
-    query.awaitTermination()
-    print("attempt", attempt, "sent", query.lastProgress["numInputRows"], "messages")
-
-while (rows := sql("SELECT count() FROM rides")[0][0]) < 900:
-    time.sleep(0.1)  # visible a moment after they are acknowledged
-print(rows, "rows; highest fares:")
-print(*sql("SELECT taxi, city, fare FROM rides ORDER BY fare DESC LIMIT 3"), sep="\n")
+writer = (
+    rides.writeStream.format("questdb-sf")
+    .option("addr", "localhost:9000")
+    .option("table", "rides")
+    .option("timestamp", "at")
+    .option("symbols", "city")
+    .option("create_table", "on")
+    # These three identify a message, so one that is sent again replaces its own row.
+    .option("dedup_keys", "at,partition,offset")
+    .option("unsupported", "skip")
+    .option("on_row_error", "dead_letter")
+    .option("dead_letter_dir", f"{arguments.state}/letters")
+    .option("checkpointLocation", f"{arguments.state}/checkpoint")
+    .options(**dict(option.split("=", 1) for option in arguments.options))
+)
+if arguments.real_time:
+    writer = writer.outputMode("update").trigger(realTime=arguments.real_time)
+writer.start().awaitTermination()

@@ -1,0 +1,118 @@
+"""A Kafka broker, and a topic that remembers each message it was given."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import threading
+from collections.abc import Iterator
+from datetime import datetime, timedelta, timezone
+
+from confluent_kafka import KafkaError, Message, Producer
+
+from integration.clusters import software
+from integration.clusters.machine import QUICK_JVM, Machine
+
+PORT, PARTITIONS, TOPIC = 9092, 2, "rides"
+Place = tuple[int, int]
+"""A message's partition and offset."""
+Ride = tuple[int, str | None, float | None]
+"""Microseconds, city and fare."""
+
+_FIRST_SECOND = 1_774_745_700
+"""Five minutes before the clocks of Europe go forward."""
+_CITIES = ("Lyon", "São Paulo", "東京", "O'Fallon", 'a "b",\n😀', None)
+_ZONES = [timezone(timedelta(minutes=minutes)) for minutes in (0, 345, -210)]
+
+
+def start_broker(machine: Machine) -> None:
+    """Starts one node that is broker and controller."""
+    settings = {
+        "node.id": 1,
+        "process.roles": "broker,controller",
+        "listeners": f"PLAINTEXT://kafka:{PORT},CONTROLLER://kafka:9093",
+        "controller.listener.names": "CONTROLLER",
+        "controller.quorum.voters": "1@kafka:9093",
+        "log.dirs": machine.folder("kafka"),
+        "log.cleaner.dedupe.buffer.size": 1 << 22,
+        "num.partitions": PARTITIONS,
+        "offsets.topic.num.partitions": 1,
+        "offsets.topic.replication.factor": 1,
+    }
+    file = machine.properties("kafka.properties", settings)
+    java = ("java", "-Xmx256m", *QUICK_JVM, "-cp", f"{software.kafka()}/*")
+    storage = ("kafka.tools.StorageTool", "format", "--cluster-id", "questdb-sf-clusters-AA")
+    machine.start("kafka", *java, *storage, "--config", file).wait()
+    machine.await_port(PORT, machine.start("kafka", *java, "kafka.Kafka", file))
+
+
+def _malformed(number: int, whole: bytes) -> bytes | None:
+    """One of the ways in which a message goes wrong. Some are equal, and each still needs its own letter."""
+    kinds = (
+        whole[:-7],
+        whole.replace(b'"fare": ', b'"fare": "free", "was": '),
+        whole.replace(b'"at": "2026', b'"at": "in 2026'),
+        b'{"city": "Oslo"}',
+        f"ride {number}: 'Köln'\n\t\\".encode(),
+        b"\xff\xfe\x00" + whole,
+        b"",
+        None,
+    )
+    return kinds[number % len(kinds)]
+
+
+class Topic:
+    """Produces messages. ``rides`` and ``malformed`` say what must become of them."""
+
+    def __init__(self) -> None:
+        self.rides: dict[Place, Ride] = {}
+        self.malformed: dict[Place, bytes | None] = {}
+        self._problems: list[str] = []
+        self._producer = Producer(
+            {"bootstrap.servers": f"kafka:{PORT}", "enable.idempotence": True, "log_level": 2}
+        )
+
+    @property
+    def size(self) -> int:
+        """The number of messages."""
+        return len(self.rides) + len(self.malformed)
+
+    def send(self, count: int, *, all_good: bool = False) -> None:
+        """Produces messages, of which one in 101 is malformed, and waits for the broker."""
+        for number in range(self.size, self.size + count):
+            offset, partition = divmod(number, PARTITIONS)
+            micros = _FIRST_SECOND * 10**6 + number * 3_001
+            at = datetime.fromtimestamp(0, _ZONES[number % 3]) + timedelta(microseconds=micros)
+            city, fare = _CITIES[number % len(_CITIES)], number / 7 if number % 11 else None
+            ride = {"at": at.isoformat(), "city": city, "fare": fare}
+            value: bytes | None = json.dumps(ride, ensure_ascii=False).encode()
+            if number % 101 == 50 and not all_good:
+                value = self.malformed[partition, offset] = _malformed(number // 101, value or b"")
+            else:
+                self.rides[partition, offset] = (micros, city, fare)
+            self._producer.produce(TOPIC, value, partition=partition, on_delivery=self._delivered)
+            if number % 10_000 == 0:
+                self._producer.poll(0)
+        if self._producer.flush(60) or self._problems:
+            raise RuntimeError(f"the broker did not take every message: {self._problems[:3]}")
+
+    def _delivered(self, error: KafkaError | None, _: Message) -> None:
+        if error:
+            self._problems.append(str(error))
+
+    @contextlib.contextmanager
+    def flowing(self) -> Iterator[None]:
+        """Produces about 2,000 messages a second meanwhile."""
+        stop = threading.Event()
+
+        def flow() -> None:
+            while not stop.wait(0.1):
+                self.send(200)
+
+        thread = threading.Thread(target=flow)
+        thread.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            thread.join()

@@ -1,0 +1,121 @@
+"""Downloads the clusters' programs into ``build/clusters``. Nothing is installed on the machine.
+
+Each function downloads at its first call only, so a run calls them once before it leaves the network.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+import pyspark
+
+from tests.harness.server import REPOSITORY
+
+HOME = REPOSITORY / "build/clusters"
+SPARK_HOME = Path(pyspark.__file__).parent
+KAFKA_SOURCE = f"org.apache.spark:spark-sql-kafka-0-10_2.13:{pyspark.__version__}"
+_HADOOP_PARTS = (
+    *("common", "hdfs", "hdfs-client", "yarn-client"),
+    *("yarn-server-resourcemanager", "yarn-server-nodemanager"),
+    "yarn-server-timelineservice",  # The ResourceManager does not start without it.
+)
+
+
+def _once(name: str, recipe: object, fill: Callable[[Path], object]) -> Path:
+    """Returns a folder that ``fill`` has filled. Another recipe gets another folder."""
+    folder = HOME / f"{name}-{hashlib.sha256(repr(recipe).encode()).hexdigest()[:8]}"
+    done = folder.with_suffix(".done")
+    if not done.exists():
+        print(f"installing {name} in {folder.relative_to(REPOSITORY)}", flush=True)
+        shutil.rmtree(folder, ignore_errors=True)
+        HOME.mkdir(parents=True, exist_ok=True)
+        fill(folder)
+        done.touch()
+    return folder
+
+
+def _call(*command: str | Path, cwd: Path = HOME) -> None:
+    done = subprocess.run(command, cwd=cwd, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise RuntimeError(f"{command[0]} failed:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+
+
+def _jars(name: str, *coordinates: str) -> Path:
+    """Returns a folder with the artifacts and all that they need at run time."""
+
+    def fill(folder: Path) -> None:
+        element = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>"
+        needs = (f"<dependency>{element.format(*c.split(':'))}</dependency>" for c in coordinates)
+        folder.mkdir()
+        (folder / "pom.xml").write_text(
+            f"<project><modelVersion>4.0.0</modelVersion>{element.format('local', name, 0)}"
+            f"<dependencies>{''.join(needs)}</dependencies></project>",
+            encoding="utf-8",
+        )
+        copy = ("dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory=.")
+        _call("mvn", "--batch-mode", "--quiet", *copy, cwd=folder)
+
+    return _once(name, coordinates, fill)
+
+
+def kafka() -> Path:
+    """The broker's jars."""
+    return _jars("kafka", "org.apache.kafka:kafka_2.13:4.3.2", "org.slf4j:slf4j-simple:1.7.36")
+
+
+def kafka_source() -> list[Path]:
+    """The jars of Spark's Kafka source that Spark does not ship."""
+    folder = _jars("kafka-source", KAFKA_SOURCE)
+    wanted = ("spark-*kafka*.jar", "kafka-clients-*.jar", "commons-pool2-*.jar")
+    return [jar for pattern in wanted for jar in sorted(folder.glob(pattern))]
+
+
+def hadoop() -> Path:
+    """The jars of HDFS and YARN."""
+    return _jars("hadoop", *(f"org.apache.hadoop:hadoop-{part}:3.5.0" for part in _HADOOP_PARTS))
+
+
+def kubernetes() -> Path:
+    """Kubernetes and etcd, from conda-forge."""
+    packages = [f"kubernetes-{part}=1.34" for part in ("server", "node", "client")] + ["etcd"]
+    create = ("micromamba", "create", "--yes", "--override-channels", "--channel", "conda-forge")
+    return _once("kubernetes", packages, lambda to: _call(*create, "--prefix", to, *packages))
+
+
+def container_runtime() -> Path:
+    """containerd, runc and busybox, unpacked from Debian's packages."""
+    packages = ("containerd", "runc", "busybox-static")
+
+    def fill(folder: Path) -> None:
+        folder.mkdir()
+        _call("apt-get", "download", *packages, cwd=folder)
+        for package in folder.glob("*.deb"):
+            _call("dpkg", "--extract", package, folder)
+
+    return _once("runtime", packages, fill)
+
+
+def wheel() -> Path:
+    """The wheel that ``make build`` made."""
+    return max(
+        (REPOSITORY / "build/dist").glob("questdb_sf-*.whl"), key=lambda f: f.stat().st_mtime
+    )
+
+
+def user_environment() -> Path:
+    """A virtual environment with the built wheel and no PySpark, packed into ``environment.tar.gz``."""
+
+    def fill(folder: Path) -> None:
+        _call(sys.executable, "-m", "venv", "--without-pip", folder)
+        pip = (sys.executable, "-m", "pip", "--python", folder / "bin/python")
+        _call(*pip, "install", wheel())
+        pack = (sys.executable, "-m", "venv_pack", "--compress-level", "1", "--prefix", folder)
+        _call(*pack, "--output", HOME / "environment.tar.gz", "--force")
+        (HOME / "environment.tar.gz").rename(folder / "environment.tar.gz")
+
+    return _once("environment", hashlib.sha256(wheel().read_bytes()).hexdigest(), fill)

@@ -1,0 +1,35 @@
+"""A sample of ``make clusters`` with a real broker, and its verdict."""
+
+import json
+
+import pytest
+
+from integration.clusters import run, verdict
+
+
+def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
+    if why := run.obstacle(["kafka"]):
+        pytest.skip(f"needs root and namespaces: {why}")
+    status = run.main(["--scenario", "kafka-driver"])
+    result = json.loads(capsys.readouterr().out.splitlines()[-1])
+    counts = {"lost": 0, "altered": 0, "letters_lost": 0, "letters_twice": 0}
+    assert result == {"scenarios": 1, **counts, "real_time_p50_millis": None}
+    assert status == 0
+
+
+def letter(offset, sent):
+    message = {"text": sent.decode()}
+    return json.dumps({"row": {"partition": 1, "offset": offset, "message": message}}).encode()
+
+
+def test_the_verdict_finds_each_kind_of_fault():
+    rides = {(0, n): (n, "Lyon", 1.5) for n in range(4)}
+    rows = [[0, n, n, "Lyon", 1.5] for n in (0, 1, 1)] + [[0, 2, 2, "Lyon", 1.25]]
+    malformed = {(1, n): b"bad" for n in range(4)}
+    letters = [letter(0, b"bad"), letter(1, b"bad"), letter(1, b"bad"), letter(2, b"other")]
+    assert vars(verdict.judge(rides, malformed, rows, letters)) == {
+        "lost": {(0, 3)},
+        "altered": {(0, 1), (0, 2)},
+        "letters_lost": {(1, 2), (1, 3)},
+        "letters_twice": {(1, 1)},
+    }
