@@ -67,6 +67,7 @@ kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real
 	@.venv/bin/python -m integration.kills.run $(ARGS)
 
 clusters: build ## run the manual's command lines on Kafka, YARN and Kubernetes, as root; SERVER=real; ARGS="kafka" selects one
+	@tools/setup.sh maven network
 	@.venv/bin/python -m integration.clusters.run $(ARGS)
 
 soak: build ## stream on a cluster through packet loss, partitions and kills, as root; SERVER=real; ARGS="--minutes 30"

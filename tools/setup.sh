@@ -3,7 +3,7 @@
 # Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17, Gradle, Python's venv (apt)
 #   maven          Maven, for the test that installs the package without Gradle (apt)
-#   network        iproute2 and iptables, for the soak (apt)
+#   network        iproute2 and iptables, for the soak and the clusters (apt)
 #   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
 #   spark VERSION  build/venvs/VERSION: that pyspark version (3.5 4.0 4.1 4.2 4.3) and the test dependencies

@@ -1,13 +1,18 @@
 """A sample of ``make clusters`` with a real broker, and its verdict."""
 
 import json
+import os
+import subprocess
 
 import pytest
 
 from integration.clusters import run, verdict
+from tests.harness.server import REPOSITORY
 
 
 def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
+    if os.geteuid() == 0:
+        subprocess.run([REPOSITORY / "tools/setup.sh", "network"], check=False)
     if why := run.obstacle(["kafka"]):
         pytest.skip(f"needs root and namespaces: {why}")
     status = run.main(["--scenario", "kafka-driver"])

@@ -51,6 +51,8 @@ def test_every_block_is_run() -> None:
     on_its_own = {
         "README.md": 2,
         "docs/writing.md": 2,
+        "docs/kafka.md": 3,  # `make clusters` runs the blocks of these two pages.
+        "docs/deployment.md": 5,
         "docs/internals/development.md": 1,
     }
     followed = {

@@ -15,8 +15,15 @@ from tests.harness.server import ServerProcess
 REPO = Path(__file__).resolve().parents[2]
 EXAMPLES = REPO / "examples"
 PAGE = EXAMPLES / "README.md"
-NOT_HERE = {"README.md", "notebook.ipynb", "pipeline.py", "stream.scala", "Batch.java"}
-"""Files that cannot run as plain Python scripts. Each has a dedicated test below or in ``test_notebook``."""
+NOT_HERE = {
+    "from_kafka.py",
+    "README.md",
+    "notebook.ipynb",
+    "pipeline.py",
+    "stream.scala",
+    "Batch.java",
+}
+"""Files that cannot run as plain Python scripts. Each has a test below, in ``test_notebook`` or in ``clusters``."""
 
 
 def example(
@@ -72,29 +79,6 @@ def test_spark_sql(
 def test_pandas_without_spark(server: ServerProcess, monkeypatch: pytest.MonkeyPatch) -> None:
     example("without_spark.py", None, server, monkeypatch)
     server.assert_rows("weather", "degrees", [[-3.0], *([n / 2] for n in range(1, 24))])
-
-
-@pytest.mark.spark
-def test_messages_like_kafkas(
-    spark: Any,
-    server: ServerProcess,
-    monkeypatch: pytest.MonkeyPatch,
-    capsys: pytest.CaptureFixture[str],
-) -> None:
-    example("from_kafka.py", spark, server, monkeypatch)
-    said = capsys.readouterr().out.splitlines()
-    assert said == [
-        "attempt 1 sent 900 messages",
-        "attempt 2 sent 900 messages",
-        "900 rows; highest fares:",
-        "['taxi-3', 'Lyon', 224.75]",
-        "['taxi-2', 'Lyon', 224.5]",
-        "['taxi-1', 'Lyon', 224.25]",
-    ]
-    server.await_applied("rides")
-    assert server.sql(
-        "SELECT count(), count_distinct(3 * offset + partition), sum(fare) FROM rides"
-    ) == [[900, 900, 899 * 900 / 8]]
 
 
 @pytest.mark.spark
