@@ -1,12 +1,14 @@
 #!/bin/bash
 # docker.sh up|image|ready|name|down
 # Manages the Docker engine and builds server images from local files. Every command is idempotent.
-#   up      starts the engine if it is not running, and installs it with apt if it is missing
+#   up      starts the engine if it is not running, and installs it with apt if it is missing.
+#           That engine leaves the machine's firewall and IP forwarding as they are
 #   image   builds the test server image from a jlink JRE, busybox and the jar; pulls no base image
 #   ready   prepares the image for `make integration`: QUESTDB_IMAGE, which must exist, or the image for SERVER.
 #           SERVER=real puts QUESTDB_JAR into an image, with a JRE from the JDK of QUESTDB_JAVA
 #   name    prints the name of that image
-#   down    removes this checkout's test containers and volumes, and stops the engine if `up` started it
+#   down    removes this checkout's test containers and volumes, and stops the engine if `up` started it,
+#           together with its bridge
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 cd "$REPO"
@@ -45,14 +47,16 @@ up() {
   answers && return 0
   [ -z "${DOCKER_HOST:-}" ] || die "no Docker engine answers at DOCKER_HOST=$DOCKER_HOST: start it, or unset DOCKER_HOST"
   command -v dockerd >/dev/null || need+=(docker.io)
-  command -v iptables >/dev/null || need+=(iptables)
+  command -v ip >/dev/null || need+=(iproute2)
   install "${need[@]}"
   answers && return 0
   [ "$(id -u)" = 0 ] || die "cannot reach a Docker engine, and only root can start one: start it, or join the docker group"
   if ! engine >/dev/null; then
     say "docker: starting dockerd (log in $STATE/dockerd.log)"
-    # setsid keeps Ctrl-C from reaching dockerd.
-    setsid nohup dockerd >"$STATE/dockerd.log" 2>&1 </dev/null &
+    [ -e /sys/class/net/docker0 ] || touch "$STATE/own-bridge"
+    # setsid keeps Ctrl-C from reaching dockerd. Ports on loopback go through Docker's proxy, which needs no forwarding.
+    setsid nohup dockerd --ip-forward=false --ip-masq=false --iptables=false --ip6tables=false \
+      >"$STATE/dockerd.log" 2>&1 </dev/null &
     echo "$! $(began $!)" >"$STATE/dockerd.pid"
   fi
   for _ in $(seq 300); do
@@ -169,7 +173,9 @@ down() {
     for _ in $(seq 200); do engine >/dev/null || break; sleep 0.1; done
     ! engine >/dev/null || die "dockerd ($pid) did not stop: see $STATE/dockerd.log"
   fi
-  rm -f "$STATE/dockerd.pid"
+  # dockerd leaves its bridge behind, and with it a route.
+  if [ -e "$STATE/own-bridge" ] && [ -e /sys/class/net/docker0 ] && ! answers; then ip link delete docker0; fi
+  rm -f "$STATE/dockerd.pid" "$STATE/own-bridge"
 }
 
 case ${1:-} in
