@@ -30,7 +30,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from tests.harness.database import QuestDb
 from tests.harness.ports import connect_port_held
 from tests.harness.server import ServerProcess
-from tests.harness.servers import new_server
+from tests.harness.servers import new_server, scriptable
 from tests.harness.ways import (
     columns_for,
     converted,
@@ -159,7 +159,7 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
     if not outcome.spark.startswith(outcome.version + "."):
         outcome.problems.append(f"that was Spark {outcome.spark}")
     outcome.refusals = said["refusals"]
-    if said["refusals"] != 1 or said["counted"] != total:
+    if said["refusals"] != int(scriptable()) or said["counted"] != total:
         outcome.problems.append(f"handlers and counters: {said}")
     for way, table in tables.items():
         found = differences(server, table, COLUMNS, total)
@@ -170,13 +170,10 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
 
 def write(task: dict[str, str]) -> None:
     """Runs the batch write and the stream in one version's Python, then :func:`conclude`."""
-    from questdb_sf.spark import counters, on_error
+    from questdb_sf.spark import counters
     from tests.harness.spark import finish, session, write_stream
-    from tests.harness.waiting import eventually
 
     spark = session("versions", Path(task["work"]), cores=2)
-    errors: list[Any] = []
-    on_error(spark, errors.append)
     rows, files = int(task["rows"]), f"{task['work']}/source"
     source = source_of(spark, COLUMNS, rows)
     source.write.option("maxRecordsPerFile", -(-rows // FILES)).parquet(files)
@@ -197,7 +194,18 @@ def write(task: dict[str, str]) -> None:
     )
     finish(query, LIMIT_SECONDS)
     counted = counters(query).rows_written
-    # Refuse this table's first frame once. A handler must receive the error and its rows.
+    # Only the test server can be told to refuse a frame.
+    refusals = refuse_once(spark, task) if scriptable() else 0
+    conclude(spark, task, refusals=refusals, counted=counted)
+
+
+def refuse_once(spark: Any, task: dict[str, str]) -> int:
+    """Has a table's first frame refused once. Counts the errors that reach a handler with that frame's rows."""
+    from questdb_sf.spark import on_error
+    from tests.harness.waiting import eventually
+
+    errors: list[Any] = []
+    on_error(spark, errors.append)
     nack = {"status": 9, "message": "not now", "table": task["refused"], "times": 1}
     script = f"http://{task['addr']}/qwp/script"
     requests.post(script, json={"nack": nack}, timeout=30).raise_for_status()
@@ -206,8 +214,7 @@ def write(task: dict[str, str]) -> None:
         addr=task["addr"], table=task["refused"], timestamp="ts", create_table="true"
     ).save()
     told = eventually("a handler is told", lambda: list(errors))
-    right = [e for e in told if (e.table, e.row_range) == (task["refused"], (1, 10))]
-    conclude(spark, task, refusals=len(right), counted=counted)
+    return sum((e.table, e.row_range) == (task["refused"], (1, 10)) for e in told)
 
 
 def connect(task: dict[str, str]) -> None:
