@@ -3,19 +3,13 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.harness.spark import end_writes, session
-
-REPORT = Path(
-    os.environ.get("QUESTDB_SF_REPORT")
-    or Path(__file__).resolve().parents[2] / "build/integration.json"
-)
+from integration.container.run import REPORT
+from tests.harness.spark import end_writes, fast_settings, session
 
 
 @pytest.fixture(scope="session")
@@ -26,6 +20,7 @@ def spark(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
         tmp_path_factory.mktemp("spark"),
         cores=4,
         settings={
+            **fast_settings(),
             # Run two tasks per micro-batch, even though its file is small.
             "spark.sql.files.minPartitionNum": "2",
             "spark.sql.files.openCostInBytes": "1",

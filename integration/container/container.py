@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import signal
 import uuid
 from collections.abc import Mapping
 from pathlib import Path
@@ -23,6 +24,7 @@ from questdb_sf import __version__
 from tests.harness import servers
 from tests.harness.database import QuestDb
 from tests.harness.ports import free_port
+from tests.harness.real import IDLE_WORKERS
 from tests.harness.waiting import eventually
 
 IMAGES = {"testserver": f"questdb-sf/testserver:{__version__}", "real": "questdb-sf/questdb:real"}
@@ -31,6 +33,8 @@ ROOT = "/var/lib/questdb"
 LABELS = {"questdb-sf-tests": str(Path(__file__).resolve().parents[2])}
 """`make docker-stop` finds this checkout's containers and volumes by these labels."""
 READY_SECONDS = 120
+FRUGAL = IDLE_WORKERS | {"JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1"}
+"""Settings that leave the cores to Spark. A server lives for seconds here."""
 
 # The reaper would have to pull an image, so cleanup relies on the labels instead.
 testcontainers_config.ryuk_disabled = True
@@ -55,7 +59,7 @@ class Container(QuestDb):
         self._own_volume = volume is None and tmpfs_megabytes is None
         self.volume = volume or f"questdb-sf-{uuid.uuid4().hex[:12]}"
         self._tmpfs = tmpfs_megabytes
-        self._environment = dict(environment or {})
+        self._environment = FRUGAL | dict(environment or {})
         self._container: Any = None
 
     def start(self) -> Container:
@@ -103,18 +107,20 @@ class Container(QuestDb):
             return False
 
     def stop(self) -> None:
-        """Stops the container with SIGTERM."""
-        self._container.stop(timeout=30)
+        """Stops the container with SIGTERM. A frozen one is thawed once the signal is pending.
+
+        ``docker stop`` may leave it frozen, and then ends it with SIGKILL.
+        """
+        self._container.kill(signal.SIGTERM.name)
+        with contextlib.suppress(docker.errors.APIError):  # it is not frozen
+            self._container.unpause()
+        status = self._container.wait(timeout=READY_SECONDS)["StatusCode"]
+        assert status in (0, 128 + signal.SIGTERM), f"the server did not stop cleanly: {status}"
 
     def kill(self) -> None:
         """Kills the container with SIGKILL."""
         self._container.kill()
         self._container.wait()
-
-    def restart(self) -> None:
-        """Restarts the container and waits until it is ready."""
-        self._container.restart(timeout=30)
-        self.await_ready()
 
     def pause(self) -> None:
         """Freezes the container. Connections stay open."""

@@ -1,11 +1,13 @@
 """``make integration``: runs all scenarios against QuestDB in a container. Prints a table, then one JSON line.
 
-``ARGS`` are passed to pytest, e.g. ``ARGS="-k sigkill"``. The counts are also saved in ``build/integration.json``.
+``ARGS`` are passed to pytest, e.g. ``ARGS="-k sigkill"``, except ``--short``, which feeds 300 rows in place of 2,000.
+The counts are also saved in ``build/integration.json``.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -13,15 +15,20 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from tests.harness import class_archives
+
 REPOSITORY = Path(__file__).resolve().parents[2]
-REPORT = REPOSITORY / "build/integration.json"
+REPORT = Path(os.environ.get("QUESTDB_SF_REPORT") or REPOSITORY / "build/integration.json")
 SUMS = ("fed", "lost", "altered", "unexpected_duplicates", "duplicates")
 
 
 def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     REPORT.unlink(missing_ok=True)
-    status = run_pytest(sys.argv[1:])
+    class_archives.use_in_children()
+    if "--short" in sys.argv:
+        os.environ["QUESTDB_SF_SHORT"] = "1"
+    status = run_pytest([argument for argument in sys.argv[1:] if argument != "--short"])
     lines = json.loads(REPORT.read_text(encoding="utf-8")) if REPORT.exists() else []
     for text in table(lines):
         print(text, file=sys.stderr)
@@ -38,7 +45,7 @@ def run_pytest(arguments: list[str]) -> int:
         "-v",
         "-rN",
         "--timeout=600",
-        "integration/container",
+        "integration/container/test_container.py",
     ]
     process = subprocess.Popen(
         [*command, *arguments],

@@ -5,13 +5,21 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import requests
+
 from tests.harness.spark import Feed, files_logged, live_metrics, metric, write_stream
 from tests.harness.waiting import eventually
 
 KEYED, PLAIN = "with_keys", "without_keys"
 FRAME_ROWS = 5
-PACE = "java_method('java.lang.Thread', 'sleep', 10L) = 'null'"
-"""Delays each row, so that frames are in flight most of the time."""
+ALL_ROWS = 2**62
+_LIMIT = "questdbsf.test.rowLimit"
+_SLEEP = "java_method('java.lang.Thread', 'sleep', 5L) = 'null'"
+_ADMITTED = f"id < bigint(java_method('java.lang.System', 'getProperty', '{_LIMIT}'))"
+_LOOK_AGAIN = "java_method('java.lang.Thread', 'sleep', 20L) = 'null'"
+_WAIT = f"exists(sequence(id, id + 30000), i -> {_LOOK_AGAIN} AND {_ADMITTED})"
+PACE = f"{_SLEEP} AND ({_ADMITTED} OR {_WAIT})"
+"""Delays each row, and holds it in its task until :meth:`Streams.admit` lets it pass. SQL's only loop is ``exists``."""
 
 
 class Streams:
@@ -19,6 +27,7 @@ class Streams:
 
     def __init__(self, spark: Any, source: Feed, work: Path, addr: str, commit_on: str) -> None:
         self._spark = spark
+        self.admit(ALL_ROWS)
         self._checkpoints = {table: work / f"checkpoint-{table}" for table in (KEYED, PLAIN)}
         self.queries = {
             table: write_stream(
@@ -29,6 +38,10 @@ class Streams:
             )
             for table, options in sink_options(addr, work, commit_on).items()
         }
+
+    def admit(self, rows: int) -> None:
+        """Lets rows with an id below ``rows`` reach the sink. The others wait, and keep their micro-batch open."""
+        self._spark.sparkContext._jvm.java.lang.System.setProperty(_LIMIT, str(rows))
 
     def alive(self) -> bool:
         """Returns True, or raises the error of a failed query."""
@@ -48,9 +61,10 @@ class Streams:
             or self.metric("undelivered_rows") > 0
         )
 
-    def begun(self) -> int:
-        """Counts the files that both queries have started to process."""
-        return min(files_logged(path, "offsets") for path in self._checkpoints.values())
+    def sent(self) -> int:
+        """Counts the frames sent so far. Raises if a query failed."""
+        self.alive()
+        return live_metrics(self._spark, "frames_sent")[0]
 
     def await_unacked(self) -> int:
         """Waits for unacknowledged frames during an outage and returns their count."""
@@ -58,7 +72,7 @@ class Streams:
             eventually(
                 "frames wait",
                 lambda: self.alive() and live_metrics(self._spark, "unacked_frames")[0],
-                pause=0.5,
+                pause=0.1,
             )
         )
 
@@ -78,6 +92,14 @@ class Streams:
         )
         for query in self.queries.values():
             query.stop()
+
+
+def unacked_frames(ui_port: int) -> int:
+    """Counts the unacknowledged frames of a Spark application in another process."""
+    answer = requests.get(f"http://127.0.0.1:{ui_port}/metrics/json/", timeout=60)
+    answer.raise_for_status()
+    gauges = answer.json()["gauges"]
+    return sum(gauges[name]["value"] for name in gauges if name.endswith("SfPlugin.unacked_frames"))
 
 
 def sink_options(addr: str, work: Path, commit_on: str) -> dict[str, dict[str, Any]]:

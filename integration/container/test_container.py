@@ -2,10 +2,14 @@
 
 The table with keys must end up with every row exactly once and unchanged. The other table must have every row at least
 once. Replayed frames must account for its duplicates, and no row acknowledged before the fault may be duplicated.
+
+With ``ack``, a micro-batch that would start during an outage waits on the driver and sends nothing. So a scenario holds
+a micro-batch open, and lets its rows pass when the fault needs them.
 """
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -15,7 +19,15 @@ from typing import Any
 import pytest
 
 from integration.container.container import ROOT, Container
-from integration.container.streams import FRAME_ROWS, KEYED, PLAIN, Streams, sink_options
+from integration.container.streams import (
+    ALL_ROWS,
+    FRAME_ROWS,
+    KEYED,
+    PLAIN,
+    Streams,
+    sink_options,
+    unacked_frames,
+)
 from integration.rows import (
     Verdict,
     add_files,
@@ -26,14 +38,21 @@ from integration.rows import (
     unacked_ids,
 )
 from tests.harness.driver import Driver
-from tests.harness.spark import files_logged, metric
+from tests.harness.ports import free_port
+from tests.harness.spark import Feed, files_logged, metric
 from tests.harness.waiting import eventually
 
-FILES, SIZE = 20, 100
-FIRST = 5
-"""Files delivered before the fault."""
+SIZE = 100
+FIRST, FILES = (1, 3) if os.environ.get("QUESTDB_SF_SHORT") else (5, 20)
+"""Files delivered before the fault, and in all."""
 TOTAL = FILES * SIZE
-IN_FLOW_SECONDS = 1
+OPENING_FRAMES = 2
+"""Frames that each query may fill in the micro-batch that meets the fault, before it is held."""
+HELD_AT = FIRST * SIZE + OPENING_FRAMES * FRAME_ROWS + 1
+LAST_ROW = (FIRST + 1) * SIZE - 1
+"""The last row of that micro-batch."""
+LAST_REPLIES_SECONDS = 0.5
+"""Time for the sink to read what the server sent before it froze, so that those frames do not count as in flight."""
 PAUSE_SECONDS = 30
 CUT_SECONDS = 8
 """Longer than the sink's ``ack_timeout_millis``. Connections survive a shorter cut, and nothing is replayed."""
@@ -53,35 +72,39 @@ Line = dict[str, Any]
 Fault = Callable[[Container, Streams, Line], Container]
 
 
-def freeze_in_flow(questdb: Container, streams: Streams) -> int:
-    """Freezes the server with frames in flight and returns their count.
+def freeze_in_flow(questdb: Container, streams: Streams, line: Line, hold: bool = False) -> None:
+    """Freezes the server, and waits until frames are in flight.
 
-    No frames are in flight between micro-batches. In that case, unfreezes the server and tries again.
+    The rows already flow, because an idle lane first looks its table up, and sends only when that has timed out.
+
+    :param hold: keep holding the last rows of the micro-batch
     """
-
-    def frozen() -> int:
-        questdb.pause()
-        deadline = time.monotonic() + IN_FLOW_SECONDS
-        while time.monotonic() < deadline:
-            if (sent := streams.on_their_way()) > 0:
-                return sent
-            streams.alive()
-        questdb.unpause()
-        return 0
-
-    return int(eventually("frames are on their way", frozen))
+    idle = streams.sent()
+    streams.admit(LAST_ROW - 2 * FRAME_ROWS)
+    eventually("frames flow", lambda: streams.sent() > idle, pause=0)
+    questdb.pause()
+    streams.admit(LAST_ROW if hold else ALL_ROWS)
+    time.sleep(LAST_REPLIES_SECONDS)
+    line["on_their_way"] = eventually(
+        "frames are on their way", lambda: streams.alive() and streams.on_their_way()
+    )
 
 
 def stop_and_start(questdb: Container, streams: Streams, line: Line) -> Container:
-    """Stops the server cleanly and restarts it once frames are waiting."""
+    """Stops the server cleanly with frames in flight, and restarts it once frames are waiting.
+
+    The server may acknowledge all that it has before it ends, so a part of the micro-batch is held until then.
+    """
+    freeze_in_flow(questdb, streams, line, hold=True)
     questdb.stop()
+    streams.admit(ALL_ROWS)
     line["unacked_frames"] = streams.await_unacked()
     return questdb.start()
 
 
 def sigkill(questdb: Container, streams: Streams, line: Line) -> Container:
     """Freezes the server with frames in flight, then kills and restarts it."""
-    line["on_their_way"] = freeze_in_flow(questdb, streams)
+    freeze_in_flow(questdb, streams, line)
     line["unacked_frames"] = streams.await_unacked()
     questdb.kill()
     return questdb.start()
@@ -89,21 +112,23 @@ def sigkill(questdb: Container, streams: Streams, line: Line) -> Container:
 
 def pause(questdb: Container, streams: Streams, line: Line) -> Container:
     """Freezes the server for 30 seconds. Connections stay open but get no replies."""
-    line["on_their_way"] = freeze_in_flow(questdb, streams)
+    freeze_in_flow(questdb, streams, line)
     time.sleep(PAUSE_SECONDS)  # a fixed duration is part of the scenario
     line["unacked_frames"] = streams.await_unacked()
     questdb.unpause()
     return questdb
 
 
-def restart(questdb: Container, _: Streams, __: Line) -> Container:
-    """Restarts the container on the same volume."""
-    questdb.restart()
-    return questdb
+def restart(questdb: Container, streams: Streams, line: Line) -> Container:
+    """Stops the server cleanly with frames in flight, and restarts it at once while rows keep coming."""
+    freeze_in_flow(questdb, streams, line)
+    questdb.stop()
+    return questdb.start()
 
 
 def new_container(questdb: Container, streams: Streams, line: Line) -> Container:
-    """Kills and removes the container. Starts a new one on its volume once frames are waiting."""
+    """Kills and removes the container with frames in flight. Starts a new one on its volume."""
+    freeze_in_flow(questdb, streams, line)
     questdb.kill()
     questdb.remove()
     line["unacked_frames"] = streams.await_unacked()
@@ -112,7 +137,7 @@ def new_container(questdb: Container, streams: Streams, line: Line) -> Container
 
 def network(questdb: Container, streams: Streams, line: Line) -> Container:
     """Disconnects and reconnects the network. The server commits the frames it has but cannot acknowledge them."""
-    line["on_their_way"] = freeze_in_flow(questdb, streams)
+    freeze_in_flow(questdb, streams, line)
     questdb.disconnect()
     questdb.unpause()
     time.sleep(CUT_SECONDS)  # a fixed duration is part of the scenario
@@ -122,6 +147,8 @@ def network(questdb: Container, streams: Streams, line: Line) -> Container:
 
 
 FAULTS: list[Fault] = [stop_and_start, sigkill, pause, restart, new_container, network]
+CLEAN = (stop_and_start, restart)
+"""A server that gets SIGTERM may still acknowledge the frames in flight. After any other fault they are sent again."""
 
 
 @BOTH_MODES
@@ -132,15 +159,14 @@ def test_fault(spark: Any, tmp_path: Path, line: Line, fault: Fault, commit_on: 
     with Container() as questdb:
         streams = Streams(spark, source, tmp_path, questdb.addr, commit_on)
         arrived(questdb, streams, FIRST * SIZE)
-        add_files(source, FIRST, FILES, SIZE)
-        eventually("more is under way", lambda: streams.alive() and streams.begun() > FIRST)
+        open_micro_batch(source, streams)
         after = fault(questdb, streams, line)
         try:
             judge(after, streams, line, range(TOTAL))
             # Counters arrive with the progress report, shortly after the rows.
             eventually("a reconnect", lambda: streams.metric("reconnects_succeeded") >= 1)
             line["reconnects"] = streams.metric("reconnects_succeeded")
-            if "on_their_way" in line:
+            if fault not in CLEAN:
                 eventually("frames sent again", lambda: streams.metric("frames_replayed") >= 1)
             line["frames_replayed"] = streams.metric("frames_replayed")
             streams.stop()
@@ -215,10 +241,12 @@ def disk_is_full(questdb: Container, streams: Streams) -> str:
 def test_spark_killed_in_outage(tmp_path: Path, line: Line, commit_on: str) -> None:
     """Stops the server, then kills Spark with undelivered rows. Both restart, Spark from its checkpoints."""
     source = make_feed(tmp_path / "source", FIRST, SIZE)
-    with Container() as questdb, Driver(tmp_path / "spark", source) as driver:
+    ui_port = free_port()
+    with_ui = {"spark.ui.enabled": "true", "spark.ui.port": str(ui_port)}
+    with Container() as questdb, Driver(tmp_path / "spark", source, with_ui) as driver:
         options = sink_options(questdb.addr, tmp_path, commit_on)
         checkpoints = [driver.checkpoint(table) for table in options]
-        driver.start(options)
+        driver.start(options, hold_at=FIRST * SIZE)
 
         def logged(log: str, files: int) -> bool:
             driver.check()
@@ -228,15 +256,18 @@ def test_spark_killed_in_outage(tmp_path: Path, line: Line, commit_on: str) -> N
         await_rows(questdb, options, FIRST * SIZE, lambda: True)
         slots = tmp_path / "slots"
         eventually("nothing waits in a slot", lambda: not any(unacked_ids(slots).values()))
-        questdb.stop()
         add_files(source, FIRST, FILES, SIZE)
-        # With `store`, commits continue. With `ack`, the next micro-batch blocks.
         eventually(
-            "more is under way",
-            partial(
-                logged,
-                *(("commits", FIRST + 5) if commit_on == "store" else ("offsets", FIRST + 1)),
-            ),
+            "a task of each query waits before its first row",
+            lambda: driver.holds() and len(list(driver.work.glob("reached-*"))) == len(options),
+        )
+        questdb.stop()
+        (driver.work / "go").touch()
+        # With `store`, commits continue. With `ack`, the open micro-batch waits for its acknowledgements.
+        if commit_on == "store":
+            eventually("more is committed", partial(logged, "commits", min(FIRST + 5, FILES)))
+        line["unacked_frames"] = eventually(
+            "frames wait", lambda: driver.holds() and unacked_frames(ui_port), pause=0.1
         )
         driver.kill()
         committed, begun = (
@@ -265,6 +296,14 @@ def arrived(questdb: Container, streams: Streams, rows: int) -> None:
     for table in streams.queries:
         eventually(f"{rows} rows in {table}", partial(look, table), pause=0.2)
     eventually("their acknowledgements", streams.quiet, pause=0.2)
+
+
+def open_micro_batch(source: Feed, streams: Streams) -> None:
+    """Adds the remaining files. Waits until both queries have sent frames of a micro-batch that cannot end yet."""
+    before = streams.sent()
+    streams.admit(HELD_AT)
+    add_files(source, FIRST, FILES, SIZE)
+    eventually("both queries send", lambda: streams.sent() - before > OPENING_FRAMES)
 
 
 def judge(

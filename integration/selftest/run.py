@@ -321,12 +321,14 @@ def scenario(proof: Scenario, package: Path | None) -> str | None:
     environment = {"QUESTDB_SF_REPORT": str(found)}
     if package is not None:
         environment["PYTHONPATH"] = str(package)
+    chosen = [
+        "-k",
+        f"{proof.name} and {proof.commit_on}",
+        "integration/container/test_container.py",
+    ]
     status, output = bounded(
-        [sys.executable, "-m", "pytest", "-q", "-k", f"{proof.name} and {proof.commit_on}", "integration/container"],
-        REPOSITORY,
-        environment,
-        SCENARIO_PATIENCE,
-    )  # fmt: skip
+        [sys.executable, "-m", "pytest", "-q", *chosen], REPOSITORY, environment, SCENARIO_PATIENCE
+    )
     if status is None:
         raise NoVerdict(f"{label(proof)}: not done within {SCENARIO_PATIENCE} s")
     if status == 0:

@@ -17,7 +17,7 @@ _SETTING_OF = {
     "--deny-suspended-writes": "QDB_CAIRO_WAL_APPLY_SUSPENDED_WRITE_DENIED",
 }
 """Test server options that have an equivalent QuestDB setting."""
-_IDLE_WORKERS = {
+IDLE_WORKERS = {
     f"QDB_{pool}_WORKER_{step}_THRESHOLD": loops
     for pool in ("SHARED", "WAL_APPLY", "MAT_VIEW_REFRESH", "VIEW_COMPILER", "EXPORT")
     for step, loops in (("YIELD", "1"), ("NAP", "2"), ("SLEEP", "50"))
@@ -30,7 +30,7 @@ class RealServer(ServerProcess):
 
     def _real_settings(self) -> dict[str, str]:
         """Returns the ``QDB_...`` variables, including those translated from the arguments."""
-        settings = SMALL_FILES | _IDLE_WORKERS if self.frugal else {}
+        settings = SMALL_FILES | IDLE_WORKERS if self.frugal else {}
         for name, value in self._options():
             if name not in _SETTING_OF:
                 raise NotApplicable(f"{name} needs a scriptable server: SERVER=testserver")
