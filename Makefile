@@ -98,6 +98,9 @@ selftest: build ## inject faults into copies of the engine and check that tests 
 	@tools/docker.sh ready
 	@.venv/bin/python -m integration.selftest.run $(ARGS)
 
+proofs: build ## run a short sample of every long proof, as root; SERVER=real; ARGS="fit reads" selects proofs
+	@.venv/bin/python -m integration.proofs.run $(ARGS)
+
 audit: build ## check the bundled libraries for known vulnerabilities; exits 3 if OSV is unavailable
 	@.venv/bin/python tools/audit.py $(ARGS)
 

@@ -1,0 +1,1 @@
+"""``make proofs``: a short sample of every long proof, so that none breaks unnoticed."""

@@ -1,0 +1,59 @@
+"""The smallest run of each long proof that still goes through its code from end to end."""
+
+from __future__ import annotations
+
+import shlex
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Sample:
+    """A run of the Makefile's target of the same name.
+
+    :param args: its ``ARGS``
+    :param work: a key of its JSON line that is zero or empty if ``args`` selected nothing
+    :param recipe: a shell command to run in place of the target's, if that one prepares far more than the sample needs
+    """
+
+    args: str
+    work: str
+    recipe: str = ""
+
+    @property
+    def arguments(self) -> list[str]:
+        return shlex.split(self.args)
+
+    def command(self, target: str) -> list[str]:
+        """Returns the command, which takes the build as done."""
+        if self.recipe:
+            return ["bash", "-c", f"{self.recipe} {self.args}"]
+        done = ("--assume-old=setup", "--assume-old=build")
+        return ["make", "--no-print-directory", *done, target, f"ARGS={self.args}"]
+
+
+SAMPLES = {
+    "conformance": Sample("-n 1 -k test_protocol.py", "passed"),
+    "integration": Sample("--short -k 'stop_and_start-ack or sigkill-store'", "runs"),
+    "kills": Sample("--scenario server --mode store --runs 1 --again", "runs"),
+    # With this seed, the one fault is a kill of the server.
+    "soak": Sample("--minutes 0.1 --faults 1 --trigger-seconds 1 --seed 19", "rows"),
+    # A run fails unless the engine rejects an OK, which takes a few drops.
+    "drops": Sample("--rounds 12 --seed 1", "rows"),
+    "fit": Sample("--cases 30 --seed 1", "cases"),
+    "reads": Sample("--tables parquet,tpch --cases 20 --seed 1", "cases"),
+    "interop": Sample("--only 'one segment, partly acknowledged, killed'", "theirs_to_ours"),
+    "torture": Sample("--each 500", "cases"),
+    "hostile": Sample("PINGs", "modes"),
+    "mistakes": Sample("", "mistakes"),
+    "selftest": Sample("--fault 'where a segment is scanned'", "caught"),
+    "scale": Sample("lanes_store", "lanes_store_1"),
+    "bench": Sample("--quick --only database_vs_jdbc", "database_vs_jdbc"),
+    # The target installs all five versions of Spark.
+    "test-versions": Sample(
+        "3.5 --rows 1000",
+        "versions",
+        "tools/setup.sh spark 3.5 wheel 3.5 && .venv/bin/python integration/release/run_versions.py",
+    ),
+    "demo": Sample("", "rows_in_questdb"),
+    "clusters": Sample("--scenario kafka-real-time", "scenarios"),
+}
