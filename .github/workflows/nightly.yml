@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [soak, clusters]
+        target: [soak, proofs]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
