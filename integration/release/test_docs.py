@@ -139,7 +139,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
             DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|"],
             DOCS / "types.md": ["VALUE_INVALID", "|10.0.0.1|  100|"],
             DOCS / "delivery.md": ["|  4|"],
-            DOCS / "monitoring.md": ["rows_written"],
+            DOCS / "monitoring.md": ["acknowledged 10"],
         },
     )
     server.assert_count("watched", 10)
