@@ -18,8 +18,8 @@ class OptionFields:
     """A ws::... or wss::... string that can set any other option, up to 64 KiB."""
 
     addr: str | Sequence[str] | None = None
-    """Servers as host[:port] or URLs. The default port is 9000. Required, here, in
-    connect_string, as the options host and port, or in the driver's QDB_CLIENT_CONF.
+    """Servers as host[:port] or URLs. The default port is 9000. You may give the address in
+    connect_string instead, or as the options host and port, or in the driver's QDB_CLIENT_CONF.
     """
 
     tls: bool | None = None
@@ -29,8 +29,9 @@ class OptionFields:
     """Whether to verify the server's certificate and host name. Default: on."""
 
     tls_ca: Literal["webpki_roots", "os_roots", "webpki_and_os_roots", "pem_file"] | None = None
-    """Whom to trust. webpki_roots: the JVM's roots. os_roots and webpki_and_os_roots: the
-    system's bundle (SSL_CERT_FILE, or the one in /etc), else the JVM's. pem_file: tls_roots.
+    """Which certificate authorities to trust. webpki_roots: those of the JVM. os_roots and
+    webpki_and_os_roots: those in the system's bundle (SSL_CERT_FILE, or the one in /etc), or the
+    JVM's if there is no bundle. pem_file: those in the file tls_roots.
     """
 
     tls_roots: str | os.PathLike[str] | None = None
@@ -92,8 +93,8 @@ class OptionFields:
 
     column_types: str | None = None
     """QuestDB types by column, for example "dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)". Order
-    of precedence: this option, questdb.type in the column's metadata, the type in the existing
-    table, the default mapping.
+    of precedence: this option, the type in the existing table, questdb.type in the column's
+    metadata, the default mapping.
     """
 
     nulls_boolean: Literal["error", "zero"] | None = None
@@ -243,9 +244,9 @@ class OptionFields:
     """
 
     sf_format: Literal["1", "2"] | None = None
-    """Format of new slots. 2 is that of today's QuestDB clients. 1 repeats all symbols in each
-    frame; version 0.1.0 reads only that. A slot keeps its format until it is empty. Only with
-    commit_on=store. Default: 2.
+    """Format of new slots. QuestDB's own clients use 2. Version 0.1.0 of this connector reads
+    only 1, which repeats all symbols in each frame. A slot keeps its format until it is empty.
+    Only with commit_on=store. Default: 2.
     """
 
     drain_orphans: Literal["off", "false", "own", "all", "on", "true"] | None = None
@@ -313,9 +314,9 @@ class OptionFields:
     """
 
     on_server_error: _Policy | None = None
-    """Policy for every category of refusal whose own option is not set, or is auto. In all of
-    them, terminal means halt, retriable means retry, and retriable_other retries on another
-    server.
+    """What to do about each kind of refusal whose own option is not set, or is auto. In all
+    these options, terminal means halt, retriable means retry, and retriable_other means retry on
+    another server.
     """
 
     on_row_error: Literal["fail", "dead_letter"] | None = None
@@ -337,12 +338,12 @@ class OptionFields:
     """
 
     max_frame_rejections: int | None = None
-    """Number of rejections before a frame is treated as poison and no longer retried.
+    """How often the server must refuse a frame before the retries end with POISON_FRAME.
     poison_min_escalation_window_millis must also have passed. Default: 4.
     """
 
     poison_min_escalation_window_millis: int | None = None
-    """How long a frame must keep being rejected before it is treated as poison.
+    """How long the server must keep refusing a frame before the retries end with POISON_FRAME.
     max_frame_rejections must also be reached. Default: 300000.
     """
 
@@ -366,15 +367,15 @@ class OptionFields:
     """
 
     ack_timeout_millis: int | None = None
-    """How long to wait for an acknowledgement before reconnecting. Other traffic does not count.
-    Default: 30000.
+    """How long to wait for an acknowledgement before reconnecting, even if the server still
+    answers pings. Default: 30000.
     """
 
     reconnect_initial_backoff_millis: int | None = None
-    """Initial delay after all servers fail. Default: 100."""
+    """The first pause before connecting again, after every server has failed. Default: 100."""
 
     reconnect_max_backoff_millis: int | None = None
-    """Maximum delay after all servers fail. Default: 5000."""
+    """The longest pause before connecting again, after every server has failed. Default: 5000."""
 
     reconnect_max_duration_millis: int | None = None
     """How long to retry during an outage or a transient refusal before failing. 0 means no
@@ -411,7 +412,7 @@ class MetricFields:
     """Bytes of those rows as encoded. (bytes)"""
 
     frames_written: int = 0
-    """Frames put into rings. (frames)"""
+    """Frames that tasks wrote. (frames)"""
 
     frames_sent: int = 0
     """Frames sent for the first time. (frames)"""
@@ -426,13 +427,13 @@ class MetricFields:
     """Frames sent again after a reconnect. (frames)"""
 
     frames_missing: int = 0
-    """Frames missing from slots at recovery (a power cut, another client). They may or may not
-    have arrived; an event lists them. (frames)
+    """Frames that were missing when a slot was opened, because of a power cut or another client.
+    They may or may not have arrived; an event lists them. (frames)
     """
 
     acks_rejected: int = 0
-    """Acknowledgements that did not account for their rows (a table was dropped, renamed or
-    recreated); the frames were sent again through a new connection. (acknowledgements)
+    """Acknowledgements that the sink did not trust, because their table was dropped, renamed or
+    recreated. The sink sent those rows again. (acknowledgements)
     """
 
     reconnect_attempts: int = 0
@@ -457,7 +458,7 @@ class MetricFields:
     """Errors that reached no handler because a queue was full. (notifications)"""
 
     backpressure_stalls: int = 0
-    """Times that a full ring made a task wait. (stalls)"""
+    """Times that a task waited because sf_max_total_bytes or the disk was full. (stalls)"""
 
     rows_dropped: int = 0
     """Rows that went to dead_letter_dir instead of the table. (rows)"""
@@ -490,13 +491,13 @@ class MetricFields:
     """
 
     drainers_active: int = 0
-    """Adopted slots that are being sent. (drainers)"""
+    """Slots of stopped processes that are being sent. (drainers)"""
 
     drainers_succeeded: int = 0
-    """Adopted slots that were fully drained. (drainers)"""
+    """Slots of stopped processes that were sent in full. (drainers)"""
 
     drainers_failed: int = 0
-    """Adopted slots that were marked .failed. (drainers)"""
+    """Slots of stopped processes that could not be sent, and were marked .failed. (drainers)"""
 
     ack_latency_p50_millis: int = 0
     """Median acknowledgement latency. (milliseconds)"""

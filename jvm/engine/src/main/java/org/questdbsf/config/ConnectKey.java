@@ -42,8 +42,9 @@ public enum ConnectKey {
   TLS_CA(
       oneOf("webpki_roots", "os_roots", "webpki_and_os_roots", "pem_file"),
       none(),
-      "Whom to trust. webpki_roots: the JVM's roots. os_roots and webpki_and_os_roots: the system's"
-          + " bundle (SSL_CERT_FILE, or the one in /etc), else the JVM's. pem_file: tls_roots."),
+      "Which certificate authorities to trust. webpki_roots: those of the JVM. os_roots and"
+          + " webpki_and_os_roots: those in the system's bundle (SSL_CERT_FILE, or the one in"
+          + " /etc), or the JVM's if there is no bundle. pem_file: those in the file tls_roots."),
   TLS_ROOTS(
       of(PATH),
       none(),
@@ -75,9 +76,16 @@ public enum ConnectKey {
   ACK_TIMEOUT_MILLIS(
       millis(1),
       is("30000"),
-      "How long to wait for an acknowledgement before reconnecting. Other traffic does not count."),
-  RECONNECT_INITIAL_BACKOFF_MILLIS(millis(1), is("100"), "Initial delay after all servers fail."),
-  RECONNECT_MAX_BACKOFF_MILLIS(millis(1), is("5000"), "Maximum delay after all servers fail."),
+      "How long to wait for an acknowledgement before reconnecting, even if the server still"
+          + " answers pings."),
+  RECONNECT_INITIAL_BACKOFF_MILLIS(
+      millis(1),
+      is("100"),
+      "The first pause before connecting again, after every server has failed."),
+  RECONNECT_MAX_BACKOFF_MILLIS(
+      millis(1),
+      is("5000"),
+      "The longest pause before connecting again, after every server has failed."),
   RECONNECT_MAX_DURATION_MILLIS(
       millis(0),
       is("300000", "0"),
@@ -139,13 +147,16 @@ public enum ConnectKey {
   SF_FORMAT(
       oneOf("1", "2"),
       is("2"),
-      "Format of new slots. 2 is that of today's QuestDB clients. 1 repeats all symbols in each"
-          + " frame; version 0.1.0 reads only that. A slot keeps its format until it is empty."),
-  SF_APPEND_DEADLINE_MILLIS(millis(1), is("30000"), "How long to wait for space in a full ring."),
+      "Format of new slots. QuestDB's own clients use 2. Version 0.1.0 of this connector reads only"
+          + " 1, which repeats all symbols in each frame. A slot keeps its format until it is"
+          + " empty."),
+  SF_APPEND_DEADLINE_MILLIS(
+      millis(1), is("30000"), "How long a call waits for room when sf_max_total_bytes is used up."),
   DRAIN_ORPHANS(
       oneOf("off", "false=off", "own", "all", "on=all", "true=all"),
       is("off", "own"),
-      "Which orphaned slots in sf_dir to drain: none, those of the same sender_id family, or all."),
+      "Which slots left by stopped processes to drain. off: none. own: those with this sender_id,"
+          + " with or without a number after it. all or on: every slot in sf_dir."),
   MAX_BACKGROUND_DRAINERS(ints(0, 1024), is("4"), "Maximum number of slots to drain at once."),
 
   // Refusals
@@ -165,12 +176,12 @@ public enum ConnectKey {
   MAX_FRAME_REJECTIONS(
       ints(1, Integer.MAX_VALUE),
       is("4"),
-      "Number of rejections before a frame is treated as poison and no longer retried."
+      "How often the server must refuse a frame before the retries end with POISON_FRAME."
           + " poison_min_escalation_window_millis must also have passed."),
   POISON_MIN_ESCALATION_WINDOW_MILLIS(
       millis(0),
       is("5000", "300000"),
-      "How long a frame must keep being rejected before it is treated as poison."
+      "How long the server must keep refusing a frame before the retries end with POISON_FRAME."
           + " max_frame_rejections must also be reached."),
   CATCH_UP_CAP_GAP_MIN_ESCALATION_WINDOW_MILLIS(
       millis(0),

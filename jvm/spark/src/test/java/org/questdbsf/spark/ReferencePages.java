@@ -84,15 +84,16 @@ public final class ReferencePages {
     StringBuilder page = new StringBuilder("# Options\n\n").append(NOTE);
     page.append(
         """
-        Options of `format("questdb-sf")`. Each may also be a key of `connect_string`. An option that
-        is unknown, has two values, or has no effect beside the others is an error. Case does not
-        matter, and a name has at most 128 characters.
+        These are the options of `format("questdb-sf")`. Each may also be a key of `connect_string`.
+        An option that is unknown, has two values, or has no effect beside the others is an error.
+        Case does not matter, and a name has at most 128 characters.
+        [Terms](delivery.md#terms) explains frame, lane, slot, segment and drain.
 
         | value | how to write it |
         |---|---|
         | switch | `on`, `off`, `true` or `false` |
         | size | bytes, or a whole number with `k`, `m`, `g` or `t` (1024-based) |
-        | milliseconds | a whole number. More than ten years counts as ten years, and as 24 days for the two timeouts of a connect |
+        | milliseconds | a whole number. A value is capped at ten years. For `connect_timeout` and `auth_timeout_ms` it is capped at 24 days |
         | list | separated by commas, or a Python list. `column_types` and `timestamp_units` also take a dict |
         | secret | the text, `${env:NAME}` or `${file:/path}`. A reference is resolved at each connect |
 
@@ -139,21 +140,21 @@ public final class ReferencePages {
         queries and pools are ignored with a warning. Without an address, the sink reads the string in
         the driver's `QDB_CLIENT_CONF`; set it before Spark starts. These keys differ:
 
-        | key | QuestDB's clients | here |
+        | key | in QuestDB's clients | here |
         |---|---|---|
-        | `reconnect_max_duration_millis` | limits the first connect only | also limits each later outage, after which the sender or query fails. 0 never gives up |
-        | `on_*_error` | no effect in Java, Rust and Python | effective |
-        | `sf_dir` | a frame that does not fit halts | `Sender` moves it to `.rejected`, unless `on_schema_error=terminal`. The sink needs `commit_on` |
-        | `request_durable_ack=on` | frames stay in `sf_dir` until durable | the sink's tasks wait until then, and `sf_dir` is only drained |
-        | `sender_id` | a pool's slots are `ID-N` or `ID-ingest-N` | from a string, the sink's are `ID.spark-N` |
-        | `drain_orphans=on` | drains every slot | the sink leaves other clients' slots alone |
-        | `drain_orphans=off` | still sends its own slot | in a string it means `own`. Only the sink's option turns all draining off |
-        | `sf_max_total_bytes` | for each slot | in the sink, for each executor |
+        | `reconnect_max_duration_millis` | It limits only the first connect. | It also limits each later outage, after which the sender or query fails. With 0, they never give up. |
+        | `on_*_error` | They have no effect in Java, Rust and Python. | They take effect. |
+        | `sf_dir` | A frame that does not fit its table stops the client. | `Sender` moves such a frame to `.rejected`, unless `on_schema_error=terminal`. The sink also needs `commit_on`. |
+        | `request_durable_ack=on` | Frames stay in `sf_dir` until they are durable. | The sink's tasks wait until their frames are durable, and store nothing new in `sf_dir`. |
+        | `sender_id` | A pool names its slots `ID-N` or `ID-ingest-N`. | If the key comes from a string, the sink names its slots `ID.spark-N`. |
+        | `drain_orphans=on` | The client drains every slot. | The sink leaves other clients' slots alone. |
+        | `drain_orphans=off` | The client still sends its own slot. | In a string it means `own`. Only the sink's option turns all draining off. |
+        | `sf_max_total_bytes` | It limits each slot. | In the sink, it limits each executor. |
 
         ## Keys of the plain `Sender`
 
-        The engine can be used without Spark. A connect string for `Sender` has these keys;
-        defaults differ in places from those of the sink.
+        A connect string for [`Sender`](python.md) has these keys. Some of their defaults differ
+        from those of the sink.
 
         | key | value | default | what it does |
         |---|---|---|---|
@@ -217,9 +218,10 @@ public final class ReferencePages {
     StringBuilder page = new StringBuilder("# Metrics\n\n").append(METRICS_NOTE);
     page.append(
         """
-        Counters grow within a run of a query; gauges show the present. [Monitoring](monitoring.md)
-        says where to read them. Beside them, `health` is `ok` or the state of the executor that is
-        worst off, with its cause and start. It is `orphaned` while removed executors leave rows.
+        A counter grows for as long as a query runs, and a gauge shows the current value.
+        [Monitoring](monitoring.md) says where to read them, and [Terms](delivery.md#terms) explains
+        frame, lane and slot. Besides these numbers there is `health`, which is `ok` or names the
+        [worst problem](troubleshooting.md#rows-do-not-arrive) that an executor has.
 
         | metric | unit | kind | in the SQL tab | what |
         |---|---|---|---|---|
@@ -236,8 +238,8 @@ public final class ReferencePages {
     page.append(
         """
 
-        Values are added up over executors. Exceptions: milliseconds and `suspended_tables` are the
-        maximum, and `failed_slots` and `stranded_slots` count each host once.
+        Most values are added up over the executors. Gauges in milliseconds and `suspended_tables`
+        show the maximum instead, and `failed_slots` and `stranded_slots` count each host once.
 
         With `commit_on=store`, frames are acknowledged after their task has committed, so the SQL
         tab shows them with later tasks. Without the plugin, the counts of a speculative copy that
@@ -257,7 +259,8 @@ public final class ReferencePages {
     page.append(
         """
         Each error begins with a code, then says what went wrong, where, and what to do. A code never
-        changes its meaning, and a message never holds a secret.
+        changes its meaning, and a message never holds a secret. [Terms](delivery.md#terms) explains
+        frame, slot, segment and budget.
 
         Errors that the driver finds before a row is written are an `IllegalArgumentException`, or an
         `UnsupportedOperationException` for a use of Spark that the sink lacks. Their error condition

@@ -43,9 +43,9 @@ public enum ReadOption {
   TARGET(
       oneOf("primary", "replica", "any"),
       null,
-      "Which of the servers in addr to read from. primary: fail if there is none. replica: use the"
-          + " primary only if no replica answers. any: zone decides. Default: the primary, or a"
-          + " replica if it is down."),
+      "Which of the servers in addr to read from. primary: the primary, and fail if there is none."
+          + " replica: a replica, or the primary if no replica answers. any: any server,"
+          + " preferring one in zone. Default: the primary, or a replica if the primary is down."),
   ZONE(of(STRING), null, "Prefer a server that announces this zone, among those that suit target."),
   COMPRESSION(
       oneOf("raw", "zstd", "auto"),

@@ -32,8 +32,9 @@ public enum SfOption {
       "A ws::... or wss::... string that can set any other option, up to 64 KiB."),
   ADDR(
       ConnectKey.ADDR,
-      "Servers as host[:port] or URLs. The default port is 9000. Required, here, in connect_string,"
-          + " as the options host and port, or in the driver's QDB_CLIENT_CONF."),
+      "Servers as host[:port] or URLs. The default port is 9000. You may give the address in"
+          + " connect_string instead, or as the options host and port, or in the driver's"
+          + " QDB_CLIENT_CONF."),
   TLS(ConnectKey.TLS),
   TLS_VERIFY(ConnectKey.TLS_VERIFY),
   TLS_CA(ConnectKey.TLS_CA),
@@ -87,8 +88,8 @@ public enum SfOption {
       of(STRING),
       null,
       "QuestDB types by column, for example \"dev UUID, ip IPV4, h LONG256, g GEOHASH(6c)\". Order"
-          + " of precedence: this option, questdb.type in the column's metadata, the type in the"
-          + " existing table, the default mapping."),
+          + " of precedence: this option, the type in the existing table, questdb.type in the"
+          + " column's metadata, the default mapping."),
   NULLS_BOOLEAN(oneOf("error", "zero"), "error", nulls("BOOLEAN", "false")),
   NULLS_BYTE(oneOf("error", "zero"), "error", nulls("BYTE", "0")),
   NULLS_SHORT(oneOf("error", "zero"), "error", nulls("SHORT", "0")),
@@ -220,8 +221,9 @@ public enum SfOption {
       oneOf("1", "2"),
       "2",
       Where.STORE,
-      "Format of new slots. 2 is that of today's QuestDB clients. 1 repeats all symbols in each"
-          + " frame; version 0.1.0 reads only that. A slot keeps its format until it is empty."),
+      "Format of new slots. QuestDB's own clients use 2. Version 0.1.0 of this connector reads only"
+          + " 1, which repeats all symbols in each frame. A slot keeps its format until it is"
+          + " empty."),
   DRAIN_ORPHANS(
       ConnectKey.DRAIN_ORPHANS,
       Where.SF_DIR,
@@ -257,9 +259,9 @@ public enum SfOption {
       ConnectKey.ON_SERVER_ERROR,
       ConnectKey.ON_SERVER_ERROR.type(),
       null,
-      "Policy for every category of refusal whose own option is not set, or is auto. In all of"
-          + " them, terminal means halt, retriable means retry, and retriable_other retries on"
-          + " another server."),
+      "What to do about each kind of refusal whose own option is not set, or is auto. In all these"
+          + " options, terminal means halt, retriable means retry, and retriable_other means"
+          + " retry on another server."),
   ON_ROW_ERROR(
       oneOf("fail", "dead_letter"),
       "fail",

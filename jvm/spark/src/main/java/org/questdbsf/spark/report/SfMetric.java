@@ -11,7 +11,7 @@ public enum SfMetric {
   ROWS_WRITTEN(
       "rows", Kind.COUNTER, "rows written", "Rows that tasks wrote, including Spark's retries."),
   BYTES_WRITTEN("bytes", Kind.COUNTER, "bytes written", "Bytes of those rows as encoded."),
-  FRAMES_WRITTEN("frames", Kind.COUNTER, "frames written", "Frames put into rings."),
+  FRAMES_WRITTEN("frames", Kind.COUNTER, "frames written", "Frames that tasks wrote."),
   FRAMES_SENT("frames", Kind.COUNTER, "frames sent", "Frames sent for the first time."),
   FRAMES_ACKED(
       "frames", Kind.COUNTER, "frames acknowledged", "Frames that the server acknowledged."),
@@ -25,14 +25,14 @@ public enum SfMetric {
   FRAMES_MISSING(
       "frames",
       Kind.COUNTER,
-      "Frames missing from slots at recovery (a power cut, another client). They may or may not"
-          + " have arrived; an event lists them."),
+      "Frames that were missing when a slot was opened, because of a power cut or another client."
+          + " They may or may not have arrived; an event lists them."),
   ACKS_REJECTED(
       "acknowledgements",
       Kind.COUNTER,
       "acknowledgements rejected",
-      "Acknowledgements that did not account for their rows (a table was dropped, renamed or"
-          + " recreated); the frames were sent again through a new connection."),
+      "Acknowledgements that the sink did not trust, because their table was dropped, renamed or"
+          + " recreated. The sink sent those rows again."),
   RECONNECT_ATTEMPTS(
       "attempts",
       Kind.COUNTER,
@@ -54,7 +54,10 @@ public enum SfMetric {
   ERROR_NOTIFICATIONS_DROPPED(
       "notifications", Kind.COUNTER, "Errors that reached no handler because a queue was full."),
   BACKPRESSURE_STALLS(
-      "stalls", Kind.COUNTER, "waits for room", "Times that a full ring made a task wait."),
+      "stalls",
+      Kind.COUNTER,
+      "waits for room",
+      "Times that a task waited because sf_max_total_bytes or the disk was full."),
   ROWS_DROPPED(
       "rows",
       Kind.COUNTER,
@@ -77,9 +80,13 @@ public enum SfMetric {
       Kind.GAUGE,
       "Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME"
           + " WAL. Checked only while rows are being sent."),
-  DRAINERS_ACTIVE("drainers", Kind.GAUGE, "Adopted slots that are being sent."),
-  DRAINERS_SUCCEEDED("drainers", Kind.COUNTER, "Adopted slots that were fully drained."),
-  DRAINERS_FAILED("drainers", Kind.COUNTER, "Adopted slots that were marked .failed."),
+  DRAINERS_ACTIVE("drainers", Kind.GAUGE, "Slots of stopped processes that are being sent."),
+  DRAINERS_SUCCEEDED(
+      "drainers", Kind.COUNTER, "Slots of stopped processes that were sent in full."),
+  DRAINERS_FAILED(
+      "drainers",
+      Kind.COUNTER,
+      "Slots of stopped processes that could not be sent, and were marked .failed."),
   ACK_LATENCY_P50_MILLIS("milliseconds", Kind.GAUGE, "Median acknowledgement latency."),
   ACK_LATENCY_P99_MILLIS("milliseconds", Kind.GAUGE, "99th percentile of ack latency."),
   ACK_LATENCY_MAX_MILLIS("milliseconds", Kind.GAUGE, "Maximum acknowledgement latency.");
