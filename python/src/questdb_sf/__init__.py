@@ -1,4 +1,4 @@
-"""questdb-sf: a Spark sink that never loses a row to a QuestDB outage.
+"""questdb-sf: a Spark connector that keeps each row until QuestDB has acknowledged it.
 
 :mod:`questdb_sf.spark` is for PySpark. :class:`Sender` writes without Spark; Java starts with the first one.
 """
