@@ -61,7 +61,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance, integration, drops, fit, reads]
+        target: [conformance, integration, drops, fit, reads, crowd]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4

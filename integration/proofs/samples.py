@@ -55,5 +55,6 @@ SAMPLES = {
         "tools/setup.sh spark 3.5 wheel 3.5 && .venv/bin/python integration/release/run_versions.py",
     ),
     "demo": Sample("", "rows_in_questdb"),
+    "crowd": Sample("lanes --batches 2", "peak_connections"),
     "clusters": Sample("--scenario kafka-real-time", "scenarios"),
 }

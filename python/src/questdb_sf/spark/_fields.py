@@ -256,7 +256,12 @@ class OptionFields:
     """
 
     max_lanes: int | None = None
-    """Maximum connections per executor for this query. Default: one per concurrent task."""
+    """Maximum number of tasks on an executor that write for this query at once. Default: all."""
+
+    max_connections: int | None = None
+    """Maximum number of connections from the whole application to one server. Default: three
+    quarters of the server's http.net.connection.limit, or 192 if it does not tell.
+    """
 
     drain_on_stop_millis: int | None = None
     """How long an executor keeps draining its slots at shutdown. All lanes share this deadline.
@@ -422,6 +427,11 @@ class MetricFields:
 
     ack_wait_millis: int = 0
     """Total time that tasks waited for acknowledgements before committing. (milliseconds)"""
+
+    connection_wait_millis: int = 0
+    """Total time that lanes with rows waited for a connection, because their executor had used
+    its share of max_connections. (milliseconds)
+    """
 
     frames_replayed: int = 0
     """Frames sent again after a reconnect. (frames)"""

@@ -44,7 +44,7 @@ class PackagesTest {
       metadata       error net net.sql qwp runtime
       table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime
       read           config error fit metadata net net.query net.sql qwp qwp.result runtime
-      check          config error net net.sql net.ws runtime table
+      check          config error metadata net net.sql net.ws runtime table
       target         config error fit metadata net qwp slot.dir slot.io table
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
@@ -52,7 +52,7 @@ class PackagesTest {
       ack            net.ws qwp replay
       deliver        ack config error fit net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
       orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
-      sender         config deliver error fit net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
+      sender         config deliver error fit metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
       arrow          error fit qwp qwp.encode sender status
       letters        config deliver error fit metadata net net.sql qwp qwp.encode reject sender status table
       """;

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.JsonString;
-import org.questdbsf.table.TableFacts;
 
 /** The findings of a check, in order. Not thread-safe. */
 public final class CheckReport {
@@ -36,7 +36,7 @@ public final class CheckReport {
   }
 
   private final List<Finding> findings = new ArrayList<>();
-  private final Map<String, TableFacts> tables = new LinkedHashMap<>();
+  private final Map<String, TableDescription> tables = new LinkedHashMap<>();
 
   /** Records a passed check. */
   public void ok(String about, String what) {
@@ -54,7 +54,7 @@ public final class CheckReport {
   }
 
   /** Records a table's metadata under the requested name. */
-  void found(String table, TableFacts facts) {
+  void found(String table, TableDescription facts) {
     tables.put(table, facts);
   }
 
@@ -73,10 +73,10 @@ public final class CheckReport {
         .formatted(list, jsonObject(tables, CheckReport::tableJson));
   }
 
-  private static String tableJson(TableFacts table) {
+  private static String tableJson(TableDescription table) {
     String columns = jsonObject(table.columns(), JsonString::quote);
     return "{\"name\": %s, \"designated\": %s, \"columns\": %s}"
-        .formatted(quote(table.table()), quote(table.designated().orElse("")), columns);
+        .formatted(quote(table.name()), quote(table.designated().orElse("")), columns);
   }
 
   private static <V> String jsonObject(Map<String, V> members, Function<V, String> toJson) {

@@ -6,6 +6,7 @@ import java.util.StringJoiner;
 import org.questdbsf.config.EditDistance;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
@@ -19,7 +20,6 @@ import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
@@ -142,7 +142,7 @@ public final class ServerCheck {
    * @param createsTable whether the sink would create a missing table
    * @return its metadata; empty if it is missing or unreadable
    */
-  public Optional<TableFacts> table(Endpoint endpoint, String table, boolean createsTable)
+  public Optional<TableDescription> table(Endpoint endpoint, String table, boolean createsTable)
       throws InterruptedException {
     String about = "table " + table;
     TableCheck check = new TableCheck(sql);
@@ -158,13 +158,13 @@ public final class ServerCheck {
         report.error(about, "does not exist" + nearest(endpoint, table), "create it");
       }
     }
-    Optional<TableFacts> facts = check.facts(table);
+    Optional<TableDescription> facts = check.facts(table);
     facts.ifPresent(found -> report.found(table, found));
     facts.ifPresent(found -> describe(about, found, check));
     return facts;
   }
 
-  private void describe(String about, TableFacts facts, TableCheck check) {
+  private void describe(String about, TableDescription facts, TableCheck check) {
     StringJoiner columns = new StringJoiner(", ");
     facts.columns().forEach((name, type) -> columns.add(name + " " + type));
     report.ok(about, "exists: " + columns);
@@ -181,7 +181,7 @@ public final class ServerCheck {
           about,
           "has no DEDUP UPSERT KEYS: rows resent after a failure are stored twice",
           "ALTER TABLE '%s' DEDUP ENABLE UPSERT KEYS(%s, ...)"
-              .formatted(facts.table(), facts.designated().orElse("ts")));
+              .formatted(facts.name(), facts.designated().orElse("ts")));
     } else {
       report.ok(about, "has DEDUP UPSERT KEYS " + String.join(", ", facts.dedupKeys()));
     }
@@ -191,9 +191,7 @@ public final class ServerCheck {
       report.error(
           about,
           "is suspended: it accepts rows, but they stay invisible",
-          "fix the cause (see the server log), then ALTER TABLE '"
-              + facts.table()
-              + "' RESUME WAL");
+          "fix the cause (see the server log), then ALTER TABLE '" + facts.name() + "' RESUME WAL");
     }
   }
 

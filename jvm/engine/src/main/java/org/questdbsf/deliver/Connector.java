@@ -1,15 +1,12 @@
 package org.questdbsf.deliver;
 
+import static java.util.concurrent.TimeUnit.DAYS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Collectors;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
@@ -18,10 +15,11 @@ import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
-import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.HostTracker;
 import org.questdbsf.net.PortProbe;
+import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
@@ -38,6 +36,9 @@ final class Connector {
   private static final Logger LOG = ShownLog.of(Connector.class);
   private static final int SINK_AUTH_ROUNDS = 3;
 
+  /** A full server leaves a WebSocket waiting, while the loop holds a connection for SQL. */
+  private static final long SCARCE_CONNECT_MILLIS = 5000;
+
   private final SendLoopContext context;
   private final Clock clock;
   private final Mailbox mailbox;
@@ -49,9 +50,9 @@ final class Connector {
   private final ConnectSettings settings;
   private final HostTracker hosts;
   private final Backoff backoff;
-  private final Crowding crowding;
+  private final Turn turn;
 
-  /** What a probe made of each host's first hang-up. */
+  /** The probe's explanation for each host that hung up at the first attempt. */
   private final Map<Endpoint, ConnectFailure> probed = new HashMap<>();
 
   private int host = -1;
@@ -60,6 +61,7 @@ final class Connector {
   private int attempts;
   private boolean planned; // the last disconnect was intentional, not an outage
   private long quietUntil;
+  private long lostAt; // of the last unplanned disconnect or failed attempt
   private OutageClock.Start outage;
   private String cause = DeliveryProgress.NOT_CONNECTED_YET;
   private String lastHost;
@@ -70,6 +72,7 @@ final class Connector {
       StopSignal stopSignal,
       ReconnectPacer pacer,
       OutageClock outages,
+      Turn turn,
       NoProgressLog noProgress) {
     this.context = context;
     this.clock = context.clock();
@@ -86,11 +89,8 @@ final class Connector {
     long initial = context.config().reconnectInitialBackoffMillis();
     long max = context.config().reconnectMaxBackoffMillis();
     this.backoff = new Backoff(initial, max, new SplittableRandom());
-    this.crowding = new Crowding(context.engine());
-  }
-
-  Crowding crowding() {
-    return crowding;
+    this.turn = turn;
+    this.lostAt = clock.nanoTime() - DAYS.toNanos(1);
   }
 
   /** Records that frames were acknowledged or dropped. */
@@ -112,6 +112,7 @@ final class Connector {
       case FRAME, PLANNED -> {}
     }
     planned = disconnect.kind == Disconnect.Kind.PLANNED;
+    lostAt = planned ? lostAt : clock.nanoTime();
     attempts = 0;
     hosts.beginRound(false);
     log("sender '{}': disconnected from {}: {}", context.name(), lastHost, cause);
@@ -126,19 +127,24 @@ final class Connector {
    * @throws InterruptedException when stopping
    */
   AdmittedConnection connect() throws InterruptedException, TerminalFailure {
-    boolean first = !context.progress().connectedOnce();
-    outage = first ? outages.begin(clock) : new OutageClock.Start(clock.nanoTime(), clock.now());
-    attempts = 0;
-    while (true) {
-      ConnectRound round = new ConnectRound();
+    for (boolean failing = false; ; failing = true) {
+      if (!turn.take(failing)) {
+        boolean first = number == 0;
+        outage =
+            first ? outages.begin(clock) : new OutageClock.Start(clock.nanoTime(), clock.now());
+        attempts = 0;
+      }
+      HostRound round = new HostRound();
       for (int next = hosts.pickNext(); next >= 0; next = hosts.pickNext()) {
-        pace(round.failures.isEmpty());
+        pace(round.failures().isEmpty());
         AdmittedConnection admitted = attempt(next, round);
         if (admitted != null) {
           connected(next, admitted);
           return admitted;
         }
+        lostAt = clock.nanoTime();
       }
+      turn.release(); // so that every loop finds out about an outage
       endRound(round);
     }
   }
@@ -156,7 +162,7 @@ final class Connector {
     pacer.attempt(firstOfRound, clock.nanoTime());
   }
 
-  private AdmittedConnection attempt(int next, ConnectRound round)
+  private AdmittedConnection attempt(int next, HostRound round)
       throws InterruptedException, TerminalFailure {
     Endpoint endpoint = hosts.endpoint(next);
     lastHost = endpoint.toString();
@@ -169,9 +175,7 @@ final class Connector {
     var events = mailbox.eventsOf(number);
     QwpConnection connection;
     try {
-      connection =
-          stopSignal.interruptibly(
-              () -> QwpConnection.open(endpoint, settings, events, context.engine()));
+      connection = stopSignal.interruptibly(() -> open(endpoint, events));
     } catch (ConnectFailure failure) {
       refused(next, explained(failure), round);
       return null;
@@ -187,6 +191,24 @@ final class Connector {
     return admitted;
   }
 
+  /**
+   * Where the server may be full, SQL comes first and the WebSocket gets little time. Otherwise all
+   * executors could hold one connection and wait for a second.
+   */
+  private QwpConnection open(Endpoint endpoint, ConnectionEvents events)
+      throws ConnectFailure, InterruptedException {
+    if (!turn.isScarce()) {
+      return QwpConnection.open(endpoint, settings, events, context.engine());
+    }
+    try {
+      context.admission().connect(endpoint);
+    } catch (AdmissionDenied e) {
+      throw ConnectFailure.transport(endpoint, e.error().detail(), e);
+    }
+    return QwpConnection.open(
+        endpoint, settings.within(SCARCE_CONNECT_MILLIS), events, context.engine());
+  }
+
   /** Once a server has answered, the port is right and a hang-up is an outage. */
   private ConnectFailure explained(ConnectFailure failure) throws InterruptedException {
     if (!failure.hungUp() || context.progress().connectedOnce()) {
@@ -200,16 +222,10 @@ final class Connector {
     return found.kind() == Kind.WRONG_PORT ? found : failure;
   }
 
-  private void refused(int next, ConnectFailure failure, ConnectRound round)
-      throws TerminalFailure {
+  private void refused(int next, ConnectFailure failure, HostRound round) throws TerminalFailure {
     batchLimits.forget(next);
     cause = failure.getMessage();
     Kind kind = failure.kind();
-    if (kind == Kind.TRANSPORT
-        && failure.httpStatus() == 0
-        && crowding.hasOthers(failure.endpoint())) {
-      cause = ConnectionLimit.explain(cause);
-    }
     round.failed(failure.endpoint(), kind, cause);
     LOG.debug("sender '{}': {}", context.name(), cause);
     if (kind == Kind.ROLE_TOPOLOGY || kind == Kind.ROLE_TRANSIENT) {
@@ -222,8 +238,7 @@ final class Connector {
     }
   }
 
-  /** The check follows the upgrade, so it passes only if there is room for SQL beside it. */
-  private AdmittedConnection admit(int next, QwpConnection connection, ConnectRound round)
+  private AdmittedConnection admit(int next, QwpConnection connection, HostRound round)
       throws InterruptedException, TerminalFailure {
     context.sizeLimit().seen(connection.endpoint(), connection.maxBatchBytes());
     long version = context.admission().version();
@@ -236,14 +251,10 @@ final class Connector {
       batchLimits.tooSmall(next, clock.nanoTime());
       return null;
     }
-    crowding.join(connection);
     try {
       stopSignal.interruptibly(
           () -> {
-            if (mayRetry()) {
-              crowding.requireRoom(context.admission());
-            }
-            context.admission().admit(connection.endpoint());
+            context.admission().admit(connection.endpoint(), lostAt);
             return null;
           });
       return admitted;
@@ -265,6 +276,7 @@ final class Connector {
   private void connected(int next, AdmittedConnection admitted) {
     boolean again = context.progress().connectedOnce();
     outages.over();
+    turn.connected();
     host = next;
     authRounds = 0;
     hosts.recordSuccess(next);
@@ -295,19 +307,19 @@ final class Connector {
     }
   }
 
-  private void endRound(ConnectRound round) throws InterruptedException, TerminalFailure {
+  private void endRound(HostRound round) throws InterruptedException, TerminalFailure {
     long now = clock.nanoTime();
     authRounds = round.only(Kind.AUTH) ? authRounds + 1 : 0;
     if (authRounds >= SINK_AUTH_ROUNDS) {
-      throw authFailed(round.describe(), null);
+      throw authFailed(round.describeByHost(), null);
     }
     if (round.only(Kind.DURABLE_NOT_GRANTED)) {
       throw failed(
           ErrorCode.DURABLE_ACK_UNAVAILABLE,
-          "no server grants durable acknowledgements (" + round.describe() + ")");
+          "no server grants durable acknowledgements (" + round.describeByHost() + ")");
     }
     if (round.only(Kind.WRONG_PORT) && context.defaults().has(Behavior.HALT_ON_WRONG_PORT)) {
-      throw failed(ErrorCode.CONNECT_FAILED, String.join("; ", round.failures.values()));
+      throw failed(ErrorCode.CONNECT_FAILED, round.describe());
     }
     if (batchLimits.allTooSmall(now)) {
       throw failed(
@@ -315,13 +327,14 @@ final class Connector {
           ("the next frame has been too large for every server for %s ms (%s); raise"
                   + " http.recv.buffer.size on a server")
               .formatted(
-                  context.config().catchUpCapGapMinEscalationWindowMillis(), round.describe()));
+                  context.config().catchUpCapGapMinEscalationWindowMillis(),
+                  round.describeByHost()));
     }
     if (!mayRetry()) {
       throw failed(
           ErrorCode.CONNECT_FAILED,
           "no server accepted a connection (%s); to retry, set initial_connect_retry=on or async"
-              .formatted(round.describe()));
+              .formatted(round.describeByHost()));
     }
     boolean onlyRoles = round.only(Kind.ROLE_TOPOLOGY, Kind.ROLE_TRANSIENT); // includes small caps
     long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();
@@ -334,7 +347,7 @@ final class Connector {
         || context.config().initialConnect() != InitialConnect.OFF;
   }
 
-  private long remainingBudget(long now, ConnectRound round) throws TerminalFailure {
+  private long remainingBudget(long now, HostRound round) throws TerminalFailure {
     long budget = context.config().reconnectMaxDurationMillis();
     if (budget == 0) {
       return Long.MAX_VALUE;
@@ -344,7 +357,7 @@ final class Connector {
       throw failed(
           ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
           "no server for %s ms (reconnect_max_duration_millis), since %s, after %s attempts (%s)"
-              .formatted(budget, outage.at(), attempts, round.describe()));
+              .formatted(budget, outage.at(), attempts, round.describeByHost()));
     }
     return left;
   }
@@ -358,28 +371,5 @@ final class Connector {
     Category category =
         code == ErrorCode.FRAME_TOO_LARGE ? Category.LOCAL_FAILURE : Category.OUTAGE;
     return context.failure(code, category, message, lastHost, null);
-  }
-
-  /** The failures in one round of connection attempts. */
-  private static final class ConnectRound {
-    private final Map<Endpoint, String> failures = new LinkedHashMap<>();
-    private final Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-
-    void failed(Endpoint endpoint, Kind kind, String message) {
-      failures.put(endpoint, message);
-      kinds.add(kind);
-    }
-
-    /** Whether every host failed in one of these ways. */
-    boolean only(Kind... expected) {
-      return Set.of(expected).containsAll(kinds);
-    }
-
-    /** Lists each host's failure. */
-    String describe() {
-      return failures.entrySet().stream()
-          .map(failure -> failure.getKey() + ": " + failure.getValue())
-          .collect(Collectors.joining("; "));
-    }
   }
 }

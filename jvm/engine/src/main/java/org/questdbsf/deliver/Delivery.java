@@ -153,7 +153,11 @@ public final class Delivery implements AutoCloseable {
       return impaired(SenderState.Kind.FAILED, 0, failure.get().getMessage(), loopState);
     }
     long stalled = outbox.stalledMillis();
-    if (loopState.kind() == SenderState.Kind.OK && (stalled >= STALL_MILLIS || ring.isBlocked())) {
+    // A ring that is full only because its loop takes turns says nothing of the server.
+    boolean full =
+        (stalled >= STALL_MILLIS || ring.isBlocked())
+            && (ring.lacksDiskSpace() || !context.progress().waitsForTurn());
+    if (loopState.kind() == SenderState.Kind.OK && full) {
       String cause = ring.lacksDiskSpace() ? DISK_IS_FULL : loopState.cause();
       return impaired(SenderState.Kind.BACKPRESSURE, stalled, cause, loopState);
     }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.questdbsf.Stable;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.ConfigPreset;
@@ -14,6 +15,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
@@ -57,6 +59,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   private SegmentKeeper keeper;
   private String name;
   private SlotTarget target;
+  private Supplier<ConnectionBudget> connections; // null for no limit
   private OutageClock outages = new OutageClock();
   private ReconnectPacer pacer = new ReconnectPacer(ReconnectPacer.MAX_PER_SECOND);
 
@@ -141,6 +144,12 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
   /** Sets the outage clock shared with this sender's predecessors; default: a new one. */
   public B outages(OutageClock outages) {
     this.outages = Objects.requireNonNull(outages, "outages");
+    return self();
+  }
+
+  /** Sets the budget within which this sender takes turns with others; null for none. */
+  public B connections(Supplier<ConnectionBudget> connections) {
+    this.connections = connections;
     return self();
   }
 
@@ -233,7 +242,7 @@ public abstract class DeliveryParts<B extends DeliveryParts<B>> {
       reportMissing(slot, loop);
     }
     AutoCloseable storage = slot == null ? ring : slot;
-    return new Delivery(loop, new SendLoop(loop, pacer, outages), storage, targetFile);
+    return new Delivery(loop, new SendLoop(loop, pacer, outages, connections), storage, targetFile);
   }
 
   private static void reportMissing(Slot slot, SendLoopContext loop) {

@@ -10,7 +10,9 @@ final class Disconnect extends Exception {
     TRANSPORT,
     /** A frame is at fault, not the host. */
     FRAME,
-    /** Not a failure: an empty dictionary, a table's new columns or room for SQL is needed. */
+    /**
+     * Not a failure: an empty dictionary or a table's new columns are needed, or the turn is over.
+     */
     PLANNED,
     /** The host refuses writes. Treated as a role refusal. */
     HOST_REFUSES,

@@ -55,7 +55,7 @@ final class FrameTransmitter {
   private final FrameRefitter refitter;
   private final MessageEncoder catchUp; // null if each frame carries its symbols
   private final Connector connector;
-  private final Crowding crowding;
+  private final Turn turn;
   private final NoProgressLog noProgress;
   private final SymbolEpochs symbols;
 
@@ -76,6 +76,7 @@ final class FrameTransmitter {
       Mailbox mailbox,
       StopSignal stopSignal,
       Connector connector,
+      Turn turn,
       NoProgressLog noProgress) {
     this.context = context;
     this.clock = context.clock();
@@ -87,8 +88,8 @@ final class FrameTransmitter {
     TableActivity activity = TableActivity.of(context.config().endpoints(), context.engine());
     this.stopAndWait = new StopAndWait(context.plan());
     this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
-    this.crowding = connector.crowding();
-    this.undecided = new UndecidedOks(context, stopSignal, crowding, inFlight, audit);
+    this.turn = turn;
+    this.undecided = new UndecidedOks(context, stopSignal, inFlight, audit);
     this.acks = new AckTracker(context, inFlight, audit, undecided, refusals, activity);
     this.refitter = new FrameRefitter(context);
     this.symbols = context.symbols();
@@ -119,6 +120,10 @@ final class FrameTransmitter {
     try {
       readEvents();
       while (!stopSignal.stopping()) {
+        if (mustLeave()) {
+          admitted.connection().close(CLOSE_MILLIS);
+          throw Disconnect.of(Disconnect.Kind.PLANNED, "its turn is over");
+        }
         sendFrames();
         awaitWork();
         readEvents();
@@ -135,8 +140,7 @@ final class FrameTransmitter {
       if (event == null) {
         return;
       }
-      // After giving way, the loop stays here until the held OKs are decided.
-      if (event.connection() != admitted.number() || crowding.gaveWay()) {
+      if (event.connection() != admitted.number()) {
         continue;
       }
       if (endsConnection(event)) {
@@ -171,6 +175,7 @@ final class FrameTransmitter {
     if (inFlight.okFsn() != okBefore || ring.ackedFsn() != ackedBefore) {
       okBefore = inFlight.okFsn();
       keepalive.progressed(clock.nanoTime());
+      turn.progressed();
     }
     if (ring.ackedFsn() != ackedBefore) {
       ackedBefore = ring.ackedFsn();
@@ -180,6 +185,13 @@ final class FrameTransmitter {
     }
   }
 
+  /** A loop leaves only when all that it has sent is acknowledged, so nothing is sent twice. */
+  private boolean mustLeave() {
+    boolean settled = inFlight.nextFsn() <= context.head();
+    boolean drained = context.head() > ring.publishedFsn();
+    return !audit.isInGroup() && turn.endIfDue(drained) && settled;
+  }
+
   private boolean hasWork() {
     long fsn = inFlight.nextFsn();
     return stopSignal.stopping()
@@ -187,7 +199,7 @@ final class FrameTransmitter {
             && fsn <= ring.publishedFsn()
             && !context.plan().isRetired(fsn)
             && stopAndWait.maySend(fsn, inFlight.okFsn(), ring.ackedFsn())
-            && !crowding.gaveWay()
+            && !turn.isOver()
             && !undecided.awaitsExplanation()
             && !waitsToBeHead(fsn)
             && !waitsForFirstOk());
@@ -216,7 +228,7 @@ final class FrameTransmitter {
       apply(undecided.admitMore());
       apply(undecided.beforeFrame());
       long fsn = inFlight.nextFsn();
-      if (crowding.gaveWay() || waitsToBeHead(fsn)) {
+      if (waitsToBeHead(fsn)) {
         return;
       }
       if (altered && !inFlight.fresh()) {
@@ -251,9 +263,6 @@ final class FrameTransmitter {
   private void apply(UndecidedOks.Decision decision) throws Disconnect, TerminalFailure {
     altered |= acks.apply(decision);
     noteProgress();
-    if (crowding.gaveWay() && undecided.isEmpty()) {
-      throw Disconnect.of(Disconnect.Kind.PLANNED, "SQL needed the place of this connection");
-    }
   }
 
   private void send(long fsn, int length) throws Disconnect, TerminalFailure {
@@ -386,7 +395,7 @@ final class FrameTransmitter {
     if (!audit.isAnswered(waitFor) && mayWaitForOk) {
       nanos = Math.max(1, Math.min(nanos, waitUntil - now));
     }
-    mailbox.await(nanos, this::hasWork);
+    mailbox.await(nanos, () -> hasWork() || mustLeave());
   }
 
   /** Closes the connection and processes the remaining replies. */

@@ -79,6 +79,12 @@ final class NoProgressLog {
     note.write(pending() + " of sender '" + context.name() + "'", entries);
   }
 
+  /** Leaves time out in which the loop waited for its turn. */
+  void excuse(long nanos) {
+    since += nanos;
+    next += nanos;
+  }
+
   /** All senders of a process that wait for the same servers share one line. */
   private boolean takesTurn(long now) {
     Map<List<Endpoint>, Long> lastLines = LAST_LINES.in(context.engine());

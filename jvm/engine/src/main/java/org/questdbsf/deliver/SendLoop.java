@@ -1,9 +1,11 @@
 package org.questdbsf.deliver;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
@@ -21,8 +23,8 @@ import org.slf4j.Logger;
  * </pre>
  *
  * <ol>
- *   <li><b>connecting</b> ({@link Connector}): hosts, back-off, pacing, admission check, head
- *       frame.
+ *   <li><b>connecting</b> ({@link Connector}): the {@link Turn}, hosts, back-off, pacing, admission
+ *       check, head frame.
  *   <li><b>catching up</b> ({@link FrameTransmitter}): sends earlier symbols before the first frame
  *       of a connection.
  *   <li><b>sending</b> ({@link FrameTransmitter}): sends the ring's frames, starting at {@code
@@ -47,16 +49,23 @@ final class SendLoop {
   private final Mailbox mailbox = new Mailbox();
   private final StopSignal stopSignal;
   private final NoProgressLog noProgress;
+  private final Turn turn;
   private final Connector connector;
   private final FrameTransmitter transmitter;
   private final Thread thread;
 
-  SendLoop(SendLoopContext context, ReconnectPacer pacer, OutageClock outages) {
+  SendLoop(
+      SendLoopContext context,
+      ReconnectPacer pacer,
+      OutageClock outages,
+      Supplier<ConnectionBudget> budget) {
     this.context = context;
     this.stopSignal = new StopSignal(mailbox, context.clock());
     this.noProgress = new NoProgressLog(context);
-    this.connector = new Connector(context, mailbox, stopSignal, pacer, outages, noProgress);
-    this.transmitter = new FrameTransmitter(context, mailbox, stopSignal, connector, noProgress);
+    this.turn = new Turn(context, budget, mailbox, stopSignal, noProgress);
+    this.connector = new Connector(context, mailbox, stopSignal, pacer, outages, turn, noProgress);
+    this.transmitter =
+        new FrameTransmitter(context, mailbox, stopSignal, connector, turn, noProgress);
     LogContext log = LogContext.current().withSlot(context.name());
     this.thread = new Thread(() -> run(log), "questdb-sf-send-" + context.name());
     this.thread.setDaemon(true);
@@ -89,13 +98,21 @@ final class SendLoop {
   private void runConnection() throws TerminalFailure {
     try {
       try {
-        serve(connector.connect());
+        takeTurn();
       } catch (Disconnect disconnect) {
         connector.lost(disconnect);
       }
     } catch (InterruptedException e) {
       LOG.debug(
           "sender '{}': interrupted{}", context.name(), stopSignal.stopping() ? " to stop" : "");
+    }
+  }
+
+  private void takeTurn() throws Disconnect, TerminalFailure, InterruptedException {
+    try {
+      serve(connector.connect());
+    } finally {
+      turn.release();
     }
   }
 

@@ -47,11 +47,9 @@ final class UndecidedOks {
   private final InFlight inFlight;
   private final OkAudit audit;
   private final Cadence cadence;
-  private final Crowding crowding;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
 
   private Endpoint endpoint;
-  private boolean durable;
   private long admissionVersion;
   private Ok questioned; // the newest held OK that fell short, or null
   private boolean moved; // a held OK is of a new table
@@ -59,36 +57,23 @@ final class UndecidedOks {
   private long newestHeldAt;
   private long lookupAt;
   private boolean lookupFailed;
-  private boolean ending; // the connection ends for a reason of its own
 
-  UndecidedOks(
-      SendLoopContext context,
-      StopSignal stopSignal,
-      Crowding crowding,
-      InFlight inFlight,
-      OkAudit audit) {
+  UndecidedOks(SendLoopContext context, StopSignal stopSignal, InFlight inFlight, OkAudit audit) {
     this.context = context;
     this.watch = context.admission().watch();
     this.stopSignal = stopSignal;
     this.inFlight = inFlight;
     this.audit = audit;
-    this.crowding = crowding;
     this.cadence = new Cadence(context.clock().nanoTime());
   }
 
   /** Resets the state for a new connection. */
   void begin(AdmittedConnection next) {
-    durable = next.connection().durableAck();
     endpoint = next.endpoint();
     admissionVersion = next.admissionVersion();
     held.clear();
     questioned = null;
     moved = false;
-    ending = false;
-  }
-
-  boolean isEmpty() {
-    return held.isEmpty();
   }
 
   /**
@@ -161,7 +146,6 @@ final class UndecidedOks {
 
   /** Decides the held OKs before the connection ends, so that their frames are not sent again. */
   Decision beforeDisconnect() throws Disconnect, InterruptedException {
-    ending = true;
     return held.isEmpty() ? Decision.NONE : settle(context.clock().nanoTime(), true);
   }
 
@@ -185,7 +169,7 @@ final class UndecidedOks {
 
   private void lookAhead(long frameAt) throws InterruptedException {
     if (isQuiet() && watch.isDue(true, frameAt)) {
-      awaitSql(
+      stopSignal.interruptibly(
           () -> {
             watch.lookAhead(endpoint, frameAt - watch.maxLookupAge(true));
             return null;
@@ -212,7 +196,7 @@ final class UndecidedOks {
       throws Disconnect, InterruptedException {
     Lookup lookup;
     try {
-      lookup = awaitSql(lookUp);
+      lookup = stopSignal.interruptibly(lookUp);
     } catch (AdmissionDenied denied) {
       return new Decision(LookupResult.UNKNOWN, List.of(), questioned, denied);
     }
@@ -222,14 +206,6 @@ final class UndecidedOks {
       case SAME, ALTERED ->
           whole ? unchanged(lookup) : new Decision(lookup.result(), List.of(), null, null);
     };
-  }
-
-  /** A connection gives way only if it awaits no reply, so that no frame is sent twice. */
-  private <T, X extends Exception> T awaitSql(StopSignal.Interruptible<T, X> work)
-      throws X, InterruptedException {
-    boolean answered =
-        !durable && (held.isEmpty() ? isQuiet() && crowding.isRecent() : coverAllSent());
-    return stopSignal.interruptibly(answered && !ending ? () -> crowding.givingWay(work) : work);
   }
 
   /** The tables hold the rows of every OK that arrived before the lookup began. */

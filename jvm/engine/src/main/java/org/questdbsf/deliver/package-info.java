@@ -6,11 +6,11 @@
  *
  * <p>Then read in this order: {@code SendLoop} (states and events, with {@code SendLoopContext} and
  * {@code StopSignal}), {@code Connector} (gets the next connection, an {@code AdmittedConnection}:
- * {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code BatchLimitTracker},
- * {@code NoProgressLog}), {@code FrameTransmitter} (sends on it until there is a {@code
- * Disconnect}; reads the {@code Mailbox}; {@code FrameRefitter}, {@code FrameSizeLimit}, {@code
- * KeepaliveMonitor}), {@code AckTracker} with {@code UndecidedOks} and {@code Cadence}. When frames
- * are refused: {@code RefusalHandler}, {@code StopAndWait}.
+ * {@code Turn}, {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code
+ * BatchLimitTracker}, {@code NoProgressLog}), {@code FrameTransmitter} (sends on it until there is
+ * a {@code Disconnect}; reads the {@code Mailbox}; {@code FrameRefitter}, {@code FrameSizeLimit},
+ * {@code KeepaliveMonitor}), {@code AckTracker} with {@code UndecidedOks} and {@code Cadence}. When
+ * frames are refused: {@code RefusalHandler}, {@code StopAndWait}.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
  * rows, {@code Sender}, an adopter of orphans.

@@ -11,12 +11,12 @@ import org.questdbsf.fit.ColumnFit;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.table.RecordedFit;
-import org.questdbsf.table.TableFacts;
 
 /** A table as the server has it now. Writes the fields of letters in the types of its columns. */
 final class LiveTable {
@@ -26,13 +26,13 @@ final class LiveTable {
 
   private record FitKey(String field, String column, FitRules rules) {}
 
-  private final TableFacts facts;
+  private final TableDescription facts;
   private final Map<String, RecordedType> recorded;
   private final String designated;
   private final Map<String, String> columnsByFoldedName = new HashMap<>();
   private final Map<FitKey, ColumnFit> fits = new HashMap<>();
 
-  LiveTable(TableFacts facts, Map<String, RecordedType> recorded) {
+  LiveTable(TableDescription facts, Map<String, RecordedType> recorded) {
     this.recorded = recorded;
     this.facts = facts;
     this.designated = facts.designated().orElse(null);
@@ -40,7 +40,7 @@ final class LiveTable {
   }
 
   String name() {
-    return facts.table();
+    return facts.name();
   }
 
   /** Whether a letter brings its designated timestamp. A frame has one for all rows or for none. */

@@ -14,6 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.Shown;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -23,7 +24,6 @@ import org.questdbsf.reject.Category;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableSpec;
 
 /**
@@ -115,10 +115,9 @@ final class RowReplay implements AutoCloseable {
         continue;
       }
       if (check.facts(name).isPresent()) {
-        TableFacts facts = check.facts(name).get();
+        TableDescription facts = check.facts(name).get();
         try {
-          return new LiveTable(
-              facts, RecordedTypes.visible(sql, endpoint, facts.recorded(), facts.columns()));
+          return new LiveTable(facts, RecordedTypes.visible(sql, endpoint, facts));
         } catch (SqlFailure e) {
           String why = "the types of table %s cannot be read: %s".formatted(name, e.describe());
           error = new SfException(ErrorCode.CONNECT_FAILED, why, e);

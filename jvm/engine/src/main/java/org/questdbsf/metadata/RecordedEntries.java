@@ -68,8 +68,8 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   /** The entries of a table that the server has applied. */
-  List<Entry> visible(RecordedTable table) throws SqlFailure, InterruptedException {
-    return entries(table, select(table));
+  List<Entry> visible(TableDescription table) throws SqlFailure, InterruptedException {
+    return table.besideRecord() ? entries(table, select(table)) : List.of();
   }
 
   /**
@@ -77,7 +77,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
    *
    * @throws SfException TABLE_SUSPENDED
    */
-  List<Entry> complete(RecordedTable table) throws SqlFailure, InterruptedException {
+  List<Entry> complete(TableDescription table) throws SqlFailure, InterruptedException {
     List<List<Object>> rows = select(table);
     if (isBehind(rows)) {
       ServerTables.awaitApplied(sql, host, TABLE, ServerTables.PATIENCE_MILLIS);
@@ -87,7 +87,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   /** As {@link #complete}, but after a short wait it takes what is visible. */
-  List<Entry> recent(RecordedTable table) throws SqlFailure, InterruptedException {
+  List<Entry> recent(TableDescription table) throws SqlFailure, InterruptedException {
     List<List<Object>> rows = select(table);
     if (isBehind(rows)) {
       awaitBriefly(TABLE, APPLY_MILLIS);
@@ -96,15 +96,16 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     return entries(table, rows);
   }
 
-  private List<List<Object>> select(RecordedTable table) throws SqlFailure, InterruptedException {
-    return table.mayHaveEntries() ? rows(SELECT + literal(key(table.id()))) : List.of();
+  private List<List<Object>> select(TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return rows(SELECT + literal(key(table.id())));
   }
 
   private static boolean isBehind(List<List<Object>> rows) {
     return rows.stream().anyMatch(row -> row.get(0) instanceof Long waiting && waiting > 0);
   }
 
-  private static List<Entry> entries(RecordedTable table, List<List<Object>> rows) {
+  private static List<Entry> entries(TableDescription table, List<List<Object>> rows) {
     List<Entry> entries = new ArrayList<>();
     for (List<Object> row : rows) {
       // A table without a log moves to another directory when it is renamed.
@@ -138,17 +139,23 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
    *
    * @throws SfException TABLE_SUSPENDED if they are stored in a log that the server does not apply
    */
-  void put(RecordedTable table, List<Entry> entries) throws SqlFailure, InterruptedException {
+  void put(TableDescription table, List<Entry> entries) throws SqlFailure, InterruptedException {
+    put(table, table.name(), entries);
+  }
+
+  /** As {@link #put(TableDescription, List)}, for a table that is about to take this name. */
+  void put(TableDescription table, String name, List<Entry> entries)
+      throws SqlFailure, InterruptedException {
     if (entries.isEmpty()) {
       return;
     }
     for (int from = 0; from < entries.size(); from += ROWS_PER_STATEMENT) {
       insert(
           entries.subList(from, Math.min(entries.size(), from + ROWS_PER_STATEMENT)).stream()
-              .map(entry -> values(table, entry))
+              .map(entry -> values(table, name, entry))
               .collect(joining(", ", "INSERT INTO " + TABLE + " VALUES ", "")));
     }
-    removePredecessors(table);
+    removePredecessors(table, name);
     if (awaitBriefly(TABLE, APPLY_MILLIS) == WalProgress.SUSPENDED) {
       throw new SfException(
           ErrorCode.TABLE_SUSPENDED,
@@ -156,13 +163,13 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     }
   }
 
-  private static String values(RecordedTable table, Entry entry) {
+  private static String values(TableDescription table, String name, Entry entry) {
     return "(%s, %s, %s, %s, %s, %s, %s, %s)"
         .formatted(
             literal(key(table.id())),
             table.id(),
             literal(table.directory()),
-            literal(table.name()),
+            literal(name),
             literal(entry.column),
             literal(entry.columnType),
             entry.type == null ? "NULL" : literal(entry.type.sparkType()),
@@ -191,11 +198,10 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   /** Removes all rows of a table. Its partition stays if another table with its id has it. */
-  void remove(RecordedTable table) throws SqlFailure, InterruptedException {
+  void remove(TableDescription table) throws SqlFailure, InterruptedException {
     String own = table.walEnabled() ? " AND table_directory = " + literal(table.directory()) : "";
     String any = "SELECT table_id FROM %s WHERE table_key = %s%s LIMIT 1";
-    if (table.mayHaveEntries()
-        && !rows(any.formatted(TABLE, literal(key(table.id())), own)).isEmpty()) {
+    if (!rows(any.formatted(TABLE, literal(key(table.id())), own)).isEmpty()) {
       drop(table.id());
       awaitBriefly(TABLE, APPLY_MILLIS);
     }
@@ -205,9 +211,10 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
    * Removes the rows of earlier tables of this name, which others have dropped. Other names are
    * left alone, because {@code tables()} may hide what this user may not see.
    */
-  private void removePredecessors(RecordedTable table) throws SqlFailure, InterruptedException {
+  private void removePredecessors(TableDescription table, String name)
+      throws SqlFailure, InterruptedException {
     String earlier = "SELECT DISTINCT table_id FROM %s WHERE table_name = %s AND table_id < %s";
-    for (List<Object> row : rows(earlier.formatted(TABLE, literal(table.name()), table.id()))) {
+    for (List<Object> row : rows(earlier.formatted(TABLE, literal(name), table.id()))) {
       if (sql.query(host, "SELECT id FROM tables() WHERE id = " + row.get(0)).rows().isEmpty()) {
         drop((Long) row.get(0));
       }

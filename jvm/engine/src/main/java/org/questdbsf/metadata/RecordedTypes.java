@@ -64,18 +64,16 @@ public final class RecordedTypes {
       return Map.of();
     }
     RecordedEntries entries = new RecordedEntries(sql, host);
-    return applying(entries.complete(RecordedTable.of(table)), table.columns());
+    return applying(entries.complete(table), table.columns());
   }
 
-  /**
-   * As {@link #of}, for a write, which does not wait: it gets what the server has applied.
-   *
-   * @param columns the table's types by column name
-   */
+  /** As {@link #of}, for a write, which does not wait: it gets what the server has applied. */
   public static Map<String, RecordedType> visible(
-      SqlOverHttp sql, Endpoint host, RecordedTable table, Map<String, String> columns)
+      SqlOverHttp sql, Endpoint host, TableDescription table)
       throws SqlFailure, InterruptedException {
-    return applying(new RecordedEntries(sql, host).visible(table), columns);
+    SqlOverHttp.Statements<Map<String, RecordedType>> ask =
+        () -> applying(new RecordedEntries(sql, host).visible(table), table.columns());
+    return table.besideRecord() ? TableCache.of(sql, host).once(table, TABLE, ask) : Map.of();
   }
 
   private static Map<String, RecordedType> applying(List<Entry> rows, Map<String, String> columns) {
@@ -115,7 +113,7 @@ public final class RecordedTypes {
                 .filter(TIMES::contains)
                 .ifPresent(stored -> rows.add(new Entry(type.getKey(), stored, type.getValue())));
           }
-          entries.put(RecordedTable.of(found), rows);
+          entries.put(found, rows);
         });
   }
 
@@ -127,7 +125,11 @@ public final class RecordedTypes {
    * @param exist false if the table was seen without the columns
    */
   public static void recordForWrite(
-      SqlOverHttp sql, Endpoint host, RecordedTable table, List<NewColumn> columns, boolean exist)
+      SqlOverHttp sql,
+      Endpoint host,
+      TableDescription table,
+      List<NewColumn> columns,
+      boolean exist)
       throws InterruptedException {
     RecordedEntries entries = new RecordedEntries(sql, host);
     List<Entry> rows = new ArrayList<>();
@@ -173,7 +175,7 @@ public final class RecordedTypes {
               rows.put(Names.fold(to), new Entry(to, old.columnType(), old.type()));
             }
           }
-          entries.put(RecordedTable.of(table), List.copyOf(rows.values()));
+          entries.put(table, List.copyOf(rows.values()));
         });
   }
 
@@ -194,17 +196,12 @@ public final class RecordedTypes {
             .formatted(columns, table.name(), TABLE),
         entries -> {
           List<Entry> old = named(entries, table, columns);
-          entries.put(RecordedTable.of(table), old.stream().map(Entry::forgotten).toList());
+          entries.put(table, old.stream().map(Entry::forgotten).toList());
         });
   }
 
   /** Removes the entries of a table that was dropped, as it was described before. */
   public static void forget(ServerTables server, TableDescription dropped) {
-    forget(server, RecordedTable.of(dropped));
-  }
-
-  /** As {@link #forget(ServerTables, TableDescription)}. */
-  public static void forget(ServerTables server, RecordedTable dropped) {
     change(
         server,
         "Rows about the dropped table '%s' may remain in table %s. They affect no read"
@@ -214,22 +211,13 @@ public final class RecordedTypes {
 
   /** Gives a table the entries of another, whose columns it has and whose name it will take. */
   public static void copy(ServerTables server, TableDescription from, String to) {
-    copy(server, RecordedTable.of(from), to);
-  }
-
-  /** As {@link #copy(ServerTables, TableDescription, String)}. */
-  public static void copy(ServerTables server, RecordedTable from, String to) {
     change(
         server,
         notRecorded(from.name(), List.of()),
         entries -> {
           List<Entry> rows = entries.recent(from);
           if (!rows.isEmpty()) {
-            TableDescription heir = describe(entries, to);
-            entries.put(
-                new RecordedTable(
-                    from.name(), heir.id(), heir.directory(), heir.walEnabled(), true),
-                rows);
+            entries.put(describe(entries, to), from.name(), rows);
           }
         });
   }
@@ -238,9 +226,7 @@ public final class RecordedTypes {
       RecordedEntries entries, TableDescription table, Collection<String> columns)
       throws SqlFailure, InterruptedException {
     List<String> names = columns.stream().map(Names::fold).toList();
-    return entries.recent(RecordedTable.of(table)).stream()
-        .filter(entry -> names.contains(entry.column()))
-        .toList();
+    return entries.recent(table).stream().filter(entry -> names.contains(entry.column())).toList();
   }
 
   private static Map<String, Entry> byColumn(List<Entry> rows) {
@@ -267,7 +253,8 @@ public final class RecordedTypes {
 
   private static TableDescription describe(RecordedEntries entries, String table)
       throws SqlFailure, InterruptedException {
-    return ServerTables.describe(entries.sql(), entries.host(), table)
+    return TableCache.of(entries.sql(), entries.host())
+        .describe(table)
         .orElseThrow(
             () -> new SfException(ErrorCode.TABLE_MISSING, "table '" + table + "' is gone."));
   }

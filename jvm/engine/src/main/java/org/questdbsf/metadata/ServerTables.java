@@ -1,12 +1,13 @@
 package org.questdbsf.metadata;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
@@ -22,9 +23,6 @@ import org.questdbsf.net.sql.SqlResult;
 public final class ServerTables {
   /** How long a server may apply nothing of a table's log, by default. */
   public static final long PATIENCE_MILLIS = 60_000;
-
-  private static final int UNAUTHORIZED = 401;
-  private static final int FORBIDDEN = 403;
 
   /** Queries that belong together on one server. They may run again on another. */
   public interface Work<T> {
@@ -46,27 +44,15 @@ public final class ServerTables {
 
   /** The names of all tables and views, sorted. */
   public List<String> list() {
-    return TableEntry.all(query("SELECT table_name FROM tables()")).stream()
-        .map(TableEntry::name)
+    return query("SELECT table_name FROM tables()").rows().stream()
+        .map(row -> (String) row.get(0))
         .sorted()
         .toList();
   }
 
   /** Describes a table or a view, whose name may be in any case; empty if there is none. */
   public Optional<TableDescription> describe(String name) {
-    return run((sql, host) -> describe(sql, host, name));
-  }
-
-  /** As {@link #describe(String)}, on one server. */
-  public static Optional<TableDescription> describe(SqlOverHttp sql, Endpoint host, String name)
-      throws SqlFailure, InterruptedException {
-    return TableEntry.find(
-        sql,
-        host,
-        name,
-        entry ->
-            TableDescription.of(
-                entry, TableColumns.of(sql.query(host, TableColumns.query(entry.name())))));
+    return run((sql, host) -> TableCache.of(sql, host).describe(name));
   }
 
   /** Runs a statement that may run twice. */
@@ -101,15 +87,13 @@ public final class ServerTables {
    */
   public void awaitApplied(String name) {
     run(
-        (sql, host) ->
-            TableEntry.find(
-                sql,
-                host,
-                name,
-                entry -> {
-                  awaitApplied(sql, host, entry.name(), PATIENCE_MILLIS);
-                  return entry;
-                }));
+        (sql, host) -> {
+          Optional<TableEntry> entry = TableCache.of(sql, host).entry(name);
+          if (entry.isPresent()) {
+            awaitApplied(sql, host, entry.get().name(), PATIENCE_MILLIS);
+          }
+          return entry;
+        });
   }
 
   /** As {@link #awaitApplied(String)}, on one server and for a name as that server spells it. */
@@ -133,32 +117,37 @@ public final class ServerTables {
 
   /** Does the work on the first server that answers all of it. */
   public <T> T run(Work<T> work) {
-    List<String> failures = new ArrayList<>();
-    SqlFailure last = null;
-    boolean denied = true;
-    for (Endpoint host : hosts) {
-      try {
-        return work.on(sql, host);
-      } catch (SqlFailure e) {
-        if (e.isStatementError()) {
-          ErrorCode code = e.isTableMissing() ? ErrorCode.TABLE_MISSING : ErrorCode.SERVER_REJECTED;
-          throw new SfException(code, host + " refused the SQL: " + e.serverMessage(), e);
-        }
-        failures.add(e.getMessage());
-        denied &= e.httpStatus() == UNAUTHORIZED || e.httpStatus() == FORBIDDEN;
-        last = e;
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new SfException(ErrorCode.CONNECT_FAILED, "interrupted while asking " + host, e);
-      }
+    HostRound round = new HostRound();
+    Optional<Optional<T>> result;
+    try {
+      result = round.first(hosts, host -> Optional.ofNullable(attempt(work, host)));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SfException(ErrorCode.CONNECT_FAILED, "interrupted while asking " + hosts, e);
     }
+    if (result.isPresent()) {
+      return result.get().orElse(null);
+    }
+    boolean denied = round.only(ConnectFailure.Kind.AUTH);
     String advice =
         denied
             ? "Check username and password, or token, and the user's permissions"
             : "Check addr, tls and sql_path, and that the server is running";
     throw new SfException(
         denied ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
-        "no server answered the SQL: %s. %s.".formatted(String.join("; ", failures), advice),
-        last);
+        "no server answered the SQL: %s. %s.".formatted(round.describe(), advice),
+        round.failures().get(0).getCause());
+  }
+
+  private <T> T attempt(Work<T> work, Endpoint host) throws ConnectFailure, InterruptedException {
+    try {
+      return work.on(sql, host);
+    } catch (SqlFailure e) {
+      if (e.isStatementError()) {
+        ErrorCode code = e.isTableMissing() ? ErrorCode.TABLE_MISSING : ErrorCode.SERVER_REJECTED;
+        throw new SfException(code, host + " refused the SQL: " + e.serverMessage(), e);
+      }
+      throw e.on(host);
+    }
   }
 }

@@ -5,30 +5,32 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The definition of a table or a view.
+ * A table, a view or the result of a query, as a server described it at one time.
  *
- * @param name as the server spells it
- * @param identity changes when the table is dropped and recreated
+ * @param name as the server spells it; null for a query
+ * @param type the letter of {@code table_type}
+ * @param id the server's number for the table, which a rename keeps
+ * @param directory where the server keeps it; a rename keeps that only if the table has a log
  * @param columns type by column name, as the server spells them, in the table's order
  * @param designated the designated timestamp, if any
  * @param partitionBy NONE, HOUR, DAY, WEEK, MONTH or YEAR
  * @param dedupKeys columns of DEDUP UPSERT KEYS, the designated timestamp included
- * @param ttl the time to live, such as {@code 3 DAY}
- * @param id the server's number for the table, which a rename keeps
- * @param directory where the server keeps it; a rename keeps that only if the table has a log
+ * @param suspended whether its WAL is suspended
+ * @param besideRecord whether the server had the table of {@link RecordedTypes}
  */
 public record TableDescription(
     String name,
-    Kind kind,
-    String identity,
+    String type,
+    long id,
+    String directory,
     Map<String, String> columns,
     Optional<String> designated,
     String partitionBy,
     List<String> dedupKeys,
-    Optional<String> ttl,
+    Ttl retention,
     boolean walEnabled,
-    long id,
-    String directory) {
+    boolean suspended,
+    boolean besideRecord) {
 
   /** What a name stands for. */
   public enum Kind {
@@ -36,31 +38,65 @@ public record TableDescription(
     MATERIALIZED_VIEW,
     /** The stored results of window functions, of which the newest are only in memory. */
     LIVE_VIEW,
-    /** A stored query, or any other object that has no partitions of its own. */
-    VIEW;
-
-    static Kind of(TableEntry entry) {
-      return switch (entry.type()) {
-        case "T" -> TABLE;
-        case "M" -> MATERIALIZED_VIEW;
-        case "L" -> LIVE_VIEW;
-        default -> VIEW;
-      };
-    }
+    /** A query, stored or not, or any other object that has no partitions of its own. */
+    VIEW
   }
 
-  static TableDescription of(TableEntry entry, TableColumns columns) {
+  /** A time to live; 0 units for none. */
+  public record Ttl(int value, String unit) {}
+
+  /** Describes rows that the server computes. */
+  public static TableDescription ofQuery(Map<String, String> columns) {
+    Optional<String> noTime = Optional.empty();
+    Ttl none = new Ttl(0, "HOUR");
     return new TableDescription(
-        entry.name(),
-        Kind.of(entry),
-        entry.identity(),
-        columns.types(),
-        columns.designated(),
-        entry.value("partitionBy") instanceof String by && !by.equals("N/A") ? by : "NONE",
-        columns.keys(),
-        Optional.of(entry.ttlValue()).filter(n -> n > 0).map(n -> n + " " + entry.ttlUnit()),
-        entry.walEnabled(),
-        entry.value("id") instanceof Long id ? id : 0,
-        String.valueOf(entry.value("directoryName")));
+        null, "V", 0, "", columns, noTime, "NONE", List.of(), none, false, false, false);
+  }
+
+  /** What the letter stands for. */
+  public Kind kind() {
+    return switch (type) {
+      case "T" -> Kind.TABLE;
+      case "M" -> Kind.MATERIALIZED_VIEW;
+      case "L" -> Kind.LIVE_VIEW;
+      default -> Kind.VIEW;
+    };
+  }
+
+  /** Changes when the table is dropped and recreated. */
+  public String identity() {
+    return directory + id;
+  }
+
+  /** The time to live as text, such as {@code 3 DAY}. */
+  public Optional<String> ttl() {
+    return Optional.of(retention).filter(t -> t.value > 0).map(t -> t.value + " " + t.unit);
+  }
+
+  /** Whether the server keeps all rows in partitions, unlike those of a view or a live view. */
+  public boolean isOnDisk() {
+    return kind() == Kind.TABLE || kind() == Kind.MATERIALIZED_VIEW;
+  }
+
+  /** Returns a copy with the columns of a later lookup. */
+  public TableDescription with(TableColumns later) {
+    return new TableDescription(
+        name,
+        type,
+        id,
+        directory,
+        later.types(),
+        later.designated(),
+        partitionBy,
+        later.keys(),
+        retention,
+        walEnabled,
+        suspended,
+        besideRecord);
+  }
+
+  /** Whether no column of an earlier state was removed or has another type. */
+  public boolean keepsColumnsOf(TableDescription earlier) {
+    return columns.entrySet().containsAll(earlier.columns.entrySet());
   }
 }

@@ -2,9 +2,10 @@
  * What servers say about their tables, for reading and writing alike.
  *
  * <p>{@link org.questdbsf.metadata.Sql} quotes names and text. {@link
- * org.questdbsf.metadata.TableEntry} and {@link org.questdbsf.metadata.TableColumns} ask one
- * server. {@link org.questdbsf.metadata.ServerTables} asks the first server that answers, and
- * returns a {@link org.questdbsf.metadata.TableDescription}. {@link
+ * org.questdbsf.metadata.TableCache} is the only way to a {@link
+ * org.questdbsf.metadata.TableDescription}; it reads {@code TableEntry} and {@code TableColumns},
+ * paced by {@code LookupPacer}. {@link org.questdbsf.metadata.ServerTables} asks the first server
+ * that answers, and {@link org.questdbsf.metadata.ServerLimits} for its limits. {@link
  * org.questdbsf.metadata.RecordedTypes} keeps the Spark types of time columns in the database.
  * {@link org.questdbsf.metadata.HiddenTime} names the column that reads hide.
  *

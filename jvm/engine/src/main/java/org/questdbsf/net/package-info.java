@@ -3,8 +3,12 @@
  * org.questdbsf.net.ConnectSettings}, {@link org.questdbsf.net.Credentials}, and one HTTP request
  * with its response ({@code Dialer} with {@code TlsContexts}, then {@code HttpExchange}). {@link
  * org.questdbsf.net.HostTracker} and {@link org.questdbsf.net.Backoff} decide which host to try and
- * when. {@code ResponseSanitizer} removes credentials and control characters from responses. {@code
- * JsonString} writes JSON strings.
+ * when, and {@link org.questdbsf.net.HostRound} what their failures mean together. {@code
+ * ResponseSanitizer} removes credentials and control characters from responses. {@code JsonString}
+ * writes JSON strings.
+ *
+ * <p>{@link org.questdbsf.net.ConnectionPermits} keeps send loops within a {@link
+ * org.questdbsf.net.ConnectionBudget}.
  *
  * <p>Two packages build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.
  *

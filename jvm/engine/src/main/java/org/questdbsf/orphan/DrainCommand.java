@@ -186,7 +186,8 @@ public final class DrainCommand {
     var deadLetters = new LocalDeadLetters(slot.getParent());
     SegmentKeeper keeper = SegmentKeeper.of(context);
     var setup =
-        new Drainer.Setup(config, deadLetters, new SuspendedTables(), keeper, context, this::amend);
+        new Drainer.Setup(
+            config, deadLetters, new SuspendedTables(), keeper, context, this::amend, null);
     Drainer drainer = Drainer.open(orphan, setup, null);
     try {
       ackedBefore = drainer.slot().report().ackedFsn();

@@ -2,11 +2,13 @@ package org.questdbsf.orphan;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.runtime.EngineContext;
@@ -31,6 +33,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
    * The settings and services that the drainers of a pool share.
    *
    * @param amendment adds what the user has allowed since a slot was written
+   * @param connections null for no limit
    */
   record Setup(
       SenderConfig config,
@@ -38,7 +41,8 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
       SuspendedTables suspended,
       SegmentKeeper keeper,
       EngineContext context,
-      UnaryOperator<TableSpec> amendment) {}
+      UnaryOperator<TableSpec> amendment,
+      Supplier<ConnectionBudget> connections) {}
 
   /**
    * Locks and recovers an orphan and begins to send it, to the servers of {@code setup}.
@@ -68,6 +72,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
             context.disk());
     slot.ring().drainOnly();
     builder.openedSlot(slot).keeper(setup.keeper()).deadLetters(setup.deadLetters());
+    builder.connections(setup.connections());
     if (errors != null) {
       builder.errorHandler(errors);
     }

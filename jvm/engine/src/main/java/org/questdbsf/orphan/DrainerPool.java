@@ -128,7 +128,8 @@ public final class DrainerPool implements AutoCloseable {
             builder.suspended,
             builder.keeper,
             context,
-            builder.amendment);
+            builder.amendment,
+            builder.connections);
     this.clock = context.clock();
     this.nextScan = clock.nanoTime();
     this.workers = builder.workers;

@@ -2,8 +2,10 @@ package org.questdbsf.orphan;
 
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
@@ -24,6 +26,7 @@ public final class DrainerPoolBuilder {
   SuspendedTables suspended = new SuspendedTables();
   EngineContext context = EngineContext.shared();
   UnaryOperator<TableSpec> amendment = UnaryOperator.identity();
+  Supplier<ConnectionBudget> connections;
   SegmentKeeper keeper;
   Executor workers;
   long scanMillis = 30_000;
@@ -53,6 +56,12 @@ public final class DrainerPoolBuilder {
   /** Sets a function that adds to a slot's table what the user has allowed since. */
   public DrainerPoolBuilder amendment(UnaryOperator<TableSpec> amendment) {
     this.amendment = amendment;
+    return this;
+  }
+
+  /** Sets the budget within which the drainers take turns with lanes; default: none. */
+  public DrainerPoolBuilder connections(Supplier<ConnectionBudget> budget) {
+    this.connections = budget;
     return this;
   }
 

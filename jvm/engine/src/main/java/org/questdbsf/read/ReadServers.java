@@ -1,24 +1,22 @@
 package org.questdbsf.read;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.net.Backoff;
-import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.query.QueryConnection;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -38,11 +36,6 @@ final class ReadServers {
   /** The sequencer counts a transaction before it is visible. */
   private static final String VERSION =
       "SELECT sequencerTxn FROM wal_tables() WHERE name = %s AND writerTxn = sequencerTxn";
-
-  /** One attempt on one server. */
-  private interface Attempt<T> {
-    T on(Endpoint host) throws ConnectFailure, SqlFailure, InterruptedException;
-  }
 
   private final SenderConfig config;
   private final ConnectSettings settings;
@@ -76,11 +69,19 @@ final class ReadServers {
   /** The identity of the table that has a name now; empty if there is none. */
   Optional<String> identity(boolean same, String table) throws InterruptedException {
     SqlOverHttp sql = new SqlOverHttp(settings, context);
-    return retried(same, host -> TableEntry.find(sql, host, table, TableEntry::identity));
+    return retried(
+        same,
+        host -> {
+          try {
+            return TableCache.of(sql, host).entry(table).map(TableEntry::identity);
+          } catch (SqlFailure e) {
+            throw e.on(host);
+          }
+        });
   }
 
   /** Tries the servers in order, again and again during an outage. */
-  private <T> T retried(boolean same, Attempt<T> attempt) throws InterruptedException {
+  private <T> T retried(boolean same, HostRound.Attempt<T> attempt) throws InterruptedException {
     long budget =
         config.isSet(ConnectKey.RECONNECT_MAX_DURATION_MILLIS)
             ? config.reconnectMaxDurationMillis()
@@ -88,46 +89,26 @@ final class ReadServers {
     Backoff backoff = backoff();
     long start = now();
     while (true) {
-      List<Exception> failures = new ArrayList<>();
-      for (Endpoint candidate : same ? List.of(endpoint) : settings.endpoints()) {
-        checkCancelled();
-        try {
-          T result = attempt.on(candidate);
-          endpoint = candidate;
-          return result;
-        } catch (ConnectFailure | SqlFailure e) {
-          failures.add(e);
-        }
+      HostRound round = new HostRound();
+      Optional<T> result =
+          round.first(
+              same ? List.of(endpoint) : settings.endpoints(),
+              host -> {
+                checkCancelled();
+                T answer = attempt.on(host);
+                endpoint = host;
+                return answer;
+              });
+      if (result.isPresent()) {
+        return result.get();
       }
       long left = budget == 0 ? Long.MAX_VALUE : budget - millisSince(start);
-      if (left <= 0 || failures.stream().noneMatch(ReadServers::mayPass)) {
-        throw new SfException(
-            failures.stream().allMatch(ReadServers::isDenial)
-                ? ErrorCode.AUTH_FAILED
-                : ErrorCode.CONNECT_FAILED,
-            failures.stream().map(Exception::getMessage).collect(Collectors.joining("; ")),
-            failures.get(0));
+      if (left <= 0 || !round.mayPass()) {
+        ErrorCode code = round.only(Kind.AUTH) ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED;
+        throw new SfException(code, round.describe(), round.failures().get(0));
       }
       pause(Math.min(left, backoff.nextSleepMillis()));
     }
-  }
-
-  private static boolean mayPass(Exception failure) {
-    if (failure instanceof ConnectFailure connect) {
-      return connect.kind() == Kind.TRANSPORT || connect.kind() == Kind.ROLE_TRANSIENT;
-    }
-    return failure.getCause() instanceof ConnectFailure cause
-        ? mayPass(cause)
-        : !((SqlFailure) failure).isPermanent() && !isDenial(failure);
-  }
-
-  private static boolean isDenial(Exception failure) {
-    if (failure instanceof ConnectFailure connect) {
-      return connect.kind() == Kind.AUTH;
-    }
-    return failure.getCause() instanceof ConnectFailure cause
-        ? isDenial(cause)
-        : Set.of(401, 403).contains(((SqlFailure) failure).httpStatus());
   }
 
   /**

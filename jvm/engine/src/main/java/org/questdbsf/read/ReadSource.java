@@ -14,6 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -36,29 +37,6 @@ public record ReadSource(String name, String from, List<String> tables) implemen
       Pattern.compile("CoveringIndex[^\\]]*+\\], \\[ *+filter: [^'\\]]*(=null\\]| IN \\[)");
 
   /**
-   * The columns of a source at one time.
-   *
-   * @param types the server's type by column name, in order
-   * @param stored the table that holds the rows; null if they are computed, as in a view
-   */
-  public record Shape(Map<String, String> types, TableDescription stored) {
-    /** The name as the server spells it; null if the rows are computed. */
-    public String table() {
-      return stored == null ? null : stored.name();
-    }
-
-    /** The designated timestamp of a stored table; otherwise null. */
-    public String designated() {
-      return stored == null ? null : stored.designated().orElse(null);
-    }
-
-    /** Whether the server keeps all rows in partitions, unlike those of a view or a live view. */
-    public boolean isOnDisk() {
-      return stored != null && stored.kind() != TableDescription.Kind.LIVE_VIEW;
-    }
-  }
-
-  /**
    * A table or a view.
    *
    * @throws SfException NAME_INVALID
@@ -78,20 +56,21 @@ public record ReadSource(String name, String from, List<String> tables) implemen
   }
 
   /**
-   * Asks a server for the columns.
+   * Asks a server for the columns. A view is described as a query is, without a name.
    *
    * @throws SfException TABLE_MISSING
    */
-  public Shape describe(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+  public TableDescription describe(SqlOverHttp sql, Endpoint host)
+      throws SqlFailure, InterruptedException {
     if (name == null) {
       SqlResult header = sql.query(host, "SELECT * FROM " + from + " LIMIT 0");
       Map<String, String> types = new LinkedHashMap<>();
       for (int i = 0; i < header.columns().size(); i++) {
         types.put(header.columns().get(i), header.types().get(i));
       }
-      return new Shape(types, null);
+      return TableDescription.ofQuery(types);
     }
-    Optional<TableDescription> found = ServerTables.describe(sql, host, name);
+    Optional<TableDescription> found = TableCache.of(sql, host).describe(name);
     if (found.isEmpty()) {
       throw new SfException(
           ErrorCode.TABLE_MISSING,
@@ -99,7 +78,9 @@ public record ReadSource(String name, String from, List<String> tables) implemen
               .formatted(name, host));
     }
     TableDescription table = found.get();
-    return new Shape(table.columns(), table.kind() == TableDescription.Kind.VIEW ? null : table);
+    return table.kind() == TableDescription.Kind.VIEW
+        ? TableDescription.ofQuery(table.columns())
+        : table;
   }
 
   /**

@@ -25,6 +25,7 @@ public final class DeliveryProgress {
   private volatile int waiters; // written while holding the lock
   private volatile boolean connectedOnce;
   private volatile boolean ended;
+  private volatile boolean waitsForTurn;
   private volatile TerminalFailure failure;
   private volatile boolean failureSeen;
   private SenderState degraded; // applies until frames are acknowledged; loop's thread only
@@ -51,6 +52,18 @@ public final class DeliveryProgress {
     if (tried || connectedOnce && degraded == null) {
       state = new SenderState(Kind.RECONNECTING, since, cause, host, attempts);
     }
+  }
+
+  /** Records that the loop is without a connection by choice, which is no outage, or no longer. */
+  public void waitsForTurn(boolean waits) {
+    waitsForTurn = waits;
+    if (waits && state.kind() == Kind.RECONNECTING) {
+      state = degraded == null ? ok(state.host()) : degraded;
+    }
+  }
+
+  public boolean waitsForTurn() {
+    return waitsForTurn;
   }
 
   /** Records that a server is refusing the head frame. */

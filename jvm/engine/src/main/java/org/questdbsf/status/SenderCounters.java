@@ -29,6 +29,7 @@ public final class SenderCounters {
   // Includes recovered frames, which bytesWritten does not count.
   public final LongAdder bytesSettled = new LongAdder();
   public final LongAdder serverErrors = new LongAdder();
+  public final LongAdder connectionWaitMillis = new LongAdder();
   final LongAdder errorNotificationsDropped = new LongAdder();
   final LongAdder errorNotificationsDelivered = new LongAdder();
 
@@ -123,6 +124,11 @@ public final class SenderCounters {
   /** Error frames received, of any category. */
   public long serverErrors() {
     return serverErrors.sum();
+  }
+
+  /** How long frames have waited for a turn to connect. Only the sink's lanes take turns. */
+  public long connectionWaitMillis() {
+    return connectionWaitMillis.sum();
   }
 
   /** Errors dropped because the inbox was full. */

@@ -20,12 +20,24 @@ public interface AdmissionCheck {
   void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException;
 
   /**
-   * Asks the server something trivial, in the way that {@link #admit} would.
+   * As {@link #admit(Endpoint)}, but may use what other loops have recently learnt.
    *
-   * @throws AdmissionDenied if no answer comes in time
+   * @param lostAt when this loop last lost a connection or failed to make one, in clock
+   *     nanoseconds; what was learnt before is void
    */
-  default void requireAnswer(Endpoint endpoint, long millis)
-      throws AdmissionDenied, InterruptedException {}
+  default void admit(Endpoint endpoint, long lostAt) throws AdmissionDenied, InterruptedException {
+    admit(endpoint);
+  }
+
+  /**
+   * Opens the connection that {@link #admit} will need.
+   *
+   * @throws AdmissionDenied if the server does not answer
+   */
+  default void connect(Endpoint endpoint) throws AdmissionDenied, InterruptedException {}
+
+  /** Closes that connection, which the whole process shares. */
+  default void disconnect(Endpoint endpoint) {}
 
   /** The result of a table lookup. */
   enum LookupResult {

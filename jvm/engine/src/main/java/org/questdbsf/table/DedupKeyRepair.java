@@ -9,6 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -46,7 +48,7 @@ final class DedupKeyRepair {
   }
 
   /** Records the table's identity if it has the requested keys. */
-  void remember(Endpoint endpoint, TableSpec spec, TableFacts found, long run) {
+  void remember(Endpoint endpoint, TableSpec spec, TableDescription found, long run) {
     if (requestsKeys(spec)
         && TableCompatibility.sameNames(requestedKeys(spec, found), found.dedupKeys())) {
       hadKeys.put(new TableKey(endpoint, spec.table()), new Keyed(found.identity(), run));
@@ -54,7 +56,7 @@ final class DedupKeyRepair {
   }
 
   /** Whether the table lost its keys when it was recreated. */
-  boolean isDue(Endpoint endpoint, TableSpec spec, TableFacts found, long run) {
+  boolean isDue(Endpoint endpoint, TableSpec spec, TableDescription found, long run) {
     Keyed keyed = hadKeys.get(new TableKey(endpoint, spec.table()));
     return requestsKeys(spec)
         && found.dedupKeys().isEmpty()
@@ -71,7 +73,7 @@ final class DedupKeyRepair {
    * The requested keys, using the existing table's column names, since the server picks its own
    * name for the designated timestamp. Empty until every key has a column.
    */
-  static Set<String> requestedKeys(TableSpec spec, TableFacts found) {
+  static Set<String> requestedKeys(TableSpec spec, TableDescription found) {
     Set<String> columns = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     columns.addAll(found.columns().keySet());
     Set<String> keys = new LinkedHashSet<>();
@@ -88,9 +90,9 @@ final class DedupKeyRepair {
    * @return the updated table metadata
    * @throws AdmissionDenied if the server refuses, or the keys are not visible within 10 s
    */
-  TableFacts enable(Endpoint endpoint, TableSpec spec, TableFacts found)
+  TableDescription enable(Endpoint endpoint, TableSpec spec, TableDescription found)
       throws AdmissionDenied, InterruptedException {
-    TableFacts current = found;
+    TableDescription current = found;
     String statement = null;
     try {
       long end = clock.nanoTime() + TIMEOUT_NANOS;
@@ -100,11 +102,11 @@ final class DedupKeyRepair {
           return current;
         }
         if (statement == null && !keys.isEmpty()) {
-          statement = statement(current.table(), keys);
+          statement = statement(current.name(), keys);
           sql.query(endpoint, statement);
         }
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-        Optional<TableFacts> next = TableLookup.find(sql, endpoint, spec.table());
+        Optional<TableDescription> next = TableCache.of(sql, endpoint).describe(spec.table());
         if (next.isEmpty() || !next.get().identity().equals(found.identity())) {
           throw denied(false, endpoint, spec, "it was dropped again", null);
         }
@@ -121,12 +123,12 @@ final class DedupKeyRepair {
   }
 
   /** The notice to report after a repair. */
-  static String notice(Endpoint endpoint, TableSpec spec, TableFacts found) {
+  static String notice(Endpoint endpoint, TableSpec spec, TableDescription found) {
     return ("table '%s' on %s was dropped while rows were in flight, and the server recreated"
             + " it without the keys; they were enabled with %s. Names, partitioning and TTL"
             + " are the server's defaults. To get the configured ones, stop the senders, drop"
             + " the table again, and restart them.")
-        .formatted(found.table(), endpoint, statement(found.table(), requestedKeys(spec, found)));
+        .formatted(found.name(), endpoint, statement(found.name(), requestedKeys(spec, found)));
   }
 
   private static String statement(String table, Set<String> keys) {

@@ -6,6 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -32,9 +34,9 @@ public final class KnownTables {
    * @param facts null if it does not exist, or the user has no access to SQL
    * @param at the clock's time in nanoseconds
    */
-  public record Entry(TableFacts facts, long at) {}
+  public record Entry(TableDescription facts, long at) {}
 
-  private record Recorded(TableFacts table, Map<String, RecordedType> types) {}
+  private record Recorded(TableDescription table, Map<String, RecordedType> types) {}
 
   private final SqlOverHttp sql;
   private final Clock clock;
@@ -42,11 +44,13 @@ public final class KnownTables {
   private final Map<String, Recorded> recorded = new ConcurrentHashMap<>();
   private volatile Endpoint server;
   private volatile long silentUntil;
+  private volatile long validFrom;
 
   KnownTables(SqlOverHttp sql) {
     this.sql = sql.within(ANSWER_MILLIS);
     this.clock = sql.context().clock();
     this.silentUntil = clock.nanoTime();
+    this.validFrom = silentUntil;
   }
 
   /** Sets the server to ask. Until then nothing is looked up. */
@@ -76,7 +80,8 @@ public final class KnownTables {
       return null;
     }
     try {
-      return put(table, TableLookup.find(sql, endpoint, table).orElse(null));
+      long since = now - Math.min(maxAgeNanos, now - validFrom);
+      return put(table, TableCache.of(sql, endpoint).recent(table, since).table());
     } catch (SqlFailure e) {
       if (e.isNoSql()) {
         return put(table, null);
@@ -93,8 +98,9 @@ public final class KnownTables {
    *
    * @return null if there was no answer
    */
-  public Map<String, RecordedType> recordedTypes(TableFacts table) throws InterruptedException {
-    Recorded known = recorded.get(Names.fold(table.table()));
+  public Map<String, RecordedType> recordedTypes(TableDescription table)
+      throws InterruptedException {
+    Recorded known = recorded.get(Names.fold(table.name()));
     if (known != null
         && known.table.identity().equals(table.identity())
         && known.table.columns().equals(table.columns())) {
@@ -105,15 +111,15 @@ public final class KnownTables {
       return null;
     }
     try {
-      var types = RecordedTypes.visible(sql, endpoint, table.recorded(), table.columns());
-      recorded.put(Names.fold(table.table()), new Recorded(table, types));
+      var types = RecordedTypes.visible(sql, endpoint, table);
+      recorded.put(Names.fold(table.name()), new Recorded(table, types));
       return types;
     } catch (SqlFailure e) {
-      if (sql.context().warnOnce().isFirst(KnownTables.class, endpoint + " " + table.table())) {
+      if (sql.context().warnOnce().isFirst(KnownTables.class, endpoint + " " + table.name())) {
         LOG.warn("{}", RecordedFit.unread(table, e));
       }
       if (e.isPermanent()) {
-        recorded.put(Names.fold(table.table()), new Recorded(table, Map.of()));
+        recorded.put(Names.fold(table.name()), new Recorded(table, Map.of()));
       } else {
         silentUntil = clock.nanoTime() + SILENCE_NANOS;
       }
@@ -121,13 +127,24 @@ public final class KnownTables {
     }
   }
 
-  Entry put(String table, TableFacts facts) {
+  Entry put(String table, TableDescription facts) {
     Entry entry = new Entry(facts, clock.nanoTime());
     entries.put(Names.fold(table), entry);
     return entry;
   }
 
-  void clear() {
+  /** The earliest time of what may be taken from the {@link TableCache}. */
+  long validFrom() {
+    return validFrom;
+  }
+
+  synchronized void distrustBefore(long time) {
+    validFrom = TableCache.later(validFrom, time);
+  }
+
+  /** Forgets all tables, for a run that began at this time. */
+  synchronized void clear(long began) {
+    validFrom = began;
     entries.clear();
     recorded.clear();
   }

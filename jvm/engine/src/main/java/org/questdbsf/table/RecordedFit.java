@@ -11,6 +11,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoField;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
@@ -35,11 +36,11 @@ public final class RecordedFit implements Serializable {
   }
 
   /** The warning for a write that goes on without the record. */
-  public static String unread(TableFacts table, SqlFailure cause) {
+  public static String unread(TableDescription table, SqlFailure cause) {
     return ("Cannot read the Spark types of table '%s' from table %s: %s. Times are written as to"
             + " plain TIMESTAMP columns, which shifts a value that has another type or zone than"
             + " its column.")
-        .formatted(table.table(), RecordedTypes.TABLE, cause.describe());
+        .formatted(table.name(), RecordedTypes.TABLE, cause.describe());
   }
 
   public RecordedType type() {

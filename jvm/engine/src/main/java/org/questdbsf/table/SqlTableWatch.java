@@ -1,11 +1,13 @@
 package org.questdbsf.table;
 
 import java.util.Collection;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableColumns;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableEntry;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -15,7 +17,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.table.AdmissionCheck.LookupResult;
 import org.slf4j.Logger;
 
-/** Compares the tables of a {@link TableCheck} with what {@link SharedTableLookup} finds. */
+/** Compares the tables of a {@link TableCheck} with what the {@link TableCache} finds. */
 final class SqlTableWatch implements TableWatch {
   private static final Logger LOG = ShownLog.of(TableCheck.class);
 
@@ -55,10 +57,10 @@ final class SqlTableWatch implements TableWatch {
     this.recheck = recheck;
   }
 
-  /** Records that all tables were just checked for a new connection. */
-  void begin() {
+  /** Records that all tables, as they were at this time, were checked for a new connection. */
+  void begin(long at) {
     unanswered = 0;
-    changes.recordLookup(clock.nanoTime(), 0);
+    changes.recordLookup(at, 0);
   }
 
   @Override
@@ -68,7 +70,7 @@ final class SqlTableWatch implements TableWatch {
 
   @Override
   public String identity(Endpoint endpoint, String table) {
-    TableFacts facts = changes.snapshot(endpoint, table);
+    TableDescription facts = changes.snapshot(endpoint, table);
     return facts == null ? null : facts.identity();
   }
 
@@ -99,11 +101,11 @@ final class SqlTableWatch implements TableWatch {
     }
   }
 
-  private SharedTableLookup.Result fetch(Endpoint endpoint, Query query)
+  private TableCache.Lookup fetch(Endpoint endpoint, Query query)
       throws SqlFailure, InterruptedException {
-    Query fresh = new Query(changes.notBefore(query.since()), query.columns(), query.suspects());
-    return SharedTableLookup.lookup(
-        sql, endpoint, changes.tables(endpoint), fresh, changes.checkedAt());
+    long since = changes.notBefore(query.since());
+    return TableCache.of(sql, endpoint)
+        .lookUp(changes.tables(endpoint), since, query.columns(), query.suspects());
   }
 
   @Override
@@ -111,11 +113,10 @@ final class SqlTableWatch implements TableWatch {
       throws AdmissionDenied, InterruptedException {
     long began = clock.nanoTime();
     try {
-      SharedTableLookup.Result found = fetch(endpoint, query);
+      TableCache.Lookup found = fetch(endpoint, query);
       began = found.began();
-      Map<String, TableLookup.TableSummary> tables = found.tables();
       unanswered = 0;
-      if (isAnyUnread(query.suspects(), tables, found)) {
+      if (isAnyUnread(query.suspects(), found)) {
         boolean replaced = compare(endpoint, found, false) == LookupResult.REPLACED;
         return new Lookup(replaced ? LookupResult.REPLACED : LookupResult.UNKNOWN, began);
       }
@@ -139,21 +140,18 @@ final class SqlTableWatch implements TableWatch {
   }
 
   /** A table that is listed but cannot be read may be in the middle of being dropped. */
-  private static boolean isAnyUnread(
-      Collection<String> suspects,
-      Map<String, TableLookup.TableSummary> listed,
-      SharedTableLookup.Result found) {
+  private static boolean isAnyUnread(Collection<String> suspects, TableCache.Lookup found) {
     return suspects.stream()
-        .anyMatch(name -> listed.containsKey(name) && !found.columns().containsKey(name));
+        .anyMatch(name -> found.existing().containsKey(name) && !found.columns().containsKey(name));
   }
 
-  private LookupResult compare(Endpoint endpoint, SharedTableLookup.Result found, boolean columns)
+  private LookupResult compare(Endpoint endpoint, TableCache.Lookup found, boolean columns)
       throws AdmissionDenied, InterruptedException {
     LookupResult result = LookupResult.SAME;
     for (TableSpec spec : required) {
       String name = spec.table();
-      TableFacts before = changes.snapshot(endpoint, name);
-      TableLookup.TableSummary now = found.existing().get(Names.fold(name));
+      TableDescription before = changes.snapshot(endpoint, name);
+      TableEntry now = found.existing().get(Names.fold(name));
       if (before == null) { // was absent, is not checked yet, or cannot be checked
         if (now != null && changes.isAbsent(endpoint, name)) {
           recheck.run(endpoint, spec); // created since the last check: track it from now on
@@ -163,8 +161,7 @@ final class SqlTableWatch implements TableWatch {
         result = LookupResult.REPLACED;
       } else {
         if (now.suspended() != null) {
-          suspended.observe(
-              endpoint, now.table(), now.suspended(), found.began(), clock.nanoTime());
+          suspended.observe(endpoint, now.name(), now.suspended(), found.began(), clock.nanoTime());
         }
         if (columns
             && follow(endpoint, name, before, found.columns().get(Names.fold(name)))
@@ -177,11 +174,13 @@ final class SqlTableWatch implements TableWatch {
   }
 
   /** Takes over a table's new columns, and returns whether one was removed or changed. */
-  private boolean follow(Endpoint endpoint, String table, TableFacts before, TableColumns now) {
-    if (now == null || before.has(now)) {
+  private boolean follow(
+      Endpoint endpoint, String table, TableDescription before, TableColumns now) {
+    if (now == null
+        || (before.columns().equals(now.types()) && before.dedupKeys().equals(now.keys()))) {
       return false;
     }
-    TableFacts current = before.with(now);
+    TableDescription current = before.with(now);
     changes.altered(endpoint, table, current);
     known.put(table, current);
     return !current.keepsColumnsOf(before);

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
@@ -28,13 +29,12 @@ final class TableChangeDetector {
   private final long quietNanos;
   private final long busyNanos;
   private final int costFactor;
-  private final Map<TableKey, TableFacts> snapshots = new HashMap<>();
+  private final Map<TableKey, TableDescription> snapshots = new HashMap<>();
 
   /** The tables with a snapshot and the absent ones, by lower-case name. */
   private final Map<Endpoint, Set<String>> identified = new HashMap<>();
 
   private final Set<TableKey> auditFailures = new HashSet<>();
-  private final Clock clock;
   private long checkedAt;
   private long lastLookupAt;
   private long cost;
@@ -52,28 +52,27 @@ final class TableChangeDetector {
     this.quietNanos = quietNanos;
     this.busyNanos = busyNanos;
     this.costFactor = costFactor;
-    this.clock = clock;
     this.checkedAt = clock.nanoTime();
   }
 
-  /** Records that a table passed its check. */
-  void checked(Endpoint endpoint, String table, TableFacts found) {
+  /** Records that a table, as it was at this time, passed its check. */
+  void checked(Endpoint endpoint, String table, TableDescription found, long at) {
     forget(endpoint, table);
     snapshots.put(new TableKey(endpoint, table), found);
     identified(endpoint).add(Names.fold(table));
-    checkedAt = clock.nanoTime();
+    checkedAt = notBefore(at);
   }
 
   /** Records the columns that a lookup found for a checked table. */
-  void altered(Endpoint endpoint, String table, TableFacts found) {
+  void altered(Endpoint endpoint, String table, TableDescription found) {
     snapshots.put(new TableKey(endpoint, table), found);
   }
 
   /** Records that a table is missing and that the server may create it. */
-  void absent(Endpoint endpoint, String table) {
+  void absent(Endpoint endpoint, String table, long at) {
     forget(endpoint, table);
     identified(endpoint).add(Names.fold(table));
-    checkedAt = clock.nanoTime();
+    checkedAt = notBefore(at);
   }
 
   /** Whether the last check found no table. */
@@ -95,11 +94,6 @@ final class TableChangeDetector {
     return since - checkedAt >= 0 ? since : checkedAt;
   }
 
-  /** When a table was last checked. Each check uses a new connection. */
-  long checkedAt() {
-    return checkedAt;
-  }
-
   /** Forgets a table, for example because the server provides no metadata for it. */
   void forget(Endpoint endpoint, String table) {
     TableKey key = new TableKey(endpoint, table);
@@ -109,7 +103,7 @@ final class TableChangeDetector {
   }
 
   /** The result of the table's last check, or null. */
-  TableFacts snapshot(Endpoint endpoint, String table) {
+  TableDescription snapshot(Endpoint endpoint, String table) {
     return snapshots.get(new TableKey(endpoint, table));
   }
 

@@ -8,11 +8,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -38,11 +42,15 @@ import org.slf4j.Logger;
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = ShownLog.of(TableCheck.class);
 
+  /** An address may come to lead to another server, so a new WebSocket replaces older SQL. */
+  private static final long SQL_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private record Required(TableSpec spec, long version) {}
 
   private final SqlOverHttp sql;
   private final Clock clock;
   private final SuspendedTables suspended;
+  private final LongSupplier runBegan;
   private final Map<String, Required> required = new ConcurrentHashMap<>();
   private final KnownTables known;
   private final Map<String, RetentionFloor> floors = new ConcurrentHashMap<>();
@@ -58,6 +66,7 @@ public final class TableCheck implements AdmissionCheck {
   private final Map<String, Long> checkedInRun = new HashMap<>();
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
+  private long oldestSeen; // of the tables that an admission has checked
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -66,10 +75,28 @@ public final class TableCheck implements AdmissionCheck {
 
   /** Creates a check that shares its record of suspended tables with other lanes. */
   public TableCheck(SqlOverHttp sql, SuspendedTables suspended) {
-    this(sql, suspended, new TableChangeDetector(sql.context().clock()));
+    this(sql, suspended, sql.context().clock()::nanoTime);
+  }
+
+  /**
+   * Creates a check for one of several lanes, which also share what they learn in a run.
+   *
+   * @param runBegan when the newest run had its first lane, in clock nanoseconds
+   */
+  public TableCheck(SqlOverHttp sql, SuspendedTables suspended, LongSupplier runBegan) {
+    this(sql, suspended, runBegan, new TableChangeDetector(sql.context().clock()));
   }
 
   TableCheck(SqlOverHttp sql, SuspendedTables suspended, TableChangeDetector changes) {
+    this(sql, suspended, sql.context().clock()::nanoTime, changes);
+  }
+
+  private TableCheck(
+      SqlOverHttp sql,
+      SuspendedTables suspended,
+      LongSupplier runBegan,
+      TableChangeDetector changes) {
+    this.runBegan = runBegan;
     this.suspended = suspended;
     this.changes = changes;
     this.sql = sql;
@@ -78,7 +105,7 @@ public final class TableCheck implements AdmissionCheck {
     this.known = new KnownTables(sql);
     Iterable<TableSpec> specs = () -> required.values().stream().map(Required::spec).iterator();
     this.watch =
-        new SqlTableWatch(sql, changes, known, suspended, specs, required::size, this::check);
+        new SqlTableWatch(sql, changes, known, suspended, specs, required::size, this::checkAfresh);
   }
 
   /**
@@ -92,7 +119,7 @@ public final class TableCheck implements AdmissionCheck {
       return false;
     }
     run = number;
-    known.clear();
+    known.clear(runBegan.getAsLong());
     floors.clear();
     long next = version.get() + 1;
     required.replaceAll((name, table) -> new Required(table.spec, next));
@@ -112,7 +139,7 @@ public final class TableCheck implements AdmissionCheck {
     if (wanted == null) {
       return null;
     }
-    TableFacts facts = changes.snapshot(endpoint, table);
+    TableDescription facts = changes.snapshot(endpoint, table);
     TableFit fit = fits.get(key);
     if (fit == null || !fit.isOf(wanted.spec, facts)) {
       fit = new TableFit(wanted.spec, facts);
@@ -150,8 +177,8 @@ public final class TableCheck implements AdmissionCheck {
     TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
     once.begin(run);
     try {
-      once.check(endpoint, spec);
-      TableFacts facts = once.facts(spec.table()).orElse(null);
+      once.checkAfresh(endpoint, spec);
+      TableDescription facts = once.facts(spec.table()).orElse(null);
       known.put(spec.table(), facts);
       TableCompatibility.verifyRows(endpoint, spec, facts);
       return true;
@@ -170,7 +197,7 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   /** The table's metadata; empty before its first check or if it cannot be checked. */
-  public Optional<TableFacts> facts(String table) {
+  public Optional<TableDescription> facts(String table) {
     return Optional.ofNullable(known.get(table)).map(KnownTables.Entry::facts);
   }
 
@@ -200,23 +227,45 @@ public final class TableCheck implements AdmissionCheck {
 
   @Override
   public void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
-    check(endpoint, 0);
-    admitted = endpoint;
-    known.ask(endpoint);
-    watch.begin();
+    admitAsOf(endpoint, clock.nanoTime());
   }
 
   @Override
-  public void requireAnswer(Endpoint endpoint, long millis)
-      throws AdmissionDenied, InterruptedException {
+  public void admit(Endpoint endpoint, long lostAt) throws AdmissionDenied, InterruptedException {
     try {
-      sql.within(millis).query(endpoint, "SELECT 1");
+      TableCache.of(sql, endpoint).reconnectIfDialedBy(lostAt);
+    } catch (SqlFailure e) {
+      LOG.debug("The check of the first table will report this.", e);
+    }
+    admitAsOf(endpoint, lostAt);
+  }
+
+  private void admitAsOf(Endpoint endpoint, long since)
+      throws AdmissionDenied, InterruptedException {
+    oldestSeen = clock.nanoTime();
+    known.distrustBefore(since);
+    sql.disconnectIfDialedBy(endpoint, oldestSeen - SQL_AGE_NANOS);
+    check(endpoint, 0);
+    admitted = endpoint;
+    known.ask(endpoint);
+    watch.begin(oldestSeen);
+  }
+
+  @Override
+  public void connect(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
+    try {
+      sql.query(endpoint, "SELECT 1");
     } catch (SqlFailure e) {
       if (e.isUnanswered()) {
-        String why = ConnectionLimit.explain(endpoint + " takes rows but does not answer SQL");
-        throw new AdmissionDenied(false, new SfException(ErrorCode.CONNECT_FAILED, why, e));
+        throw new AdmissionDenied(
+            false, new SfException(ErrorCode.CONNECT_FAILED, e.describe(), e));
       }
     }
+  }
+
+  @Override
+  public void disconnect(Endpoint endpoint) {
+    sql.disconnect(endpoint);
   }
 
   @Override
@@ -236,7 +285,7 @@ public final class TableCheck implements AdmissionCheck {
     LookupResult result = LookupResult.SAME;
     for (Required table : List.copyOf(required.values())) {
       if (table.version > above) {
-        LookupResult found = check(endpoint, table.spec);
+        LookupResult found = check(endpoint, table.spec, known.validFrom());
         result = found == LookupResult.SAME || result == LookupResult.REPLACED ? result : found;
       }
     }
@@ -244,26 +293,33 @@ public final class TableCheck implements AdmissionCheck {
     return result;
   }
 
-  /** Checks a table, and returns how it has changed if it was checked before. */
-  private LookupResult check(Endpoint endpoint, TableSpec spec)
+  private void checkAfresh(Endpoint endpoint, TableSpec spec)
       throws AdmissionDenied, InterruptedException {
-    TableFacts before = changes.snapshot(endpoint, spec.table());
+    check(endpoint, spec, clock.nanoTime());
+  }
+
+  /** Checks a table as of a time or later, and returns how it has changed since its last check. */
+  private LookupResult check(Endpoint endpoint, TableSpec spec, long since)
+      throws AdmissionDenied, InterruptedException {
+    TableDescription before = changes.snapshot(endpoint, spec.table());
     long thisRun = run;
     boolean sameRun = checkedInRun.getOrDefault(key(spec.table()), thisRun) == thisRun;
-    long began = clock.nanoTime();
-    Optional<TableFacts> found;
+    TableCache.Seen seen;
     try {
-      found = TableLookup.find(sql, endpoint, spec.table());
+      seen = TableCache.of(sql, endpoint).recent(spec.table(), since);
     } catch (SqlFailure e) {
       onLookupFailure(endpoint, spec, e);
       return LookupResult.SAME;
     }
+    Optional<TableDescription> found = Optional.ofNullable(seen.table());
+    oldestSeen = seen.at() - oldestSeen < 0 ? seen.at() : oldestSeen;
     if (found.isEmpty() && spec.onMissing() == OnMissingTable.BY_SERVER) {
       known.put(spec.table(), null);
-      changes.absent(endpoint, spec.table());
+      changes.absent(endpoint, spec.table(), seen.at());
       return before == null ? LookupResult.SAME : LookupResult.REPLACED;
     }
-    TableFacts current = found.isPresent() ? found.get() : TableDdl.create(sql, endpoint, spec);
+    TableDescription current =
+        found.isPresent() ? found.get() : TableDdl.create(sql, endpoint, spec);
     boolean replaced = before != null && !before.identity().equals(current.identity());
     if (replaced && sameRun && spec.onMissing() == OnMissingTable.FAIL) {
       refuseAutoCreated(endpoint, spec, before, current);
@@ -276,13 +332,17 @@ public final class TableCheck implements AdmissionCheck {
     if (replaced) {
       floor.forget();
     }
-    TableFacts.Ttl ttl = retention(endpoint, spec, current);
-    floor.update(ttl.value(), ttl.unit(), ttl.newestMicros());
+    try {
+      new RetentionLookup(sql, endpoint, current).update(floor, spec.ttl());
+    } catch (SqlFailure e) {
+      throw tryAgain(endpoint, spec, e);
+    }
     known.put(spec.table(), current);
     TableCompatibility.verify(endpoint, spec, current);
     boolean remade = repaired || replaced && sameRun && isByServer(endpoint, spec, before, current);
     TypeRecorder.update(sql, endpoint, spec, current, found.isEmpty() || remade);
-    changes.checked(endpoint, spec.table(), current);
+    boolean asSeen = found.isPresent() && !repaired;
+    changes.checked(endpoint, spec.table(), current, asSeen ? seen.at() : clock.nanoTime());
     checkedInRun.put(key(spec.table()), thisRun);
     repair.remember(endpoint, spec, current, thisRun);
     if (repaired) {
@@ -290,7 +350,7 @@ public final class TableCheck implements AdmissionCheck {
       LOG.warn("{}", text);
       noticeListener.accept(text);
     }
-    suspended.observe(endpoint, current.table(), current.suspended(), began, clock.nanoTime());
+    suspended.observe(endpoint, current.name(), current.suspended(), seen.at(), clock.nanoTime());
     warnAboutKeys(endpoint, spec, current);
     if (replaced || repaired) {
       return LookupResult.REPLACED;
@@ -306,7 +366,7 @@ public final class TableCheck implements AdmissionCheck {
    * written to as usual.
    */
   private void refuseAutoCreated(
-      Endpoint endpoint, TableSpec spec, TableFacts before, TableFacts found)
+      Endpoint endpoint, TableSpec spec, TableDescription before, TableDescription found)
       throws AdmissionDenied {
     boolean lostKeys = !before.dedupKeys().isEmpty() && found.dedupKeys().isEmpty();
     if (lostKeys || isByServer(endpoint, spec, before, found)) {
@@ -318,27 +378,21 @@ public final class TableCheck implements AdmissionCheck {
                   + " (on_missing_table=create)")
               .formatted(keys);
       throw AdmissionDenied.of(
-          true, ErrorCode.TABLE_MISSING, endpoint, found.table(), problem, null);
+          true, ErrorCode.TABLE_MISSING, endpoint, found.name(), problem, null);
     }
   }
 
   /** Whether the server seems to have recreated a dropped table from rows in flight. */
   private boolean isByServer(
-      Endpoint endpoint, TableSpec spec, TableFacts before, TableFacts found) {
-    return found.mayBeAutoCreated()
-        && (changes.failedAudit(endpoint, spec.table()) || !before.mayBeAutoCreated());
+      Endpoint endpoint, TableSpec spec, TableDescription before, TableDescription found) {
+    return mayBeAutoCreated(found)
+        && (changes.failedAudit(endpoint, spec.table()) || !mayBeAutoCreated(before));
   }
 
-  private TableFacts.Ttl retention(Endpoint endpoint, TableSpec spec, TableFacts table)
-      throws AdmissionDenied, InterruptedException {
-    try {
-      return TableLookup.retention(sql, endpoint, table, spec.ttl());
-    } catch (SqlFailure e) {
-      if (e.isPermanent()) {
-        return table.ttl();
-      }
-      throw tryAgain(endpoint, spec, e);
-    }
+  /** A server-created table has no keys and the default name for its designated timestamp. */
+  private static boolean mayBeAutoCreated(TableDescription table) {
+    return table.dedupKeys().isEmpty()
+        && TableCompatibility.DEFAULT_TIMESTAMP.equalsIgnoreCase(table.designated().orElse(null));
   }
 
   private static AdmissionDenied tryAgain(Endpoint endpoint, TableSpec spec, SqlFailure e) {
@@ -378,14 +432,14 @@ public final class TableCheck implements AdmissionCheck {
         e.describe());
   }
 
-  private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableFacts found) {
+  private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableDescription found) {
     if (!spec.dedupKeys().isEmpty()
         && !TableCompatibility.sameNames(
             DedupKeyRepair.requestedKeys(spec, found), found.dedupKeys())) {
       warnOnce(
-          "keys " + endpoint + " " + found.table() + " " + found.dedupKeys(),
+          "keys " + endpoint + " " + found.name() + " " + found.dedupKeys(),
           "Table '{}' on {} already exists with dedup keys {} instead of the requested {}.",
-          found.table(),
+          found.name(),
           endpoint,
           found.dedupKeys(),
           new TreeSet<>(spec.dedupKeys()));

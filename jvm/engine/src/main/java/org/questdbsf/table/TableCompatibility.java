@@ -3,9 +3,11 @@ package org.questdbsf.table;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 
@@ -27,9 +29,12 @@ public final class TableCompatibility {
   }
 
   /** Why no row at all can be written to a table. */
-  static List<String> unwritable(TableFacts facts) {
-    if (facts.view() != null) {
-      return List.of("it is " + facts.view() + ", which is read-only; specify a table");
+  static List<String> unwritable(TableDescription facts) {
+    if (facts.kind() != TableDescription.Kind.TABLE) {
+      String view = facts.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+      boolean known = "VML".contains(facts.type());
+      String what = known ? "a " + view : "an object of type " + facts.type();
+      return List.of("it is " + what + ", which is read-only; specify a table");
     }
     List<String> problems = new ArrayList<>();
     if (!facts.walEnabled()) {
@@ -48,13 +53,14 @@ public final class TableCompatibility {
    * Checks what the spec asks of the table itself. A plain sender asks nothing: its frames are
    * judged one by one, so that a wrong table does not stop the others.
    */
-  static void verify(Endpoint endpoint, TableSpec spec, TableFacts facts) throws AdmissionDenied {
+  static void verify(Endpoint endpoint, TableSpec spec, TableDescription facts)
+      throws AdmissionDenied {
     if (spec.onMissing() != TableSpec.OnMissingTable.BY_SERVER) {
       List<String> problems = new ArrayList<>(unwritable(facts));
-      if (facts.view() == null) {
+      if (facts.kind() == TableDescription.Kind.TABLE) {
         keys(spec, facts, problems);
       }
-      refuse(endpoint, facts.table(), problems);
+      refuse(endpoint, facts.name(), problems);
     }
   }
 
@@ -63,7 +69,7 @@ public final class TableCompatibility {
    *
    * @param facts null if the server is to create the table, or SQL cannot tell
    */
-  public static void verifyRows(Endpoint endpoint, TableSpec spec, TableFacts facts)
+  public static void verifyRows(Endpoint endpoint, TableSpec spec, TableDescription facts)
       throws AdmissionDenied {
     refuse(endpoint, spec.table(), new TableFit(spec, facts).problems());
   }
@@ -76,7 +82,7 @@ public final class TableCompatibility {
     }
   }
 
-  private static void keys(TableSpec spec, TableFacts facts, List<String> problems) {
+  private static void keys(TableSpec spec, TableDescription facts, List<String> problems) {
     if (!spec.updateKeys().isEmpty() && !sameNames(spec.updateKeys(), facts.dedupKeys())) {
       problems.add(
           ("its dedup keys are %s and update_keys are %s; make them equal (ALTER TABLE … DEDUP"

@@ -19,6 +19,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -48,7 +50,7 @@ final class TableDdl {
   private TableDdl() {}
 
   /** Creates a missing table. Returns it, whether this call or a concurrent client created it. */
-  static TableFacts create(SqlOverHttp sql, Endpoint endpoint, TableSpec spec)
+  static TableDescription create(SqlOverHttp sql, Endpoint endpoint, TableSpec spec)
       throws AdmissionDenied, InterruptedException {
     String table = spec.table();
     if (spec.onMissing() == OnMissingTable.FAIL) {
@@ -66,7 +68,7 @@ final class TableDdl {
       refused = e; // another lane may have created it; the lookup below checks
     }
     try {
-      Optional<TableFacts> found = TableLookup.find(sql, endpoint, table);
+      Optional<TableDescription> found = TableCache.of(sql, endpoint).describe(table);
       if (found.isPresent()) {
         return addRemainingColumns(sql, endpoint, spec, found.get());
       }
@@ -86,8 +88,8 @@ final class TableDdl {
    * Adds the columns that did not fit the CREATE statement, except those that the server creates
    * from the rows. Another lane may do this concurrently.
    */
-  private static TableFacts addRemainingColumns(
-      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableFacts found)
+  private static TableDescription addRemainingColumns(
+      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableDescription found)
       throws AdmissionDenied, InterruptedException {
     Set<String> names = new HashSet<>();
     found.columns().keySet().forEach(name -> names.add(Names.fold(name)));
@@ -102,14 +104,14 @@ final class TableDdl {
     if (rest.isEmpty()) {
       return found;
     }
-    String table = found.table();
+    String table = found.name();
     String alter = "ALTER TABLE " + identifier(table) + " ADD COLUMN IF NOT EXISTS ";
     try {
       for (TableSpec.Column column : rest) { // WAL tables accept only one column per statement
         sql.query(endpoint, alter + definition(column));
       }
       LOG.info("{} columns added to table '{}' on {}", rest.size(), table, endpoint);
-      return TableLookup.find(sql, endpoint, spec.table()).orElse(found);
+      return TableCache.of(sql, endpoint).describe(spec.table()).orElse(found);
     } catch (SqlFailure e) {
       String fallback = e.isPermanent() ? "" : ", or the server infers their types from the rows";
       String problem =
@@ -243,14 +245,14 @@ final class TableDdl {
   }
 
   /** Reads a value of the option {@code ttl}. */
-  static TableFacts.Ttl parseTtl(String text, long newestMicros) {
+  static TableDescription.Ttl parseTtl(String text) {
     String[] parts = ttl(text).split("(?<=[0-9]) ?(?=[A-Z])");
     String unit =
         PARTITIONS.stream()
             .filter(name -> name.charAt(0) == parts[1].charAt(0))
             .findAny()
             .orElseThrow();
-    return new TableFacts.Ttl(Integer.parseInt(parts[0]), unit, newestMicros);
+    return new TableDescription.Ttl(Integer.parseInt(parts[0]), unit);
   }
 
   private static String ttl(String ttl) {

@@ -21,6 +21,7 @@ import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.Refit;
 import org.questdbsf.fit.Refit.Step;
 import org.questdbsf.fit.ValueKind;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -36,7 +37,7 @@ import org.questdbsf.table.TableSpec.Origin;
  */
 public final class TableFit {
   private final TableSpec spec;
-  private final TableFacts facts;
+  private final TableDescription facts;
   private final Map<String, String> types = new HashMap<>();
   private final Set<String> keys = new HashSet<>();
   private final Map<String, List<Column>> declared;
@@ -47,7 +48,7 @@ public final class TableFit {
    *
    * @param facts null if the table does not exist, or SQL cannot tell
    */
-  public TableFit(TableSpec spec, TableFacts facts) {
+  public TableFit(TableSpec spec, TableDescription facts) {
     this.spec = spec;
     this.facts = facts;
     this.declared =
@@ -68,7 +69,7 @@ public final class TableFit {
 
   /** Whether this was made from exactly these objects. */
   @SuppressWarnings("ReferenceEquality") // asked for each frame, so it must be cheap
-  public boolean isOf(TableSpec otherSpec, TableFacts otherFacts) {
+  public boolean isOf(TableSpec otherSpec, TableDescription otherFacts) {
     return spec == otherSpec && facts == otherFacts;
   }
 

@@ -13,6 +13,8 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -40,9 +42,9 @@ public final class TableOverwrite {
   private final long patienceMillis;
   private final List<String> notes = new ArrayList<>();
   private Endpoint host;
-  private TableFacts original;
+  private TableDescription original;
   private String originalDdl;
-  private TableFacts staged; // null until the staging table exists, and once it is the table
+  private TableDescription staged; // null until the staging table exists, and once it is the table
   private boolean keepStaging;
 
   /**
@@ -129,11 +131,11 @@ public final class TableOverwrite {
         original = find(table).orElseThrow(() -> missing(table));
         requireApplied(); // LIKE does not see an ALTER that is still in the log
         original = find(table).orElseThrow(() -> missing(table));
-        originalDdl = ddl(original.table());
-        String like = statement("CREATE TABLE %s (LIKE %s)", staging, original.table());
+        originalDdl = ddl(original.name());
+        String like = statement("CREATE TABLE %s (LIKE %s)", staging, original.name());
         sql.query(host, create == null ? like : create);
         staged = find(staging).orElse(null);
-        RecordedTypes.copy(server(), original.recorded(), staging);
+        RecordedTypes.copy(server(), original, staging);
         LOG.info("New rows of table '{}' go to staging table '{}' on {}", table, staging, host);
         if (!left.isEmpty()) {
           note(
@@ -169,9 +171,9 @@ public final class TableOverwrite {
    * @throws SfException TABLE_MISMATCH or CONNECT_FAILED; the message says where the rows are
    */
   public void commit() throws InterruptedException {
-    String table = original.table();
+    String table = original.name();
     List<String> views;
-    TableFacts replaced;
+    TableDescription replaced;
     try {
       if (!awaitApplied(staging)) {
         throw notReplaced(
@@ -192,10 +194,10 @@ public final class TableOverwrite {
     }
     StagingTables names = new StagingTables(table, staging);
     TableSwap swap = new TableSwap(sql, host, names, patienceMillis);
-    Party fresh = new Party(staging, staged.recorded().id());
+    Party fresh = new Party(staging, staged.id());
     keepStaging = true; // from here on it may be all that there is under a known name
     try {
-      exchange(swap, names, new Party(names.old(), replaced.recorded().id()), fresh);
+      exchange(swap, names, new Party(names.old(), replaced.id()), fresh);
       Optional<Party> changed = dropIfOriginal(names.old(), replaced);
       if (changed.isPresent()) {
         exchange(swap, names, fresh, changed.get());
@@ -225,24 +227,23 @@ public final class TableOverwrite {
 
   /** The table's log may hold an ALTER that was acknowledged, and that no query shows yet. */
   private void requireApplied() throws SqlFailure, InterruptedException {
-    if (!awaitApplied(original.table())) {
+    if (!awaitApplied(original.name())) {
       throw notReplaced(
           ErrorCode.TABLE_MISMATCH,
           "the server does not apply its write-ahead log, which may hold an ALTER TABLE. If it is"
               + " suspended, run "
-              + statement("ALTER TABLE %s RESUME WAL", original.table()),
+              + statement("ALTER TABLE %s RESUME WAL", original.name()),
           null);
     }
   }
 
   /** Whether this is the table that {@link #begin} saw, with the same definition. */
-  private boolean isOriginal(TableFacts now) throws SqlFailure, InterruptedException {
-    return now.recorded().id() == original.recorded().id()
+  private boolean isOriginal(TableDescription now) throws SqlFailure, InterruptedException {
+    return now.id() == original.id()
         && now.columns().equals(original.columns())
         && now.dedupKeys().equals(original.dedupKeys())
-        && now.ttl().value() == original.ttl().value()
-        && now.ttl().unit().equals(original.ttl().unit())
-        && ddl(now.table()).equals(originalDdl);
+        && now.ttl().equals(original.ttl())
+        && ddl(now.name()).equals(originalDdl);
   }
 
   /** A table's definition with indexes and parameters; empty if this user may not see it. */
@@ -262,7 +263,7 @@ public final class TableOverwrite {
     return new SfException(
         code,
         "table '%s' was not overwritten and keeps its rows: %s. Run the write again."
-            .formatted(original.table(), why),
+            .formatted(original.name(), why),
         cause);
   }
 
@@ -300,15 +301,15 @@ public final class TableOverwrite {
    * Drops the table that was replaced. It could still change between the last check and its rename,
    * so it is checked once more, and returned instead if it did.
    */
-  private Optional<Party> dropIfOriginal(String old, TableFacts replaced) {
+  private Optional<Party> dropIfOriginal(String old, TableDescription replaced) {
     try {
       awaitApplied(old);
-      TableFacts now = find(old).orElse(null);
+      TableDescription now = find(old).orElse(null);
       if (now != null && !isOriginal(now)) {
-        return Optional.of(new Party(old, now.recorded().id()));
+        return Optional.of(new Party(old, now.id()));
       }
       run("DROP TABLE IF EXISTS %s", old);
-      RecordedTypes.forget(server(), replaced.recorded());
+      RecordedTypes.forget(server(), replaced);
     } catch (SqlFailure | InterruptedException e) {
       keepInterrupt(e);
       note("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
@@ -334,7 +335,7 @@ public final class TableOverwrite {
     note(
         ("Rows that another writer sent to table '%s' during the swap are in table '%s'. Copy them"
                 + " with INSERT INTO ... SELECT if you need them, and drop that table.")
-            .formatted(original.table(), late));
+            .formatted(original.name(), late));
   }
 
   /** The materialized views of a table that are valid. The server invalidates them at the swap. */
@@ -349,7 +350,7 @@ public final class TableOverwrite {
   private void refresh(String view) {
     String refresh = statement("REFRESH MATERIALIZED VIEW %s FULL", view);
     String invalid = "Materialized view '" + view + "' may be invalid after the overwrite";
-    if (original.ttl().value() != 0) { // the view may be the only record of rows that TTL removed
+    if (original.ttl().isPresent()) { // the view may be the only record of rows that TTL removed
       LOG.warn("{}. To rebuild it from the table's rows, run: {}", invalid, refresh);
       return;
     }
@@ -377,7 +378,7 @@ public final class TableOverwrite {
         Thread.sleep(DROP_PAUSE_MILLIS);
       }
       if (staged != null && !isKept(staged)) {
-        RecordedTypes.forget(server(), staged.recorded().withRecord());
+        RecordedTypes.forget(server(), staged);
       }
     } catch (SqlFailure | InterruptedException e) {
       keepInterrupt(e);
@@ -391,8 +392,8 @@ public final class TableOverwrite {
   }
 
   /** Whether a table still exists, perhaps under another name. */
-  private boolean isKept(TableFacts table) throws SqlFailure, InterruptedException {
-    String query = "SELECT id FROM tables() WHERE id = " + table.recorded().id();
+  private boolean isKept(TableDescription table) throws SqlFailure, InterruptedException {
+    String query = "SELECT id FROM tables() WHERE id = " + table.id();
     return !sql.query(host, query).rows().isEmpty();
   }
 
@@ -411,8 +412,8 @@ public final class TableOverwrite {
     return WalProgress.await(sql, host, table, patienceMillis) == WalProgress.APPLIED;
   }
 
-  private Optional<TableFacts> find(String table) throws SqlFailure, InterruptedException {
-    return TableLookup.find(sql, host, table);
+  private Optional<TableDescription> find(String table) throws SqlFailure, InterruptedException {
+    return TableCache.of(sql, host).describe(table);
   }
 
   private void run(String template, String... names) throws SqlFailure, InterruptedException {

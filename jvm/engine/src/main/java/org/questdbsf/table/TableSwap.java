@@ -32,10 +32,6 @@ final class TableSwap {
   private final Clock clock;
   private final long outageNanos;
 
-  /** One connection for both renames keeps the time between them short. A repeated rename fails. */
-  private final SqlOverHttp.Session session;
-
-  private final long began;
   private long answeredAt;
   private int lateTables;
   private boolean renamed;
@@ -52,9 +48,7 @@ final class TableSwap {
     this.clock = sql.context().clock();
     long millis = patienceMillis > 0 ? Math.min(patienceMillis, OUTAGE_MILLIS) : OUTAGE_MILLIS;
     this.outageNanos = TimeUnit.MILLISECONDS.toNanos(millis);
-    this.session = sql.session(host);
-    this.began = clock.nanoTime();
-    this.answeredAt = began;
+    this.answeredAt = clock.nanoTime();
   }
 
   /** A table's id, and the name that it has while it does not have the table's. */
@@ -156,7 +150,7 @@ final class TableSwap {
   }
 
   private void rename(String from, String to) throws SqlFailure, InterruptedException {
-    session.query(StagingTables.rename(from, to), began);
+    sql.query(host, StagingTables.rename(from, to));
   }
 
   private Map<String, Long> list() throws SqlFailure, InterruptedException {

@@ -7,6 +7,7 @@ import java.util.Map;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.RecordedTypes.NewColumn;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
@@ -27,7 +28,7 @@ final class TypeRecorder {
    * @param created whether this write has made the table, by a statement or through the server
    */
   static void update(
-      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableFacts table, boolean created)
+      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableDescription table, boolean created)
       throws InterruptedException {
     if (spec.sparkTypes() == null || !created && spec.rules().refusesNewColumns()) {
       return;
@@ -48,10 +49,6 @@ final class TypeRecorder {
       columns.put(name, new NewColumn(name, existing.get(name), time));
     }
     RecordedTypes.recordForWrite(
-        sql.within(ANSWER_MILLIS),
-        endpoint,
-        table.recorded(),
-        List.copyOf(columns.values()),
-        created);
+        sql.within(ANSWER_MILLIS), endpoint, table, List.copyOf(columns.values()), created);
   }
 }

@@ -3,14 +3,13 @@
  *
  * <p>Read in this order: {@link org.questdbsf.table.AdmissionCheck} (called by the send loop) and
  * {@link org.questdbsf.table.AdmissionDenied}, {@link org.questdbsf.table.TableSpec} (the
- * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableLookup}, {@code
- * TableCompatibility} and {@link org.questdbsf.table.TableFit} (how rows meet the table); {@link
- * org.questdbsf.table.TableFacts}, {@link org.questdbsf.table.KnownTables} and {@link
- * org.questdbsf.table.RetentionFloor} (the results); {@code TableDdl}; {@code TypeRecorder} and
- * {@link org.questdbsf.table.RecordedFit} for columns with a recorded Spark type; then {@link
- * org.questdbsf.table.TableWatch} with {@code SqlTableWatch}, {@code TableChangeDetector}, {@code
- * SharedTableLookup} and {@code DedupKeyRepair} for tables that are dropped while rows are in
- * flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
+ * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableCompatibility} and {@link
+ * org.questdbsf.table.TableFit} (how rows meet the table); {@link org.questdbsf.table.KnownTables}
+ * and {@link org.questdbsf.table.RetentionFloor} with {@code RetentionLookup} (the results); {@code
+ * TableDdl}; {@code TypeRecorder} and {@link org.questdbsf.table.RecordedFit} for columns with a
+ * recorded Spark type; then {@link org.questdbsf.table.TableWatch} with {@code SqlTableWatch},
+ * {@code TableChangeDetector} and {@code DedupKeyRepair} for tables that are dropped while rows are
+ * in flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
  * org.questdbsf.table.TableOverwrite} with {@code StagingTables} and {@code TableSwap} for a write
  * that replaces all rows.
  *

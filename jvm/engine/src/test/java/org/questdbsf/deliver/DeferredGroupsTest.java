@@ -94,7 +94,7 @@ class DeferredGroupsTest {
             new ErrorInbox(
                 "foreign", 16, error -> {}, error -> {}, counters, EngineContext.shared()),
             note -> {});
-    loop = new SendLoop(context, new ReconnectPacer(1_000_000), new OutageClock());
+    loop = new SendLoop(context, new ReconnectPacer(1_000_000), new OutageClock(), null);
     loop.start();
   }
 

@@ -143,7 +143,8 @@ class NoSpaceTest {
     var config = SenderConfig.parse("ws::addr=" + server.address() + ";" + keys(sfDir));
     var letters = new LocalDeadLetters(sfDir);
     var setup =
-        new Drainer.Setup(config, letters, new SuspendedTables(), fix.keeper, engine, spec -> spec);
+        new Drainer.Setup(
+            config, letters, new SuspendedTables(), fix.keeper, engine, spec -> spec, null);
     return Drainer.open(new OrphanScanner.Orphan(slot, Optional.empty(), null), setup, null);
   }
 

@@ -28,11 +28,11 @@ class SqlTableWatchTest {
             () -> fail("visits the tables"),
             () -> 2,
             (endpoint, spec) -> fail("checks a table"));
-    changes.absent(ONE, "a");
-    changes.absent(ONE, "A");
-    changes.absent(OTHER, "b");
+    changes.absent(ONE, "a", 0);
+    changes.absent(ONE, "A", 0);
+    changes.absent(OTHER, "b", 0);
     assertFalse(watch.identifiesTables(ONE));
-    changes.absent(ONE, "b");
+    changes.absent(ONE, "b", 0);
     assertTrue(watch.identifiesTables(ONE));
     assertFalse(watch.identifiesTables(OTHER));
     changes.forget(ONE, "B");

@@ -23,6 +23,8 @@ import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.ValueKind;
 import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -89,7 +91,7 @@ class TableCheckTest extends WithTestServer {
     TableSpec create = spec.onMissing(OnMissingTable.CREATE).requireDedup(true).build();
     TableCheck check = check(create);
     check.admit(endpoint);
-    TableFacts facts = check.facts("SENSOR readings-1").orElseThrow();
+    TableDescription facts = check.facts("SENSOR readings-1").orElseThrow();
     assertEquals(List.of("select", "dev id"), sorted(facts.dedupKeys()));
     assertEquals("select", facts.designated().orElseThrow());
     assertEquals("DECIMAL(20,4)", facts.columns().get("amount"));
@@ -97,7 +99,7 @@ class TableCheckTest extends WithTestServer {
     assertEquals("DOUBLE[][]", facts.columns().get("grid"));
     assertTrue(facts.walEnabled());
     assertEquals(Set.of(), check.suspendedTables());
-    assertEquals("36 HOURS", check.retentionFloor(facts.table()).toString());
+    assertEquals("36 HOURS", check.retentionFloor(facts.name()).toString());
     check.admit(endpoint);
     check(create).admit(endpoint);
   }
@@ -386,12 +388,12 @@ class TableCheckTest extends WithTestServer {
     run("DROP TABLE ahead");
     long since = System.nanoTime();
     check.watch().lookAhead(endpoint, since);
-    assertTrue(TableLookup.find(sql, endpoint, "ahead").isEmpty());
+    assertTrue(TableCache.of(sql, endpoint).describe("ahead").isEmpty());
     long asked = System.nanoTime();
     var lookup = check.watch().lookUp(endpoint, new TableWatch.Query(since, true, Set.of()));
     assertTrue(lookup.began() - asked < 0, "the earlier lookup is reused");
     assertEquals(AdmissionCheck.LookupResult.REPLACED, lookup.result());
-    assertTrue(TableLookup.find(sql, endpoint, "ahead").isPresent());
+    assertTrue(TableCache.of(sql, endpoint).describe("ahead").isPresent());
   }
 
   @Test

@@ -39,7 +39,7 @@ final class SfBatchWrite implements BatchWrite {
     if (run.settings().overwrite()) {
       job.stage();
     }
-    return new SfWriterFactory(run.settings(), schema);
+    return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
   }
 
   /**

@@ -19,7 +19,7 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
     return SinkException.raisedInQuery(
         () -> {
           run.gate().enter();
-          return new SfWriterFactory(run.settings(), schema);
+          return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
         });
   }
 

@@ -11,6 +11,7 @@ import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
@@ -25,10 +26,12 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   private final LaneSettings settings;
   private final StructType schema;
+  private final ConnectionBudget budget;
 
-  SfWriterFactory(LaneSettings settings, StructType schema) {
+  SfWriterFactory(LaneSettings settings, StructType schema, ConnectionBudget budget) {
     this.settings = settings;
     this.schema = schema;
+    this.budget = budget;
   }
 
   @Override
@@ -39,6 +42,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
     LanePools pools = LanePools.shared();
+    pools.limitConnections(settings, budget);
     SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);
     Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
     return linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());

@@ -36,7 +36,7 @@ class SfWriterFactoryTest {
   private static byte[] bytes() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
-      out.writeObject(new SfWriterFactory(null, new StructType()));
+      out.writeObject(new SfWriterFactory(null, new StructType(), null));
     }
     return bytes.toByteArray();
   }

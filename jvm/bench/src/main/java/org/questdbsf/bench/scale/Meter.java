@@ -29,6 +29,7 @@ final class Meter implements AutoCloseable {
   private final long descriptorsAtStart;
   private final Map<Long, Long> cpuAtStart = new HashMap<>();
   private long sqlOfFirstBatch;
+  private long connectionsOfFirstBatch;
 
   Meter(ServerProcess server) throws IOException {
     this.server = server;
@@ -63,7 +64,9 @@ final class Meter implements AutoCloseable {
 
   /** Separates the SQL of connecting and of the first batch from that of later batches. */
   void firstBatchDone() throws IOException {
-    sqlOfFirstBatch = server.counts().sqlRequests() - atStart.sqlRequests();
+    ServerProcess.Counts now = server.counts();
+    sqlOfFirstBatch = now.sqlRequests() - atStart.sqlRequests();
+    connectionsOfFirstBatch = now.sqlConnections() - atStart.sqlConnections();
   }
 
   /**
@@ -84,7 +87,7 @@ final class Meter implements AutoCloseable {
     }
     figures.put("sql_first", sqlOfFirstBatch);
     figures.put("sql_later", now.sqlRequests() - atStart.sqlRequests() - sqlOfFirstBatch);
-    figures.put("sql_connections", now.sqlConnections() - atStart.sqlConnections());
+    figures.put("sql_connections", connectionsOfFirstBatch);
     figures.put("side_files_kib", sideFileBytes.get() >> 10);
     return figures;
   }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 
@@ -24,6 +26,7 @@ import org.questdbsf.sender.SenderBuilder;
  */
 public final class ScaleBench {
   private static final int BATCHES = 5;
+  private static final int TURNS = 22;
   private static final int LANE_ROWS = 1000;
   private static final int TABLE_ROWS = 10;
   private static final int SYMBOL_ROWS = 200_000;
@@ -55,6 +58,8 @@ public final class ScaleBench {
         new Curve("lanes_ack", n -> lanes(n, false), 16, List.of(1, 8, 64)),
         new Curve("lanes_store", n -> lanes(n, true), 16, List.of(1, 8, 64)),
         new Curve("tables", this::tables, 100, List.of(1, 10, 100, 1000)),
+        new Curve("shared_tables", this::sharedTables, 10, List.of(1000)),
+        new Curve("turns", this::turns, 10_000, List.of(10, 200_000)),
         new Curve("symbols", this::symbols, 10_000, List.of(10, 1000, 100_000, 1_000_000)),
         new Curve("recovery_mb", this::recovery, 100, List.of(100, 1000)));
   }
@@ -65,6 +70,70 @@ public final class ScaleBench {
 
   private Map<String, Long> tables(int count) throws Exception {
     return write(new Load(1, true, existing(count), 10, count * TABLE_ROWS));
+  }
+
+  /**
+   * The first batch of eight lanes into the same tables. They take turns on one connection, because
+   * a server holds some ten files open for each table of each connection.
+   */
+  private Map<String, Long> sharedTables(int count) throws Exception {
+    Load load = new Load(8, false, existing(count), 10, count);
+    List<Sender> lanes = new ArrayList<>();
+    try (Meter meter = new Meter(server)) {
+      try {
+        for (int i = 0; i < load.lanes; i++) {
+          lanes.add(takingTurns(meter));
+        }
+        for (Sender lane : lanes) {
+          publish(lane, load, 0);
+        }
+        for (Sender lane : lanes) {
+          drain(lane);
+        }
+        meter.firstBatchDone();
+        return meter.read((long) load.lanes * load.rows);
+      } finally {
+        lanes.forEach(Sender::discard);
+      }
+    }
+  }
+
+  private Sender takingTurns(Meter meter) throws InterruptedException {
+    ConnectionBudget one = new ConnectionBudget(3, 1);
+    // At the default limit, 200,000 symbols would begin a new dictionary.
+    String keys = "initial_connect_retry=async;max_symbols_per_slot=250000;";
+    return builder(meter, keys).connections(() -> one).build();
+  }
+
+  /**
+   * Two lanes share one connection, so each small batch begins with a new connection and its
+   * dictionary. Adds the median time from a flush to its acknowledgement.
+   */
+  private Map<String, Long> turns(int symbols) throws Exception {
+    Load first = new Load(2, false, existing(1), symbols, symbols);
+    Load small = new Load(2, false, existing(1), symbols, TABLE_ROWS);
+    try (Meter meter = new Meter(server);
+        Sender a = takingTurns(meter);
+        Sender b = takingTurns(meter)) {
+      long[] nanos = new long[TURNS];
+      for (int turn = 0; turn < TURNS; turn++) {
+        Sender lane = turn % 2 == 0 ? a : b;
+        long began = System.nanoTime();
+        publish(lane, turn < 2 ? first : small, 0);
+        drain(lane);
+        nanos[turn] = System.nanoTime() - began;
+      }
+      Arrays.sort(nanos);
+      Map<String, Long> figures = meter.read(2L * symbols + (TURNS - 2L) * TABLE_ROWS);
+      figures.put("turn_ms", nanos[TURNS / 2] / 1_000_000);
+      return figures;
+    }
+  }
+
+  private static void drain(Sender lane) throws InterruptedException {
+    if (!lane.drain(ACK_MILLIS)) {
+      throw new IllegalStateException("no acknowledgement; the lane is " + lane.state());
+    }
   }
 
   private Map<String, Long> symbols(int count) throws Exception {
@@ -96,9 +165,7 @@ public final class ScaleBench {
             publish(lane, load, batch * load.rows);
           }
           for (Sender lane : lanes) {
-            if (!lane.drain(ACK_MILLIS)) {
-              throw new IllegalStateException("no acknowledgement; the lane is " + lane.state());
-            }
+            drain(lane);
           }
           if (batch == 0) {
             meter.firstBatchDone();
@@ -170,7 +237,7 @@ public final class ScaleBench {
         curve.work.measure(curve.warmUp);
         for (int size : curve.sizes) {
           Map<String, Long> figures = curve.work.measure(size);
-          if (all.isEmpty()) {
+          if (size == curve.sizes.get(0)) {
             printRow("", figures.keySet());
           }
           printRow(curve.name + " " + size, figures.values());

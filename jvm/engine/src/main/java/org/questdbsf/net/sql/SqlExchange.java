@@ -55,23 +55,11 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
   record Page(SqlResult result, long total) {}
 
   private final Request request;
-  private final boolean keepAlive;
 
-  /**
-   * Creates the exchange for one statement.
-   *
-   * @param keepAlive whether to keep the connection if the server allows it; an {@link IdleHandler}
-   *     then replaces this handler
-   */
-  SqlExchange(
-      Endpoint endpoint,
-      ConnectSettings settings,
-      String authorization,
-      Request request,
-      boolean keepAlive) {
+  /** If the server keeps the connection, an {@link IdleHandler} replaces this one afterwards. */
+  SqlExchange(Endpoint endpoint, ConnectSettings settings, String authorization, Request request) {
     super(endpoint, settings, authorization, MAX_BODY_BYTES);
     this.request = request;
-    this.keepAlive = keepAlive;
   }
 
   /** The length of a statement in a URL. */
@@ -83,7 +71,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
 
   @Override
   protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
-    headers.set(HttpHeaderNames.CONNECTION, keepAlive ? "keep-alive" : "close");
+    headers.set(HttpHeaderNames.CONNECTION, "keep-alive");
     headers.set(HttpHeaderNames.ACCEPT, "application/json");
     headers.set(HttpHeaderNames.USER_AGENT, settings.clientId());
     QueryStringEncoder uri = new QueryStringEncoder(settings.sqlPath());
@@ -105,7 +93,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
 
   @Override
   protected void onResponse(ChannelHandlerContext ctx, Response response) {
-    if (keepAlive && response.complete() && keepsAlive()) {
+    if (response.complete() && keepsAlive()) {
       ctx.pipeline().replace(this, IdleHandler.NAME, new IdleHandler());
       succeed(response);
     } else {

@@ -2,6 +2,9 @@ package org.questdbsf.net.sql;
 
 import java.util.List;
 import java.util.regex.Pattern;
+import org.questdbsf.net.ConnectFailure;
+import org.questdbsf.net.ConnectFailure.Kind;
+import org.questdbsf.net.Endpoint;
 
 /**
  * A failed SQL request over HTTP. Messages never contain a credential. A server's error is
@@ -12,6 +15,7 @@ public final class SqlFailure extends Exception {
   private static final int BAD_REQUEST = 400;
 
   private static final int UNAUTHORIZED = 401;
+  private static final int FORBIDDEN = 403;
 
   /** Who or what failed the request. */
   enum Source {
@@ -99,6 +103,17 @@ public final class SqlFailure extends Exception {
   /** Whether a retry cannot help. A refused credential may be replaced. */
   public boolean isPermanent() {
     return isStatementError() || isNoSql() && httpStatus != UNAUTHORIZED;
+  }
+
+  /** This failure as that of an attempt on a server, with this as its cause. */
+  public ConnectFailure on(Endpoint host) {
+    Kind kind = isPermanent() ? Kind.MISCONFIGURED : Kind.TRANSPORT;
+    if (getCause() instanceof ConnectFailure cause) {
+      kind = cause.kind();
+    } else if (httpStatus == UNAUTHORIZED || httpStatus == FORBIDDEN) {
+      kind = Kind.AUTH;
+    }
+    return new ConnectFailure(kind, host, httpStatus, getMessage(), this);
   }
 
   /** Whether QuestDB says that a table's metadata is invalid. */

@@ -4,9 +4,12 @@ import io.netty.channel.Channel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
@@ -18,13 +21,18 @@ import org.questdbsf.runtime.PerContext;
 
 /**
  * SQL over {@code GET /exec}, or another path, on the same port as the WebSocket, with the same
- * TLS, credentials and time-outs; uses no proxy and follows no redirects. Blocking, interruptible,
- * one connection per query. Thread-safe.
+ * TLS, credentials and time-outs; uses no proxy and follows no redirects. Blocking, interruptible
+ * and thread-safe. All clients of a context that log in alike share one {@link KeptConnection} to a
+ * server, which closes after some seconds without a statement.
  *
  * <p>A statement that is too long for a URL goes to {@link SqlOverQwp} instead.
  */
 public final class SqlOverHttp {
-  private static final PerContext<KeptConnections> KEPT = PerContext.of(KeptConnections::new);
+  private static final PerContext<Map<Object, KeptConnection>> KEPT =
+      PerContext.of(ConcurrentHashMap::new);
+
+  /** The statements that may run twice, as one does whose kept connection the server had closed. */
+  private static final Pattern REPEATABLE = Pattern.compile("(?i)\\W*(select|show|explain)\\b");
 
   /** A server reads 64 KiB of a request's head by default. The rest is left to the headers. */
   private static final int MAX_URL_BYTES = 48 << 10;
@@ -35,8 +43,10 @@ public final class SqlOverHttp {
   /** The statuses with which a proxy refuses a long URL. */
   private static final Set<Integer> URL_TOO_LONG = Set.of(414, 431);
 
-  private interface Fetch {
-    Page page(Request request) throws SqlFailure, InterruptedException;
+  /** Statements that belong together. */
+  public interface Statements<T> {
+    /** Runs them. */
+    T run() throws SqlFailure, InterruptedException;
   }
 
   private final ConnectSettings settings;
@@ -71,22 +81,54 @@ public final class SqlOverHttp {
    * @throws InterruptedException when interrupted; whether the statement ran is then unknown
    */
   public SqlResult query(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
-    if (Thread.interrupted()) {
-      throw new InterruptedException();
+    return exclusively(endpoint, () -> route(endpoint, sql));
+  }
+
+  /**
+   * Waits for the server's connection, at most for the auth time-out, and keeps other threads from
+   * it meanwhile.
+   */
+  public <T> T exclusively(Endpoint endpoint, Statements<T> statements)
+      throws SqlFailure, InterruptedException {
+    KeptConnection kept = kept(endpoint);
+    if (!kept.lock(settings.authTimeoutMillis())) {
+      String message =
+          "cannot run SQL on %s: no response to an earlier statement within %s ms"
+              + " (auth_timeout_ms)";
+      throw new SqlFailure(0, message.formatted(endpoint, settings.authTimeoutMillis()), null);
     }
-    KeptConnections kept = KEPT.in(context);
-    kept.makeRoom(endpoint);
     try {
-      return route(
-          endpoint, sql, request -> dial(endpoint, authorization(endpoint), request, false).read());
+      return statements.run();
     } finally {
-      kept.release(endpoint);
+      kept.unlock();
     }
   }
 
+  /** Closes the server's connection if it was dialed by this time of the clock, and says so. */
+  public boolean disconnectIfDialedBy(Endpoint endpoint, long time) {
+    try {
+      return kept(endpoint).retireIfDialedBy(time);
+    } catch (SqlFailure e) {
+      return false; // without its secret the connection cannot be used, and it expires
+    }
+  }
+
+  /** Closes the server's connection. The next statement opens another. */
+  public void disconnect(Endpoint endpoint) {
+    disconnectIfDialedBy(endpoint, context.clock().nanoTime());
+  }
+
+  private KeptConnection kept(Endpoint endpoint) throws SqlFailure {
+    Map<Object, KeptConnection> all = KEPT.in(context);
+    Object key = connectionKey(endpoint);
+    if (!all.containsKey(key)) { // a rotated secret leaves one behind
+      all.values().removeIf(KeptConnection::isUnused);
+    }
+    return all.computeIfAbsent(key, k -> new KeptConnection());
+  }
+
   /** Sends a statement in a URL if it fits, and otherwise over QWP. */
-  private SqlResult route(Endpoint endpoint, String sql, Fetch fetch)
-      throws SqlFailure, InterruptedException {
+  private SqlResult route(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
     if (path().equals(ConnectSettings.SQL_OFF)) {
       throw new SqlFailure(
           SqlFailure.Source.NO_SQL, 0, "SQL is turned off (sql_path=off)", null, null);
@@ -94,29 +136,23 @@ public final class SqlOverHttp {
     int bytes = SqlExchange.urlBytes(sql);
     if (bytes <= MAX_URL_BYTES) {
       try {
-        return whole(endpoint, sql, fetch);
+        return whole(endpoint, sql);
       } catch (SqlFailure e) {
         if (bytes <= SHORT_URL_BYTES || !URL_TOO_LONG.contains(e.httpStatus())) {
           throw e;
         }
       }
     }
-    KeptConnections kept = KEPT.in(context);
-    kept.makeRoom(endpoint);
-    try {
-      return new SqlOverQwp(new QwpStatement(endpoint, settings, context)).query(sql);
-    } finally {
-      kept.release(endpoint);
-    }
+    disconnect(endpoint);
+    return new SqlOverQwp(new QwpStatement(endpoint, settings, context)).query(sql);
   }
 
   /** Fetches the rest of a result that {@code http.security.max.response.rows} has cut. */
-  private static SqlResult whole(Endpoint endpoint, String sql, Fetch fetch)
-      throws SqlFailure, InterruptedException {
-    Page first = fetch.page(new Request(sql, null));
+  private SqlResult whole(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
+    Page first = page(endpoint, new Request(sql, null));
     List<List<Object>> rows = new ArrayList<>(first.result().rows());
     while (rows.size() < first.total()) {
-      Page next = fetch.page(new Request(sql, (rows.size() + 1) + "," + first.total()));
+      Page next = page(endpoint, new Request(sql, (rows.size() + 1) + "," + first.total()));
       if (next.total() != first.total()
           || !rows.addAll(next.result().rows())
           || rows.size() > first.total()) {
@@ -134,14 +170,9 @@ public final class SqlOverHttp {
     return settings.sqlPath();
   }
 
-  /** Returns a session that reuses its connection to one server. */
-  public Session session(Endpoint endpoint) {
-    return new Session(endpoint);
-  }
-
   /**
-   * Returns a key that is equal for clients with the same endpoint, TLS settings, secret and
-   * timeouts. Contains the secret; never display it.
+   * Returns a key that is equal for clients with the same endpoint, TLS settings and secret.
+   * Contains the secret; never display it.
    *
    * @throws SqlFailure when the secret cannot be resolved
    */
@@ -152,9 +183,7 @@ public final class SqlOverHttp {
         settings.tls(),
         settings.tlsSettings().verify(),
         settings.tlsSettings().roots(),
-        authorization(endpoint),
-        settings.connectTimeoutMillis(),
-        settings.authTimeoutMillis());
+        authorization(endpoint));
   }
 
   private String authorization(Endpoint endpoint) throws SqlFailure {
@@ -165,77 +194,38 @@ public final class SqlOverHttp {
     }
   }
 
-  /** Begins an exchange on a fresh connection. */
-  private SqlExchange dial(
-      Endpoint endpoint, String authorization, Request request, boolean keepAlive)
-      throws SqlFailure, InterruptedException {
+  private Page page(Endpoint endpoint, Request request) throws SqlFailure, InterruptedException {
+    String authorization = authorization(endpoint);
     Supplier<SqlExchange> exchanges =
-        () -> new SqlExchange(endpoint, settings, authorization, request, keepAlive);
+        () -> new SqlExchange(endpoint, settings, authorization, request);
+    KeptConnection kept = kept(endpoint);
+    Channel channel = kept.take();
+    SqlExchange reuse = exchanges.get();
+    if (channel != null && reuse.startOn(channel)) {
+      try {
+        return read(reuse, kept);
+      } catch (SqlFailure e) {
+        if (e.httpStatus() != 0
+            || reuse.timedOut()
+            || !REPEATABLE.matcher(request.sql()).lookingAt()) {
+          throw e;
+        }
+      }
+    }
+    kept.dialing(context.clock().nanoTime());
     try {
-      return Dialer.of(context).dial(endpoint, settings, exchanges);
+      return read(Dialer.of(context).dial(endpoint, settings, exchanges), kept);
     } catch (ConnectFailure e) {
       throw new SqlFailure(0, e.getMessage(), e);
     }
   }
 
-  /**
-   * Runs queries in sequence on one server, keeping the connection for some seconds between them.
-   * Only for statements that may run twice: if the server has closed the connection, the query is
-   * retried on a new one. One thread at a time.
-   */
-  public final class Session {
-
-    private final Endpoint endpoint;
-    private Channel idle;
-    private long dialed;
-
-    private Session(Endpoint endpoint) {
-      this.endpoint = endpoint;
-    }
-
-    /**
-     * Runs one statement, like {@link SqlOverHttp#query}.
-     *
-     * @param dialedSince a connection dialed before this time, in clock nanoseconds, is not reused
-     * @throws SqlFailure when it cannot be sent, is refused, or the answer cannot be read
-     */
-    public SqlResult query(String statement, long dialedSince)
-        throws SqlFailure, InterruptedException {
-      return route(endpoint, statement, request -> page(request, dialedSince));
-    }
-
-    private Page page(Request request, long dialedSince) throws SqlFailure, InterruptedException {
-      String authorization = authorization(endpoint);
-      Channel channel = idle != null && KEPT.in(context).take(idle) ? idle : null;
-      idle = null;
-      SqlExchange reuse = new SqlExchange(endpoint, settings, authorization, request, true);
-      if (channel != null && dialed - dialedSince < 0) {
-        channel.close();
-      } else if (channel != null && reuse.startOn(channel)) {
-        try {
-          return read(reuse);
-        } catch (SqlFailure e) {
-          if (e.httpStatus() != 0 || reuse.timedOut()) {
-            throw e;
-          }
-        }
-      }
-      dialed = context.clock().nanoTime();
-      return read(dial(endpoint, authorization, request, true));
-    }
-
-    /** When dialing began for the last query's connection, in clock nanoseconds. */
-    public long dialed() {
-      return dialed;
-    }
-
-    private Page read(SqlExchange exchange) throws SqlFailure, InterruptedException {
-      try {
-        return exchange.read();
-      } finally {
-        idle = exchange.channel(); // the exchange closes it if it cannot be reused
-        KEPT.in(context).keep(endpoint, idle);
-      }
+  private static Page read(SqlExchange exchange, KeptConnection kept)
+      throws SqlFailure, InterruptedException {
+    try {
+      return exchange.read();
+    } finally {
+      kept.keep(exchange.channel()); // the exchange closes it if it cannot be reused
     }
   }
 }

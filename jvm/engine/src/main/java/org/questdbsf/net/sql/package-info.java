@@ -1,7 +1,7 @@
 /**
- * SQL over HTTP: {@link org.questdbsf.net.sql.SqlOverHttp} runs single queries, {@link
- * org.questdbsf.net.sql.SqlOverHttp.Session} keeps its connection for some seconds. {@code
- * SqlExchange} is one request; {@code JsonReader} parses the response.
+ * SQL over HTTP: {@link org.questdbsf.net.sql.SqlOverHttp} runs statements on the {@code
+ * KeptConnection} that a process shares for each server. {@code SqlExchange} is one request; {@code
+ * JsonReader} parses the response.
  *
  * <p>{@code SqlOverQwp} answers the statements that are too long for a URL. {@code QwpStatement}
  * runs one, and {@code QwpValues} converts its rows.

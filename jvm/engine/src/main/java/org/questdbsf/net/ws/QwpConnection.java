@@ -6,7 +6,6 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -93,11 +92,6 @@ public final class QwpConnection implements AutoCloseable {
   /** The server's address as configured. */
   public Endpoint endpoint() {
     return endpoint;
-  }
-
-  /** Runs an action once the connection has ended. It must not block. */
-  public void onClose(Runnable action) {
-    channel.closeFuture().addListener(closed -> action.run());
   }
 
   /**
@@ -225,11 +219,6 @@ public final class QwpConnection implements AutoCloseable {
     closing = true;
     wasReset = true;
     Channels.reset(channel);
-  }
-
-  /** Calls {@link #abort} after a while, unless the result is cancelled first. */
-  public Future<?> abortAfter(long millis) {
-    return channel.eventLoop().schedule(this::abort, millis, TimeUnit.MILLISECONDS);
   }
 
   void handledBy(FrameHandler frames) {

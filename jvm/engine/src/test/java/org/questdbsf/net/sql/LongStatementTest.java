@@ -47,7 +47,7 @@ class LongStatementTest extends WithTestServer {
             + " long_sequence(3)";
     String longest = padded(select, QwpLimits.MAX_SQL_BYTES);
     assertEquals(sql.query(endpoint, select), sql.query(endpoint, longest));
-    assertEquals(sql.query(endpoint, select), sql.session(endpoint).query(longest, 0));
+    assertEquals(sql.query(endpoint, select), sql.query(endpoint, longest));
 
     SfException refused = assertThrows(SfException.class, () -> sql.query(endpoint, longest + " "));
     assertEquals(ErrorCode.LIMIT_EXCEEDED, refused.code());

@@ -94,7 +94,7 @@ class SqlOverHttpTest {
     String encoded = request.line().substring(prefix.length(), request.line().indexOf("&count="));
     assertEquals(sql, URLDecoder.decode(encoded, StandardCharsets.UTF_8));
     assertEquals("Basic eA==", request.header("Authorization"));
-    assertEquals("close", request.header("Connection"));
+    assertEquals("keep-alive", request.header("Connection"));
     assertNull(request.header("Accept-Encoding"));
   }
 

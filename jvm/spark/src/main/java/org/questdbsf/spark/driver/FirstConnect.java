@@ -1,18 +1,15 @@
 package org.questdbsf.spark.driver;
 
 import java.net.ConnectException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.PortProbe;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
@@ -26,13 +23,11 @@ final class FirstConnect {
   private static final long ATTEMPT_MILLIS = 5000;
   private static final long PLAIN_PROBE_MILLIS = 3000;
   private static final long CLOSE_MILLIS = 100;
-  private static final Set<Kind> LASTING =
-      Set.of(Kind.MISCONFIGURED, Kind.VERSION, Kind.WRONG_PORT);
 
   private final ConnectSettings settings;
   private final long deadline =
       EngineContext.shared().clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(ATTEMPT_MILLIS);
-  private final List<ConnectFailure> failures = new ArrayList<>();
+  private final HostRound round = new HostRound();
 
   FirstConnect(ConnectSettings settings) {
     this.settings = settings;
@@ -40,21 +35,18 @@ final class FirstConnect {
 
   /** Returns the first server that accepts a connection, if any. */
   Optional<Endpoint> reach() throws InterruptedException {
-    List<Endpoint> endpoints = settings.endpoints();
-    for (int i = 0; i < endpoints.size(); i++) {
-      Endpoint endpoint = endpoints.get(i);
-      ConnectSettings bounded = bounded(endpoints.size() - i);
-      try {
-        open(endpoint, bounded);
-        return Optional.of(endpoint);
-      } catch (ConnectFailure e) {
-        int shares = endpoints.size() - i;
-        ConnectFailure found =
-            PortProbe.explain(e, bounded(shares), EngineContext.shared().clock());
-        failures.add(speaksOtherScheme(found, shares) ? wrongScheme(found) : found);
-      }
+    return round.first(settings.endpoints(), this::attempt);
+  }
+
+  private Endpoint attempt(Endpoint endpoint) throws ConnectFailure, InterruptedException {
+    int shares = settings.endpoints().size() - settings.endpoints().indexOf(endpoint);
+    try {
+      open(endpoint, bounded(shares));
+      return endpoint;
+    } catch (ConnectFailure e) {
+      ConnectFailure found = PortProbe.explain(e, bounded(shares), EngineContext.shared().clock());
+      throw speaksOtherScheme(found, shares) ? wrongScheme(found) : found;
     }
-    return Optional.empty();
   }
 
   private static void open(Endpoint endpoint, ConnectSettings bounded)
@@ -110,7 +102,7 @@ final class FirstConnect {
 
   /** Each server's answer, in one line. */
   String failures() {
-    return failures.stream().map(ConnectFailure::getMessage).collect(Collectors.joining("; "));
+    return round.describe();
   }
 
   /**
@@ -118,31 +110,29 @@ final class FirstConnect {
    * or (unless configured to wait) settings that fit no server.
    */
   void throwIfPermanent(boolean waits) {
-    for (ConnectFailure e : failures) {
+    for (ConnectFailure e : round.failures()) {
       if (e.kind() == Kind.AUTH) {
         throw new SfException(ErrorCode.AUTH_FAILED, e.getMessage(), e);
       }
     }
-    if (failures.stream().allMatch(e -> e.kind() == Kind.DURABLE_NOT_GRANTED)) {
+    if (round.only(Kind.DURABLE_NOT_GRANTED)) {
       throw new SfException(
           ErrorCode.DURABLE_ACK_UNAVAILABLE,
           "commit_on=durable, but no server grants durable acknowledgements: "
               + failures()
               + ". Use commit_on=ack, or a server with replication.");
     }
-    boolean settingsFitNone =
-        failures.stream().map(ConnectFailure::kind).allMatch(LASTING::contains);
-    if (settingsFitNone && !waits) {
+    if (round.only(Kind.MISCONFIGURED, Kind.VERSION, Kind.WRONG_PORT) && !waits) {
       throw misconfigured();
     }
   }
 
   private SfException misconfigured() {
-    ConnectFailure first = failures.get(0);
+    ConnectFailure first = round.failures().get(0);
     if (first.getCause() instanceof SfException e && e.code() == ErrorCode.SECRET_UNRESOLVED) {
       return new SfException(e.code(), withAdvice(e.detail()), first);
     }
-    boolean waitMayHelp = failures.stream().anyMatch(e -> e.kind() != Kind.WRONG_PORT);
+    boolean waitMayHelp = !round.only(Kind.WRONG_PORT);
     String message = waitMayHelp ? withAdvice(failures()) : failures() + ".";
     return new SfException(ErrorCode.CONNECT_FAILED, message, first);
   }

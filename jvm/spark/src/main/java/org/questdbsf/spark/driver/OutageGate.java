@@ -48,11 +48,12 @@ public final class OutageGate implements AutoCloseable {
   private final Clock clock;
   private final SenderConfig config;
   private final ServerProbe probe;
-  private final ServerWatch watch;
+  private final Watched watched = new Watched();
   private final QueryStatus status;
   private boolean inBatch = true; // a run begins within one; guarded by this
   private boolean tasksRun; // guarded by this
   private long phaseBegan; // when tasks last started or ended; guarded by this
+  private volatile boolean lost; // the watch has no connection, and no server has answered since
   private volatile boolean routeless; // only executors reach the server
 
   /**
@@ -67,7 +68,6 @@ public final class OutageGate implements AutoCloseable {
     this.clock = clock;
     this.config = run.settings().config();
     this.probe = new ServerProbe(run.settings());
-    this.watch = new ServerWatch(probe, streamId, new Watched());
     this.status = new QueryStatus(session, streamId);
     this.phaseBegan = clock.nanoTime();
     run.ledger().onHealth(this::show);
@@ -76,13 +76,25 @@ public final class OutageGate implements AutoCloseable {
   /** Watches the server between micro-batches, until {@link #close}. */
   void watch() {
     if (!run.options().commitOn().onDisk()) {
-      watch.start();
+      ServerWatch.add(watched);
     }
   }
 
   private final class Watched implements ServerWatch.Stream {
     private Instant since; // of the outage; null while there is none
     private int attempts;
+    private boolean wasConnected; // so the driver has a route, and its failure means something
+
+    @Override
+    public ServerProbe probe() {
+      return probe;
+    }
+
+    @Override
+    public void lost() {
+      wasConnected = true;
+      lost = true;
+    }
 
     @Override
     public boolean needsWatch() {
@@ -99,6 +111,7 @@ public final class OutageGate implements AutoCloseable {
 
     @Override
     public void attempted(Away away) {
+      lost = away != null;
       if (away == null) {
         since = null;
         attempts = 0;
@@ -107,7 +120,7 @@ public final class OutageGate implements AutoCloseable {
       }
       since = since == null ? clock.now() : since;
       attempts++;
-      if (remoteTasksRun() && !routeless) {
+      if (needsWatch() && (remoteTasksRun() || wasConnected) && !routeless) {
         var kind = SenderState.Kind.RECONNECTING;
         run.ledger().driverFails(new Health(kind, since, away.cause(), away.host(), attempts));
       }
@@ -139,12 +152,12 @@ public final class OutageGate implements AutoCloseable {
       inBatch = true;
     }
     run.refresh();
-    boolean suspect = (watch.lost() && !routeless) || run.ledger().isReconnecting();
+    boolean suspect = (lost && !routeless) || run.ledger().isReconnecting();
     if (suspect && !run.options().commitOn().onDisk()) {
       try (var scope = LogContext.ofQuery(streamId, null).open();
           OutageNote note = new OutageNote()) {
         awaitServer(note);
-        watch.answered();
+        lost = false;
         run.ledger().serverAnswered();
       } catch (InterruptedException e) {
         throw new UncheckedIOException(
@@ -250,7 +263,7 @@ public final class OutageGate implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.close();
+    ServerWatch.remove(watched);
     leave();
   }
 }

@@ -15,13 +15,13 @@ import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.UserText;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SchemaCheck;
-import org.questdbsf.table.TableFacts;
 
 /**
  * {@code questdb-sf check --schema}: runs {@link org.questdbsf.check.CheckCommand} and shows the
@@ -95,7 +95,7 @@ public final class SchemaCommand {
   private void check(SenderConfig config) throws InterruptedException {
     ServerCheck check = new ServerCheck(config, report);
     Optional<Endpoint> server = check.servers();
-    TableFacts live = null;
+    TableDescription live = null;
     if (server.isPresent()) {
       live =
           check
@@ -142,7 +142,7 @@ public final class SchemaCommand {
         .anyMatch(fit -> fit.fault() != null && fit.fault().detail().equals(refusal));
   }
 
-  private void column(SchemaCheck.Fit fit, String time, TableFacts live) {
+  private void column(SchemaCheck.Fit fit, String time, TableDescription live) {
     String name = fit.column().name();
     String source = fit.column().dataType().sql();
     if (fit.fault() != null) {
@@ -155,7 +155,7 @@ public final class SchemaCommand {
     }
   }
 
-  private static String remark(String column, String time, TableFacts live) {
+  private static String remark(String column, String time, TableDescription live) {
     if (column.equalsIgnoreCase(time)) {
       return ", the designated timestamp";
     }

@@ -1,16 +1,14 @@
 package org.questdbsf.spark.driver;
 
 import java.io.Serializable;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.apache.spark.api.java.function.Function;
 import org.questdbsf.error.SfException;
-import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -34,22 +32,14 @@ record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.
   /** As {@link #attempt()}, and hands over the connection if there is one. */
   Away attempt(ConnectionEvents events, Consumer<QwpConnection> owner) throws InterruptedException {
     ConnectSettings settings = lanes.config().connectSettings();
-    List<ConnectFailure> failures = new ArrayList<>();
-    for (Endpoint endpoint : settings.endpoints()) {
-      try {
-        owner.accept(QwpConnection.open(endpoint, settings, events));
-        return null;
-      } catch (ConnectFailure e) {
-        failures.add(e);
-      }
-    }
-    if (failures.stream().allMatch(e -> e.kind() == Kind.AUTH)
-        || failures.stream().allMatch(e -> e.kind() == Kind.DURABLE_NOT_GRANTED)) {
+    HostRound round = new HostRound();
+    List<Endpoint> hosts = settings.endpoints();
+    var connection = round.first(hosts, host -> QwpConnection.open(host, settings, events));
+    connection.ifPresent(owner);
+    if (connection.isPresent() || round.only(Kind.AUTH) || round.only(Kind.DURABLE_NOT_GRANTED)) {
       return null;
     }
-    return new Away(
-        failures.get(failures.size() - 1).endpoint().toString(),
-        failures.stream().map(ConnectFailure::getMessage).collect(Collectors.joining("; ")));
+    return new Away(hosts.get(hosts.size() - 1).toString(), round.describe());
   }
 
   @Override

@@ -1,89 +1,118 @@
 package org.questdbsf.spark.driver;
 
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.ServerReply;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 
 /**
  * Notices that the server goes away when no task would report it: between two micro-batches, and on
- * a cluster while tasks wait. Keeps one connection from the driver on which nothing is sent, and
- * reconnects when it closes. Works on a thread of its own. Thread-safe.
+ * a cluster while tasks wait. The streams that write to the same servers share one connection from
+ * the driver, on which nothing is sent, and which a thread reopens when it closes. Thread-safe.
  */
-final class ServerWatch implements ConnectionEvents, AutoCloseable {
+final class ServerWatch implements ConnectionEvents {
   private static final long PAUSE_MILLIS = 250;
   private static final long MAX_PAUSE_MILLIS = 8000;
 
-  /** The stream that is watched for. */
+  /** Guards itself and the streams of each watch. */
+  private static final PerContext<Map<List<Endpoint>, ServerWatch>> WATCHES =
+      PerContext.of(HashMap::new);
+
+  /** A stream that is watched for. */
   interface Stream {
+    /** Connects with the stream's settings. */
+    ServerProbe probe();
+
     /** Whether the watch should connect now, if it has no connection. */
     boolean needsWatch();
 
     /** Whether it has ended. Spark does not announce that if the whole session stops. */
     boolean ended();
 
+    /** Learns that the connection has closed. */
+    void lost();
+
     /** Receives the result of each attempt: null if a server has answered. */
     void attempted(ServerProbe.Away away);
   }
 
-  private final ServerProbe probe;
-  private final Stream stream;
+  private final List<Stream> streams = new CopyOnWriteArrayList<>();
   private final Semaphore closed = new Semaphore(0);
-  private final Thread thread;
-  private volatile boolean lost;
+  private final Thread thread = new Thread(this::run, "questdb-sf-watch");
 
-  ServerWatch(ServerProbe probe, String queryId, Stream stream) {
-    this.probe = probe;
-    this.stream = stream;
-    this.thread = new Thread(this::run, "questdb-sf-watch-" + queryId);
-    thread.setDaemon(true);
+  private static List<Endpoint> servers(Stream stream) {
+    return stream.probe().lanes().config().endpoints();
   }
 
-  void start() {
-    thread.start();
+  /** Watches a stream's servers until it ends or is removed. */
+  static void add(Stream stream) {
+    Map<List<Endpoint>, ServerWatch> watches = WATCHES.in(EngineContext.shared());
+    synchronized (watches) {
+      ServerWatch watch = watches.computeIfAbsent(servers(stream), key -> new ServerWatch());
+      watch.streams.add(stream);
+      if (watch.streams.size() == 1) {
+        watch.thread.setDaemon(true);
+        watch.thread.start();
+      }
+    }
   }
 
-  /** Whether the connection has closed or failed, and no server has answered since. */
-  boolean lost() {
-    return lost;
-  }
-
-  /** Records that a server has answered someone else. */
-  void answered() {
-    lost = false;
+  /** The watch ends with its last stream. */
+  static void remove(Stream stream) {
+    Map<List<Endpoint>, ServerWatch> watches = WATCHES.in(EngineContext.shared());
+    synchronized (watches) {
+      ServerWatch watch = watches.get(servers(stream));
+      if (watch != null && watch.streams.remove(stream) && watch.streams.isEmpty()) {
+        watches.remove(servers(stream));
+        watch.thread.interrupt();
+      }
+    }
   }
 
   private void run() {
     try {
-      for (long pause = PAUSE_MILLIS; !stream.ended(); ) {
+      long pause = PAUSE_MILLIS;
+      while (hasStreams()) {
         Thread.sleep(pause);
-        if (stream.needsWatch()) {
-          pause = hold() ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+        Stream needy = streams.stream().filter(Stream::needsWatch).findFirst().orElse(null);
+        if (needy != null) {
+          pause = hold(needy.probe()) ? PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
         }
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the query has ended
+      Thread.currentThread().interrupt(); // the last stream has ended
     }
   }
 
+  private boolean hasStreams() {
+    streams.stream().filter(Stream::ended).forEach(ServerWatch::remove);
+    return !streams.isEmpty();
+  }
+
   /** Connects, and waits until the connection closes. Returns false if there was none. */
-  private boolean hold() throws InterruptedException {
+  private boolean hold(ServerProbe probe) throws InterruptedException {
     AtomicReference<QwpConnection> opened = new AtomicReference<>();
     ServerProbe.Away away = probe.attempt(this, opened::set);
-    lost = away != null;
     try (QwpConnection connection = opened.get()) {
-      stream.attempted(away);
+      streams.forEach(stream -> stream.attempted(away));
       if (connection == null) {
         return false;
       }
       boolean over = false;
       while (!over) {
-        over = closed.tryAcquire(MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS) || stream.ended();
+        over = closed.tryAcquire(MAX_PAUSE_MILLIS, TimeUnit.MILLISECONDS) || !hasStreams();
       }
-      lost = true;
+      streams.forEach(Stream::lost);
       return true;
     }
   }
@@ -98,9 +127,4 @@ final class ServerWatch implements ConnectionEvents, AutoCloseable {
 
   @Override
   public void onWritable() {}
-
-  @Override
-  public void close() {
-    thread.interrupt();
-  }
 }

@@ -17,7 +17,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.metadata.RecordedTypes;
-import org.questdbsf.net.ConnectionLimit;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -44,7 +44,6 @@ import org.questdbsf.table.RecordedFit;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableCompatibility;
-import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableOverwrite;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
@@ -72,7 +71,7 @@ public final class StartCheck {
   private String connectFailure;
   private String tableState = PlanPreview.UNKNOWN;
   private String note = "no server was asked";
-  private TableFacts live;
+  private TableDescription live;
   private boolean overwrites;
   private long number; // of the run; 0 for a preview
   private RowPlan plan;
@@ -136,7 +135,7 @@ public final class StartCheck {
   }
 
   /** How each column fits a table, also after a check has failed. */
-  List<SchemaCheck.Fit> columns(TableFacts table) {
+  List<SchemaCheck.Fit> columns(TableDescription table) {
     return SchemaCheck.columns(ImpliedOptions.of(options, schema, table, false), schema, table);
   }
 
@@ -210,7 +209,7 @@ public final class StartCheck {
     }
     try {
       SqlOverHttp sql = new SqlOverHttp(connect.bounded(1));
-      var types = RecordedTypes.visible(sql, server, live.recorded(), live.columns());
+      var types = RecordedTypes.visible(sql, server, live);
       plan = recorded.fit(plan, options, live, types);
       recorded = recorded.having(live);
     } catch (SqlFailure e) {
@@ -243,12 +242,6 @@ public final class StartCheck {
   }
 
   private void collectWarnings() {
-    long connections = TaskSlots.connections(options);
-    if (connections > ConnectionLimit.DEFAULT * 3 / 4) {
-      warnings.add(
-          "This write may open %s connections, and QuestDB accepts %s by default. Raise its %s, or write fewer partitions at once; see `questdb-sf manual deployment`."
-              .formatted(connections, ConnectionLimit.DEFAULT, ConnectionLimit.SETTING));
-    }
     if (plan.designated() == null && !options.on(SfOption.SERVER_TIMESTAMP)) {
       warnings.add(
           "timestamp is not set, so rows get the server's time and a rerun adds them again. Set"

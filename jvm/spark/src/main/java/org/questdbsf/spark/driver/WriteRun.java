@@ -1,20 +1,32 @@
 package org.questdbsf.spark.driver;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Table;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.metadata.ServerLimits;
+import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.net.ConnectionLimit;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.TaskReport;
+import org.slf4j.Logger;
 
 /**
  * One run of a query on the driver: a batch write, or a stream from its start to its end. Holds
  * what the start checks planned, and the ledger of the executors' reports. Thread-safe.
  */
 public final class WriteRun {
+  private static final Logger LOG = ShownLog.of(WriteRun.class);
+
   /**
    * How the micro-batches of a stream find their run.
    *
@@ -35,6 +47,7 @@ public final class WriteRun {
   private final Stream stream;
   private final DriverLedger ledger;
   private final LocalLanes local;
+  private volatile int maxConnections; // 0 until it is known
   private volatile String enclosingStream;
   private volatile OutageGate gate; // null outside a stream
 
@@ -44,6 +57,7 @@ public final class WriteRun {
     this.stream = stream;
     this.ledger = ledger;
     this.local = local;
+    this.maxConnections = options().number(SfOption.MAX_CONNECTIONS).orElse(0L).intValue();
   }
 
   /** The sink's description in the query's progress. */
@@ -65,6 +79,35 @@ public final class WriteRun {
 
   public DriverLedger ledger() {
     return ledger;
+  }
+
+  /** The budget of connections for a batch of this many tasks, as the cluster is now. */
+  public ConnectionBudget budget(int tasks) {
+    SqlOverHttp sql = new SqlOverHttp(settings.config().connectSettings());
+    List<Endpoint> servers = settings.config().endpoints();
+    try {
+      for (int i = 0; maxConnections == 0 && i < servers.size(); i++) {
+        maxConnections = ServerLimits.maxConnections(sql, servers.get(i)).orElse(0);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the write
+    }
+    int known = maxConnections == 0 ? ConnectionBudget.DEFAULT : maxConnections;
+    ConnectionBudget budget = new ConnectionBudget(known, TaskSlots.executors(tasks));
+    if (!TaskSlots.isLocal()) { // no task needs the driver's connection for SQL
+      servers.forEach(sql::disconnect);
+    }
+    if (budget.isScarce() && sql.context().warnOnce().isFirst(WriteRun.class, servers)) {
+      LOG.warn(
+          "{} executors need {} connections to {}, but max_connections is {}. Each connects only"
+              + " while it has rows. If many do so at once, raise the server's {}.",
+          budget.executors(),
+          2 * budget.executors() + 1,
+          servers,
+          known,
+          ConnectionLimit.SETTING);
+    }
+    return budget;
   }
 
   /** Null for a batch write. */

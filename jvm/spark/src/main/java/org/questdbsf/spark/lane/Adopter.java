@@ -8,10 +8,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
 import org.questdbsf.orphan.DrainerPoolBuilder;
@@ -74,6 +76,7 @@ final class Adopter implements DrainListener, AutoCloseable {
       LaneSettings first,
       SenderConfig config,
       DeadLetterSink deadLetters,
+      Supplier<ConnectionBudget> connections,
       Runnable onEvent) {
     this.engine = engine;
     this.newest = first;
@@ -82,6 +85,7 @@ final class Adopter implements DrainListener, AutoCloseable {
     DrainerPoolBuilder builder =
         DrainerPool.builder(config, LaneOpener.target(config, List.of()))
             .context(engine)
+            .connections(connections)
             .listener(this)
             .amendment(this::amend)
             .suspended(suspended)

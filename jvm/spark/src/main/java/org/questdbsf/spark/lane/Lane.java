@@ -1,6 +1,5 @@
 package org.questdbsf.spark.lane;
 
-import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.ErrorCode;
@@ -172,16 +171,6 @@ public final class Lane {
     return sender.ackedFsn() >= sender.publishedFsn();
   }
 
-  /** Whether the lane has been without a connection since before this time. */
-  boolean disconnectedBefore(Instant time) {
-    SenderState state = sender.state();
-    return state.kind() == SenderState.Kind.RECONNECTING && state.since().isBefore(time);
-  }
-
-  boolean connected() {
-    return sender.state().kind() == SenderState.Kind.OK;
-  }
-
   void idleFrom(long nanos) {
     idleSince = nanos;
   }
@@ -210,6 +199,7 @@ public final class Lane {
     totals.add(SfMetric.ACKS_REJECTED, counts.acksRejected());
     totals.add(SfMetric.RECONNECT_ATTEMPTS, counts.reconnectAttempts());
     totals.add(SfMetric.RECONNECTS_SUCCEEDED, counts.reconnectsSucceeded());
+    totals.add(SfMetric.CONNECTION_WAIT_MILLIS, counts.connectionWaitMillis());
     totals.add(SfMetric.SERVER_ERRORS, counts.serverErrors());
     totals.add(SfMetric.ROWS_DROPPED, counts.rowsDropped());
     totals.add(SfMetric.BACKPRESSURE_STALLS, sender.backpressureStalls());

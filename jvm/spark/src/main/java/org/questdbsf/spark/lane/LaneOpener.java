@@ -16,7 +16,6 @@ import org.questdbsf.deliver.OutageClock;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
@@ -79,7 +78,8 @@ final class LaneOpener {
       EngineContext engine,
       Housekeeper housekeeper,
       IdleLanes idleLanes,
-      FrameDeadLetters deadLetters) {}
+      FrameDeadLetters deadLetters,
+      ConnectionBudgets connections) {}
 
   private final Shared shared;
   private final LaneSettings settings;
@@ -90,7 +90,8 @@ final class LaneOpener {
   private final FrameDeadLetters deadLetters;
   private final EngineContext engine;
   private final OutageClock outages = new OutageClock();
-  private final AtomicLong newestRun = new AtomicLong();
+  private volatile long newestRun;
+  private volatile long runBegan;
   private volatile boolean secretsResolved;
   private volatile String disk;
   private final Map<Thread, SenderState> waitingForDisk = new ConcurrentHashMap<>();
@@ -113,12 +114,11 @@ final class LaneOpener {
   }
 
   /** Records a run that borrows lanes: a new lane must not judge its tables as an earlier one. */
-  void usedBy(long run) {
-    newestRun.accumulateAndGet(run, Math::max);
-  }
-
-  List<Endpoint> endpoints() {
-    return config.endpoints();
+  synchronized void usedBy(long run) {
+    if (run > newestRun) {
+      runBegan = engine.clock().nanoTime();
+      newestRun = run;
+    }
   }
 
   /** See {@link DiskId}; null until a slot was opened. */
@@ -219,8 +219,9 @@ final class LaneOpener {
   }
 
   private Lane openLane() throws InterruptedException {
-    TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings(), engine), suspended);
-    check.begin(newestRun.get());
+    SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), engine);
+    TableCheck check = new TableCheck(sql, suspended, () -> runBegan);
+    check.begin(newestRun);
     check.known().ask(config.endpoints().get(0));
     if (settings.plan().table() != null) {
       check.require(settings.table(settings.plan().table()));
@@ -228,6 +229,7 @@ final class LaneOpener {
     FrameRows frameRows = new FrameRows();
     SenderBuilder builder =
         Sender.builder(config).context(engine).admission(check).budget(budget).outages(outages);
+    builder.connections(shared.connections().of(settings));
     DeadLetterSink sink = deadLetters.ofLane(settings, frameRows);
     if (sink != null) {
       builder.deadLetters(sink);

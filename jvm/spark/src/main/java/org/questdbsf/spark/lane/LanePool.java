@@ -1,11 +1,8 @@
 package org.questdbsf.spark.lane;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,7 +13,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.questdbsf.error.SfException;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentBudget;
 
@@ -26,7 +22,6 @@ import org.questdbsf.slot.log.SegmentBudget;
  */
 final class LanePool {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final Duration CONNECT_PATIENCE = Duration.ofSeconds(1);
   private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
 
   /**
@@ -194,7 +189,7 @@ final class LanePool {
         closeFailed(lane);
       } else if (lane.mustRetire()) {
         retired.add(lane);
-        housekeeper.soon(() -> evict(List.of()));
+        housekeeper.soon(this::evict);
       } else {
         idle.addLast(lane);
       }
@@ -266,27 +261,12 @@ final class LanePool {
         });
   }
 
-  /** This pool's servers if a lane with work has not connected for a while; else none. */
-  List<Endpoint> awaitedServers() {
-    Instant since = clock.now().minus(CONNECT_PATIENCE);
-    Predicate<Lane> waits =
-        lane -> (lent.contains(lane) || !lane.drained()) && lane.disconnectedBefore(since);
-    return inspect((open, leaving) -> open.stream().anyMatch(waits))
-        ? opener.endpoints()
-        : List.of();
-  }
-
-  /**
-   * Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits.
-   *
-   * @param awaited servers that may be at their limit of connections: idle lanes leave them at once
-   */
-  void evict(Collection<Endpoint> awaited) {
-    boolean crowded = !Collections.disjoint(awaited, opener.endpoints());
+  /** Starts closing long-idle and retired lanes once their frames are acknowledged. Never waits. */
+  void evict() {
     long now = clock.nanoTime();
     lock.lock();
     try {
-      evict(idle, lane -> lane.idleNanos(now) >= IDLE_NANOS || crowded && lane.connected());
+      evict(idle, lane -> lane.idleNanos(now) >= IDLE_NANOS);
       evict(retired, lane -> true);
       while (hasAdopter && retired.size() > maxLanes) {
         Lane oldest = retired.iterator().next(); // the adopter sends the rest, a few at a time

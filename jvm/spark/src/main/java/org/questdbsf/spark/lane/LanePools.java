@@ -13,7 +13,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
-import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
@@ -42,6 +42,7 @@ public final class LanePools implements AutoCloseable {
   private final EngineContext engine;
   private final Reporter reporter;
   private final FrameDeadLetters deadLetters;
+  private final ConnectionBudgets connections = new ConnectionBudgets();
   private final Housekeeper housekeeper = new Housekeeper();
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
   private final Map<String, SegmentBudget> budgets = new ConcurrentHashMap<>();
@@ -101,6 +102,11 @@ public final class LanePools implements AutoCloseable {
     }
   }
 
+  /** Takes the budget of connections that came with a task. Call it before the task writes. */
+  public void limitConnections(LaneSettings settings, ConnectionBudget budget) {
+    connections.update(settings, budget);
+  }
+
   /** Builds a run's report now; empty if no task with these settings has run here. */
   public Optional<TaskReport> report(LaneSettings settings) {
     return Optional.ofNullable(pools.get(settings.identity()))
@@ -141,7 +147,8 @@ public final class LanePools implements AutoCloseable {
             key -> new SegmentBudget(config.totalBytes()));
     Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
-    var shared = new LaneOpener.Shared(engine, housekeeper, this::closeIdleLane, deadLetters);
+    var shared =
+        new LaneOpener.Shared(engine, housekeeper, this::closeIdleLane, deadLetters, connections);
     Consumer<MeteredPool> publish = pool -> reporter.publish(pool.user(), pool);
     var pool = new MeteredPool(shared, settings, config, budget, adopter, publish);
     reporter.add(pool);
@@ -157,7 +164,14 @@ public final class LanePools implements AutoCloseable {
     Runnable publish = () -> housekeeper.soon(reporter::publishAll);
     return adopters.computeIfAbsent(
         config.asMap().toString(),
-        key -> new Adopter(engine, settings, config, deadLetters.ofAdopter(settings), publish));
+        key ->
+            new Adopter(
+                engine,
+                settings,
+                config,
+                deadLetters.ofAdopter(settings),
+                connections.of(settings),
+                publish));
   }
 
   private boolean closeIdleLane(SegmentBudget budget) throws InterruptedException {
@@ -171,11 +185,9 @@ public final class LanePools implements AutoCloseable {
 
   /** Lets go of what has been idle for long enough. Never waits. */
   void evict() {
-    List<Endpoint> awaited =
-        pools.values().stream().flatMap(pool -> pool.lanes().awaitedServers().stream()).toList();
     pools.forEach(
         (key, pool) -> {
-          pool.lanes().evict(awaited);
+          pool.lanes().evict();
           pool.halted().scanSoon(housekeeper);
           if (pool.history().failedSlots() > 0) {
             housekeeper.runAsync(pool.history()::checkMarks);

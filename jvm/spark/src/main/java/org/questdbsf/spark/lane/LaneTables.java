@@ -10,6 +10,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.sender.Sender;
@@ -21,7 +22,6 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.table.KnownTables;
 import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableFacts;
 import org.questdbsf.table.TableFit;
 import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
@@ -97,7 +97,7 @@ final class LaneTables {
   }
 
   /** The plan for a table as it is now; null if its recorded types cannot be read. */
-  private RowPlan fitted(LaneSettings task, TableFacts table) throws InterruptedException {
+  private RowPlan fitted(LaneSettings task, TableDescription table) throws InterruptedException {
     RowPlan plan = task.plan().fittedTo(table);
     if (table == null || !task.recorded().mustLookUp(plan, task.options(), table)) {
       return plan;

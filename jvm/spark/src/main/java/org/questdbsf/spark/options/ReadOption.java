@@ -24,8 +24,9 @@ public enum ReadOption {
   TASKS(
       ints(1, ReadOptions.MAX_TASKS),
       null,
-      "Maximum number of tasks that read a table with a designated timestamp. Default: one for"
-          + " each core, with 500,000 to 4 million rows for each task."),
+      "Maximum number of tasks that read a table with a designated timestamp. Default: one for each"
+          + " core, with 500,000 to 4 million rows for each task, but no more at once than a third"
+          + " of max_connections."),
   PUSHDOWN(
       bool(),
       "on",

@@ -159,13 +159,18 @@ public final class ReadOptions {
   }
 
   /** The number of tasks for so many rows. */
-  public long tasks(long rows, int cores) {
+  public long tasks(long rows, int cores, long most) {
     if (values.get(ReadOption.TASKS) instanceof Integer tasks) {
       return tasks;
     }
     long fewest = (rows + MAX_TASK_ROWS - 1) / MAX_TASK_ROWS;
     long worthwhile = Math.min(cores, rows / MIN_TASK_ROWS);
-    return Math.min(MAX_TASKS, Math.max(1, Math.max(fewest, worthwhile)));
+    return Math.min(Math.min(most, MAX_TASKS), Math.max(1, Math.max(fewest, worthwhile)));
+  }
+
+  /** The value of {@code max_connections}; 0 if it is not set. */
+  public int maxConnections() {
+    return shared.number(SfOption.MAX_CONNECTIONS).orElse(0L).intValue();
   }
 
   /** These options with others laid over them. */

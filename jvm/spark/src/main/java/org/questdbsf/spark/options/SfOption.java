@@ -232,7 +232,12 @@ public enum SfOption {
   MAX_LANES(
       ints(1, 4096),
       null,
-      "Maximum connections per executor for this query. Default: one per concurrent task."),
+      "Maximum number of tasks on an executor that write for this query at once. Default: all."),
+  MAX_CONNECTIONS(
+      ints(3, 1_000_000),
+      null,
+      "Maximum number of connections from the whole application to one server. Default: three"
+          + " quarters of the server's http.net.connection.limit, or 192 if it does not tell."),
   DRAIN_ON_STOP_MILLIS(
       ValueType.millis(0),
       "5000",

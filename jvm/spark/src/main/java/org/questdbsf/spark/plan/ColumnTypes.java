@@ -14,12 +14,12 @@ import org.apache.spark.sql.types.UserDefinedType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.TableFacts;
 
 /**
  * Chooses the QuestDB type of each column: the options {@code column_types} and {@code symbols},
@@ -32,10 +32,10 @@ final class ColumnTypes {
   private final SfOptions options;
   private final Map<Integer, ColumnType> chosen;
   private final Map<String, String> live = new HashMap<>();
-  private final TableFacts facts;
+  private final TableDescription facts;
   private final Set<String> asDouble = new HashSet<>();
 
-  ColumnTypes(SfOptions options, Map<Integer, ColumnType> chosen, TableFacts facts) {
+  ColumnTypes(SfOptions options, Map<Integer, ColumnType> chosen, TableDescription facts) {
     this.options = options;
     this.chosen = chosen;
     this.facts = facts;
@@ -179,7 +179,7 @@ final class ColumnTypes {
   }
 
   private String ofTable(StructField field) {
-    return "column '" + field.name() + "' of table '" + facts.table() + "'";
+    return "column '" + field.name() + "' of table '" + facts.name() + "'";
   }
 
   private Optional<ColumnType> byDefault(StructField field, SparkType kind) {

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.TableFacts;
 
 /** Fills in the options whose defaults depend on the rows, the table or the output mode. */
 public final class ImpliedOptions {
@@ -25,7 +25,8 @@ public final class ImpliedOptions {
    * @param live the table as the server has it, or null if that is not known
    * @param updates whether the output mode is update
    */
-  public static SfOptions of(SfOptions given, StructType schema, TableFacts live, boolean updates) {
+  public static SfOptions of(
+      SfOptions given, StructType schema, TableDescription live, boolean updates) {
     Optional<String> designated = live == null ? Optional.empty() : live.designated();
     SfOptions options = given;
     if (!given.isSet(SfOption.TIMESTAMP) && !given.on(SfOption.SERVER_TIMESTAMP)) {

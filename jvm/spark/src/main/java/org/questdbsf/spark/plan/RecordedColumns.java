@@ -6,13 +6,13 @@ import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.table.RecordedFit;
-import org.questdbsf.table.TableFacts;
 
 /**
  * Fits a plan to the recorded Spark types of its table's columns.
@@ -22,12 +22,12 @@ import org.questdbsf.table.TableFacts;
  */
 public record RecordedColumns(ZoneId session, String seen) implements Serializable {
   /** Returns a copy for a plan that has the record of this table. */
-  public RecordedColumns having(TableFacts table) {
+  public RecordedColumns having(TableDescription table) {
     return new RecordedColumns(session, state(table));
   }
 
   /** Whether the record of this table may ask for something that the plan lacks. */
-  public boolean mustLookUp(RowPlan plan, SfOptions options, TableFacts table) {
+  public boolean mustLookUp(RowPlan plan, SfOptions options, TableDescription table) {
     return matters(plan, options) && !state(table).equals(seen);
   }
 
@@ -41,7 +41,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
         && plan.inOrder().stream().anyMatch(RecordedColumns::takesTimes);
   }
 
-  private static String state(TableFacts table) {
+  private static String state(TableDescription table) {
     return table.identity() + " " + table.columns().hashCode();
   }
 
@@ -57,7 +57,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
    *     a column
    */
   public RowPlan fit(
-      RowPlan plan, SfOptions options, TableFacts table, Map<String, RecordedType> record) {
+      RowPlan plan, SfOptions options, TableDescription table, Map<String, RecordedType> record) {
     Map<String, RecordedType> types = new HashMap<>();
     record.forEach((name, type) -> types.put(Names.fold(name), type));
     return plan.withColumns(
@@ -74,12 +74,12 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
   }
 
   private static void checkZone(
-      SfOptions options, TableFacts table, String column, RecordedType type) {
+      SfOptions options, TableDescription table, String column, RecordedType type) {
     if (options.isSet(SfOption.NTZ_ZONE) && !isIn(type, ntzZone(options))) {
       throw OptionRules.conflict(
           ("ntz_zone=%s, but column '%s' of table '%s' keeps its wall-clock times in %s, so reads"
                   + " would shift these. Remove ntz_zone.")
-              .formatted(options.get(SfOption.NTZ_ZONE), column, table.table(), type.zone()));
+              .formatted(options.get(SfOption.NTZ_ZONE), column, table.name(), type.zone()));
     }
   }
 

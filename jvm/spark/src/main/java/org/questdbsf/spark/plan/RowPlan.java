@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.ValueKind;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.table.RecordedFit;
-import org.questdbsf.table.TableFacts;
 
 /**
  * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by
@@ -83,7 +83,7 @@ public record RowPlan(
    *
    * @param facts null if the table does not exist, or SQL cannot tell
    */
-  public RowPlan fittedTo(TableFacts facts) {
+  public RowPlan fittedTo(TableDescription facts) {
     Map<String, String> types = new HashMap<>();
     String timeType = null;
     if (facts != null) {

@@ -14,6 +14,7 @@ import org.questdbsf.config.EditDistance;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
@@ -23,7 +24,6 @@ import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.TableFacts;
 
 /**
  * Builds a {@link RowPlan} from the schema, the options and, if available, the live table. Refuses
@@ -37,7 +37,7 @@ public final class SchemaCheck {
   private final List<String> skipped = new ArrayList<>();
   private final ColumnTypes types;
 
-  private SchemaCheck(SfOptions options, StructType schema, TableFacts live) {
+  private SchemaCheck(SfOptions options, StructType schema, TableDescription live) {
     this.options = options;
     this.fields = schema.fields();
     for (int i = 0; i < fields.length; i++) {
@@ -52,7 +52,7 @@ public final class SchemaCheck {
    * @param live the table as the server has it, or null if that is not known
    * @throws SfException CONFIG_*, NAME_INVALID, TYPE_UNSUPPORTED, TABLE_MISMATCH, LIMIT_EXCEEDED
    */
-  public static RowPlan plan(SfOptions options, StructType schema, TableFacts live) {
+  public static RowPlan plan(SfOptions options, StructType schema, TableDescription live) {
     return new SchemaCheck(options, schema, live).plan(live == null && options.createsTable());
   }
 
@@ -74,7 +74,7 @@ public final class SchemaCheck {
    *
    * @throws SfException if the options are invalid
    */
-  public static List<Fit> columns(SfOptions options, StructType schema, TableFacts live) {
+  public static List<Fit> columns(SfOptions options, StructType schema, TableDescription live) {
     return new SchemaCheck(options, schema, live).fits();
   }
 

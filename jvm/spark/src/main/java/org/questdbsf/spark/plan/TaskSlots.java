@@ -8,7 +8,7 @@ import org.apache.spark.SparkEnv;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
-/** Derives the number of concurrent tasks per executor from Spark's configuration. */
+/** Derives the number of executors, and of concurrent tasks on each, from Spark's configuration. */
 public final class TaskSlots {
   private static final Pattern LOCAL = Pattern.compile("local\\[\\s*(\\d+|\\*)\\s*(?:,.*)?]");
   private static final Pattern LOCAL_CLUSTER =
@@ -21,26 +21,38 @@ public final class TaskSlots {
     return options.number(SfOption.MAX_LANES).map(Long::intValue).orElseGet(TaskSlots::count);
   }
 
-  /** How many connections a write may open to one server, as far as the cluster's size is known. */
-  public static long connections(SfOptions options) {
+  /** How many executors the application has, or may get while a write of these tasks runs. */
+  public static int executors(int tasks) {
     SparkEnv env = SparkEnv.get();
     if (env == null) {
-      return 0;
+      return 1;
     }
     // The list includes the driver.
     int running = SparkContext.getOrCreate().statusTracker().getExecutorInfos().length - 1;
-    return connections(env.conf(), running, lanes(options));
+    return executors(env.conf(), running, (tasks + count() - 1) / count());
   }
 
-  /** Each executor has its lanes and one connection for SQL; the driver has one. */
-  static long connections(SparkConf conf, int running, int lanes) {
-    String limit =
+  /** Whether tasks run in the driver's process. */
+  public static boolean isLocal() {
+    return SparkEnv.get() == null || isLocal(SparkEnv.get().conf());
+  }
+
+  private static boolean isLocal(SparkConf conf) {
+    return conf.get("spark.master", "").matches("local(\\[.*)?");
+  }
+
+  /** Dynamic allocation asks for as many executors as the tasks can use. */
+  static int executors(SparkConf conf, int running, int usable) {
+    if (isLocal(conf)) {
+      return 1;
+    }
+    int byCores =
+        conf.getInt("spark.cores.max", 0) / conf.getInt("spark.executor.cores", Integer.MAX_VALUE);
+    int expected =
         conf.getBoolean("spark.dynamicAllocation.enabled", false)
-            ? "spark.dynamicAllocation.maxExecutors"
-            : "spark.executor.instances";
-    boolean local = conf.get("spark.master", "").matches("local(\\[.*)?");
-    long executors = local ? 1 : Math.max(running, conf.getInt(limit, 1));
-    return executors * (lanes + 1L) + 1;
+            ? Math.min(usable, conf.getInt("spark.dynamicAllocation.maxExecutors", usable))
+            : conf.getInt("spark.executor.instances", byCores);
+    return Math.max(1, Math.max(running, expected));
   }
 
   private static int count() {

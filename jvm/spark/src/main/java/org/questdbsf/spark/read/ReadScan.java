@@ -15,13 +15,15 @@ import org.apache.spark.sql.connector.read.SupportsReportStatistics;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.metadata.ServerLimits;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
-import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.Select;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -158,24 +160,37 @@ final class ReadScan implements Batch, SupportsReportStatistics {
     if (options.on(ReadOption.WAIT_FOR_WAL)) {
       table.source().awaitApplied(sql, host);
     }
-    ReadSource.Shape now = table.source().describe(sql, host);
+    TableDescription now = table.source().describe(sql, host);
     table.checkUnchanged(sql, host, now, used);
-    if (now.table() == null) {
+    if (now.name() == null) {
       table.source().checkPlan(sql, host);
     }
-    if (aggregated || now.table() == null) {
+    if (aggregated || now.name() == null) {
       return new Planned(host, ReadPlan.UNCUT, null, execution);
     }
     if (filter.keepsNone()) {
       return new Planned(host, new ReadPlan(List.of(), OptionalLong.of(0), 0), null, execution);
     }
     boolean few = select.limit() >= 0 && select.limit() <= SMALL_LIMIT;
-    LongUnaryOperator tasks = rows -> few ? 1 : options.tasks(rows, spark.defaultParallelism());
-    SqlOverHttp.Session session = sql.session(host);
-    long begin = sql.context().clock().nanoTime();
-    ReadPlan plan = ReadPlan.of(statement -> session.query(statement, begin), timeRange(), tasks);
-    return new Planned(
-        host, plan, plan.cuts().isEmpty() ? null : now.stored().identity(), execution);
+    int cores = spark.defaultParallelism();
+    long most = few ? 1 : mostTasks(sql, host, cores);
+    LongUnaryOperator tasks = rows -> few ? 1 : options.tasks(rows, cores, most);
+    ReadPlan plan = ReadPlan.of(statement -> sql.query(host, statement), timeRange(), tasks);
+    return new Planned(host, plan, plan.cuts().isEmpty() ? null : now.identity(), execution);
+  }
+
+  /**
+   * Limits the tasks where more could run at once than there are connections for. A task needs
+   * three at worst: its own, one for SQL on its executor, and one if it also writes.
+   */
+  private long mostTasks(SqlOverHttp sql, Endpoint host, int cores) throws InterruptedException {
+    int budget = options.maxConnections();
+    if (budget == 0) {
+      budget = ServerLimits.maxConnections(sql, host).orElse(ConnectionBudget.DEFAULT);
+    }
+    int atOnce = Math.max(1, (budget - 1) / 3);
+    boolean mayGrow = spark.conf().getBoolean("spark.dynamicAllocation.enabled", false);
+    return cores > atOnce || mayGrow ? atOnce : Long.MAX_VALUE;
   }
 
   /** All rows in the filter's range of time. */

@@ -58,12 +58,12 @@ final class ReadScanBuilder
     this.table = table;
     this.options = options;
     table.readSchema().shown().forEach(column -> columns.put(column.label(), column));
-    designated = table.shape().designated();
+    designated = table.shape().designated().orElse(null);
     output = table.readSchema().shown();
   }
 
   private boolean pushesToTable() {
-    return options.on(ReadOption.PUSHDOWN) && table.shape().table() != null;
+    return options.on(ReadOption.PUSHDOWN) && table.shape().name() != null;
   }
 
   private boolean pushesAll() {
@@ -207,7 +207,7 @@ final class ReadScanBuilder
     Translation filter = Translation.allOf(conditions);
     Select select =
         new Select(
-            table.shape().table(),
+            table.shape().name(),
             projection.selectList(),
             table.source().from(),
             filter.keepsAll() ? null : filter.sql(),

@@ -25,6 +25,7 @@ import org.questdbsf.error.ShownLog;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.ReadSource;
@@ -66,7 +67,7 @@ final class ReadSchema {
    */
   ReadSchema(
       ReadSource source,
-      ReadSource.Shape shape,
+      TableDescription shape,
       Map<String, RecordedType> recorded,
       ReadOptions options,
       StructType given) {
@@ -75,7 +76,7 @@ final class ReadSchema {
     this.recorded = recorded;
     ReadColumn.Nanos nanos = ReadColumn.Nanos.of(options.nanos());
     shape
-        .types()
+        .columns()
         .forEach((name, type) -> all.put(Names.fold(name), ReadColumn.of(name, type, nanos)));
     recorded.forEach(this::takeRecorded);
     options
@@ -83,7 +84,7 @@ final class ReadSchema {
         .ifPresent(text -> ColumnLists.typeNames(text).forEach(this::takeNamed));
     if (given == null) {
       shown.addAll(all.values());
-      if (HiddenTime.isName(shape.designated())) {
+      if (HiddenTime.isName(shape.designated().orElse(null))) {
         shown.remove(all.get(HiddenTime.COLUMN));
       }
       return;

@@ -2,7 +2,6 @@ package org.questdbsf.spark.read;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -17,6 +16,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -30,12 +30,12 @@ import org.questdbsf.spark.options.ReadOptions;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
 public final class ReadTable implements SupportsRead, OwnReads.Reader {
-  private record Loaded(ReadSource.Shape shape, Map<String, RecordedType> recorded) {}
+  private record Loaded(TableDescription shape, Map<String, RecordedType> recorded) {}
 
   private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
   private final ReadSource source;
-  private final ReadSource.Shape shape;
+  private final TableDescription shape;
   private final Map<String, RecordedType> recorded;
   private final ReadSchema columns;
 
@@ -92,14 +92,14 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
 
   private Loaded load(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
     awaitUnlessSuspended(options, sql, host);
-    ReadSource.Shape found = source.describe(sql, host);
+    TableDescription found = source.describe(sql, host);
     return new Loaded(found, recordedTypes(sql, host, found));
   }
 
   private Map<String, RecordedType> recordedTypes(
-      SqlOverHttp sql, Endpoint host, ReadSource.Shape of) throws SqlFailure, InterruptedException {
-    return of.stored() != null && options.usesRecordedTypes()
-        ? RecordedTypes.of(sql, host, of.stored())
+      SqlOverHttp sql, Endpoint host, TableDescription of) throws SqlFailure, InterruptedException {
+    return of.name() != null && options.usesRecordedTypes()
+        ? RecordedTypes.of(sql, host, of)
         : Map.of();
   }
 
@@ -112,7 +112,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
         .run(
             (sql, host) -> {
               awaitUnlessSuspended(ofScan, sql, host);
-              return TableFeatures.of(sql, host, shape.table());
+              return TableFeatures.of(sql, host, shape.name());
             });
   }
 
@@ -187,7 +187,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
     return source;
   }
 
-  ReadSource.Shape shape() {
+  TableDescription shape() {
     return shape;
   }
 
@@ -196,28 +196,26 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   }
 
   /** Refuses to scan if one of these columns is not what Spark was told. */
-  void checkUnchanged(SqlOverHttp sql, Endpoint host, ReadSource.Shape now, Set<ReadColumn> used)
+  void checkUnchanged(SqlOverHttp sql, Endpoint host, TableDescription now, Set<ReadColumn> used)
       throws SqlFailure, InterruptedException {
     boolean replaced =
-        now.stored() != null
-            && shape.stored() != null
-            && !now.stored().identity().equals(shape.stored().identity());
+        now.name() != null && shape.name() != null && !now.identity().equals(shape.identity());
     Map<String, RecordedType> recordedNow = replaced ? recordedTypes(sql, host, now) : recorded;
     String change =
         used.stream()
             .map(ReadColumn::name)
             .filter(
                 name ->
-                    !shape.types().get(name).equals(now.types().get(name))
+                    !shape.columns().get(name).equals(now.columns().get(name))
                         || (recorded.containsKey(name)
                             && !recorded.get(name).equals(recordedNow.get(name))))
             .map(name -> "column '" + name + "' is gone or has another type")
             .findFirst()
             .orElse(null);
-    if ((now.table() == null) != (shape.table() == null)) {
+    if ((now.name() == null) != (shape.name() == null)) {
       change = "a view has taken the place of a table, or the reverse";
     }
-    if (!Objects.equals(now.designated(), shape.designated())) {
+    if (!now.designated().equals(shape.designated())) {
       change = "it has another designated timestamp";
     }
     if (change != null) {

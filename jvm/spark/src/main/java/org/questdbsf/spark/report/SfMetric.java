@@ -20,6 +20,11 @@ public enum SfMetric {
       Kind.COUNTER,
       "time waiting for acknowledgements",
       "Total time that tasks waited for acknowledgements before committing."),
+  CONNECTION_WAIT_MILLIS(
+      "milliseconds",
+      Kind.COUNTER,
+      "Total time that lanes with rows waited for a connection, because their executor had used"
+          + " its share of max_connections."),
   FRAMES_REPLAYED(
       "frames", Kind.COUNTER, "frames sent again", "Frames sent again after a reconnect."),
   FRAMES_MISSING(

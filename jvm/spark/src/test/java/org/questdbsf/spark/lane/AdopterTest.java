@@ -34,7 +34,7 @@ class AdopterTest {
     SenderConfig config =
         SenderConfig.parse("ws::addr=127.0.0.1:1;drain_orphans=on;sf_dir=" + dir + ";");
     try (Adopter adopter =
-        new Adopter(executor.engine(), Planned.stream("q"), config, null, () -> {})) {
+        new Adopter(executor.engine(), Planned.stream("q"), config, null, null, () -> {})) {
       SfException error = new SfException(ErrorCode.DISK_FAILED, "unreadable");
       adopter.assignTo("second");
       IntStream.range(0, 300).forEach(n -> adopter.failed("slot", error, n < 7));

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.ScriptServer;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.lane.TestExecutor.Loan;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -122,23 +123,16 @@ class LanePoolTest {
   }
 
   @Test
-  void anIdleLaneLeavesAServerThatAnotherCannotReach() throws Exception {
+  void theQueriesOfAnExecutorTakeTurnsWithinItsShare() throws Exception {
     try (ScriptServer server = new ScriptServer((session, number, message) -> session.ok(number))) {
-      LaneSettings settings = Planned.stream("idle", "addr", server.address());
-      Loan idle = executor.borrow(settings);
-      Await.until("a connection", idle.lane()::connected);
-      idle.giveBack();
-      MeteredPool pool = executor.pools.of(settings);
-
-      executor.borrow(Planned.stream("elsewhere"));
-      executor.pass(Duration.ofSeconds(2));
-      assertEquals(List.of(idle.lane()), pool.openLanes());
-
-      server.stopListening();
-      executor.borrow(Planned.stream("waiting", "addr", server.address()));
-      executor.pass(Duration.ofSeconds(2));
-      executor.pass(Duration.ofSeconds(2)); // the lane's thread may start during the first step
-      assertEquals(List.of(), pool.openLanes());
+      for (String query : List.of("one", "two", "three")) {
+        LaneSettings settings = Planned.stream(query, "addr", server.address(), "table", query);
+        executor.pools.limitConnections(settings, new ConnectionBudget(5, 2));
+        Loan loan = executor.borrow(settings).publishRow(query);
+        executor.awaitInTime("an acknowledgement", loan.lane()::drained);
+        loan.giveBack();
+        assertEquals(1, server.open.stream().filter(ScriptServer.Session::isOpen).count());
+      }
     }
   }
 }

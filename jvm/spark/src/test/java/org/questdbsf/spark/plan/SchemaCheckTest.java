@@ -16,10 +16,10 @@ import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.types.UserDefinedType;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.Errors;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.TableFacts;
 
 class SchemaCheckTest {
   private static final String ALL =
@@ -28,7 +28,7 @@ class SchemaCheckTest {
           + " t timestamp, n timestamp_ntz, ad array<double>, af array<array<float>>,"
           + " ts timestamp";
 
-  private static RowPlan plan(String schema, TableFacts live, String... options) {
+  private static RowPlan plan(String schema, TableDescription live, String... options) {
     Map<String, String> map = new HashMap<>(Map.of("addr", "h:1", "table", "t"));
     for (int i = 0; i < options.length; i += 2) {
       map.put(options[i], options[i + 1]);
@@ -48,13 +48,13 @@ class SchemaCheckTest {
     return options;
   }
 
-  private static TableFacts live(String... columns) {
+  private static TableDescription live(String... columns) {
     Map<String, String> types = new LinkedHashMap<>();
     for (int i = 0; i < columns.length; i += 2) {
       types.put(columns[i], columns[i + 1]);
     }
-    return new TableFacts(
-        "t", "t~1", null, types, Optional.of("ts"), List.of(), true, false, null, null);
+    return new TableDescription(
+        "t", "T", 1, "t~1", types, Optional.of("ts"), "DAY", List.of(), null, true, false, false);
   }
 
   @Test
@@ -184,7 +184,7 @@ class SchemaCheckTest {
   /** The times would silently go to another column than the one that is named. */
   @Test
   void aTimestampThatIsAnOrdinaryColumnOfTheTableIsRefused() {
-    TableFacts live = live("time", "TIMESTAMP", "ts", "TIMESTAMP");
+    TableDescription live = live("time", "TIMESTAMP", "ts", "TIMESTAMP");
     Errors.of(
         ErrorCode.TABLE_MISMATCH,
         () -> plan("a int, TIME timestamp", live, "timestamp", "time"),

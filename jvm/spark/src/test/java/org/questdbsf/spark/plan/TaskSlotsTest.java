@@ -9,19 +9,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TaskSlotsTest {
   @ParameterizedTest
   @CsvSource({
-    "local[4], false, 0, 6",
-    "yarn, false, 0, 251",
-    "yarn, false, 60, 301",
-    "yarn, true, 2, 501"
+    "local[4], false, 0, 9, 1",
+    "yarn, false, 0, 9, 50",
+    "yarn, false, 60, 9, 60",
+    "yarn, true, 2, 9, 9",
+    "yarn, true, 20, 9, 20",
+    "yarn, true, 2, 900, 100"
   })
-  void connectionsFollowTheLargestKnownCluster(
-      String master, String dynamic, int running, long expected) {
+  void executorsAreThoseThatRunOrWillCome(
+      String master, String dynamic, int running, int usable, int expected) {
     SparkConf conf =
         new SparkConf(false)
             .setMaster(master)
             .set("spark.executor.instances", "50")
             .set("spark.dynamicAllocation.maxExecutors", "100")
             .set("spark.dynamicAllocation.enabled", dynamic);
-    assertEquals(expected, TaskSlots.connections(conf, running, 4));
+    assertEquals(expected, TaskSlots.executors(conf, running, usable));
   }
 }

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.fixture.RawServer;
@@ -19,12 +18,19 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
 
 /** Tests queries on a persistent connection. */
-class SqlSessionTest {
+class KeptConnectionTest {
   private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
   private final AtomicInteger connections = new AtomicInteger();
 
-  private static SqlOverHttp.Session session(Endpoint e, int millis) {
-    return client(e, millis).session(e);
+  /** Each statement has a client of its own, as each lane has. */
+  private record Session(Endpoint server, int millis) {
+    long ask(String statement) throws Exception {
+      return (long) client(server, millis).query(server, statement).value(0, "x");
+    }
+  }
+
+  private static Session session(Endpoint e, int millis) {
+    return new Session(e, millis);
   }
 
   private static SqlOverHttp client(Endpoint e, int millis) {
@@ -50,14 +56,14 @@ class SqlSessionTest {
     };
   }
 
-  private static long ask(SqlOverHttp.Session session) throws Exception {
-    return (long) session.query("select 1", 0).value(0, "x");
+  private static long ask(Session session) throws Exception {
+    return session.ask("select 1");
   }
 
   @Test
   void oneConnectionTakesAllQueries() throws Exception {
     try (RawServer server = new RawServer(answering(5, ""))) {
-      SqlOverHttp.Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), 5000);
       for (int i = 0; i < 5; i++) {
         assertEquals(1, ask(session));
         Request request = requests.take();
@@ -67,36 +73,35 @@ class SqlSessionTest {
     }
   }
 
-  /** The server has room for one connection: it answers the next only when that has closed. */
   @Test
-  void aKeptConnectionGivesWayToAStatement() throws Exception {
-    Semaphore room = new Semaphore(1);
+  void onlyAStatementThatChangesNothingIsRepeated() throws Exception {
     Script script =
         peer -> {
-          room.acquire();
+          int connection = connections.incrementAndGet();
           peer.readRequest();
-          peer.write(answer("", connections.incrementAndGet()));
-          peer.socket.getInputStream().readAllBytes();
-          room.release();
+          peer.write(answer("", connection));
+          peer.readRequest(); // and hangs up
         };
     try (RawServer server = new RawServer(script)) {
-      Endpoint e = server.endpoint();
-      assertEquals(1, ask(session(e, 5000)));
-      assertEquals(2L, client(e, 5000).query(e, "select 1").value(0, "x"));
+      Session session = session(server.endpoint(), 5000);
+      assertEquals(1, ask(session));
+      assertEquals(2, ask(session));
+      assertThrows(SqlFailure.class, () -> session.ask("DROP TABLE t"));
+      assertEquals(2, connections.get());
     }
   }
 
   @Test
   void aServerThatClosesIsAskedThroughAnotherConnection() throws Exception {
     try (RawServer server = new RawServer(answering(2, ""))) {
-      SqlOverHttp.Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), 5000);
       for (int i = 0; i < 6; i++) {
         assertEquals(1 + i / 2, ask(session));
       }
     }
     connections.set(0);
     try (RawServer server = new RawServer(answering(1, "Connection: close\r\n"))) {
-      SqlOverHttp.Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), 5000);
       assertEquals(1, ask(session));
       assertEquals(2, ask(session));
     }
@@ -116,7 +121,7 @@ class SqlSessionTest {
           }
         };
     try (RawServer server = new RawServer(script)) {
-      SqlOverHttp.Session session = session(server.endpoint(), 5000);
+      Session session = session(server.endpoint(), 5000);
       assertEquals(1, ask(session));
       gone.await();
       assertEquals(2, ask(session));
@@ -135,7 +140,7 @@ class SqlSessionTest {
           peer.readByte();
         };
     try (RawServer server = new RawServer(script)) {
-      SqlOverHttp.Session session = session(server.endpoint(), 300);
+      Session session = session(server.endpoint(), 300);
       assertEquals(1, ask(session));
       SqlFailure failure = assertThrows(SqlFailure.class, () -> ask(session));
       assertNames(failure.getMessage(), "300 ms");

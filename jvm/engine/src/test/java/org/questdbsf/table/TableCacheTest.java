@@ -2,15 +2,13 @@ package org.questdbsf.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotSame;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -20,6 +18,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,16 +28,20 @@ import org.junit.jupiter.api.Timeout;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.RawServer;
+import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableCache.Lookup;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.table.TableWatch.Query;
 
 /** Tests the load that the table queries of a JVM's lanes put on a server. */
-class SharedTableLookupTest {
+class TableCacheTest {
   private static final int LANES = 64;
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int BURST = 5;
@@ -47,6 +52,8 @@ class SharedTableLookupTest {
   private final AtomicInteger queries = new AtomicInteger();
   private final Semaphore arrived = new Semaphore(0);
   private final Semaphore answers = new Semaphore(0);
+  private final AtomicInteger columnQueries = new AtomicInteger();
+  private volatile String lastListing;
   private volatile boolean refuses;
   private RawServer server;
   private Endpoint endpoint;
@@ -61,19 +68,39 @@ class SharedTableLookupTest {
     connections.incrementAndGet();
     while (!peer.socket.isClosed()) {
       String line = peer.readRequest().line();
-      if (!line.contains("table_columns")) { // the rest of a lookup that was already counted
+      if (line.contains("table_columns")) {
+        columnQueries.incrementAndGet();
+      } else {
+        lastListing = line;
         queries.incrementAndGet();
         arrived.release();
         answers.acquire();
       }
       String body =
           "{\"columns\":[{\"name\":\"table_name\",\"type\":\"STRING\"},"
+              + "{\"name\":\"table_suspended\",\"type\":\"BOOLEAN\"},"
               + "{\"name\":\"id\",\"type\":\"INT\"}],\"dataset\":["
-              + (line.contains("one") && !line.contains("table_columns") ? "[\"One\",1]" : "")
+              + (line.contains("table_columns") ? "" : listed(line))
               + "]}";
       String status = refuses ? "400 Bad Request" : "200 OK";
       peer.write("HTTP/1.1 " + status + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
     }
+  }
+
+  /** The server has the table One, and a hundred more. */
+  private static String listed(String request) {
+    return Stream.concat(Stream.of("One"), Stream.of(many()))
+        .filter(
+            name ->
+                !request.contains("WHERE")
+                    || request.contains(Names.fold(name) + "'")
+                    || request.contains(Names.fold(name) + "%27"))
+        .map(name -> "[\"" + name + "\",false,1]")
+        .collect(Collectors.joining(","));
+  }
+
+  private static String[] many() {
+    return IntStream.range(0, 100).mapToObj(i -> "measurements_" + i).toArray(String[]::new);
   }
 
   @AfterEach
@@ -83,26 +110,30 @@ class SharedTableLookupTest {
     answers.release(1000);
   }
 
-  private SharedTableLookup.Result lookup(long since, String... tables) throws Exception {
+  private Lookup lookup(long since, String... tables) throws Exception {
     return lookup(EngineContext.shared(), since, tables);
   }
 
-  private SharedTableLookup.Result lookup(EngineContext context, long since, String... tables)
-      throws Exception {
+  private Lookup lookup(EngineContext context, long since, String... tables) throws Exception {
     return lookup(context, all(since), tables);
+  }
+
+  private Lookup listing(long since) throws Exception {
+    return lookup(EngineContext.shared(), new Query(since, false, Set.of()), "one");
   }
 
   private static Query all(long since) {
     return new Query(since, true, Set.of());
   }
 
-  private SharedTableLookup.Result lookup(EngineContext context, Query query, String... tables)
-      throws Exception {
-    // Each lane has settings of its own, with the same in them.
-    SqlOverHttp sql =
-        new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings(), context);
-    return SharedTableLookup.lookup(
-        sql, endpoint, List.of(tables), query, query.since() - TimeUnit.HOURS.toNanos(1));
+  private Lookup lookup(EngineContext context, Query query, String... tables) throws Exception {
+    return cache(context).lookUp(List.of(tables), query.since(), query.columns(), query.suspects());
+  }
+
+  /** Each lane has settings of its own, with the same in them. */
+  private TableCache cache(EngineContext context) throws SqlFailure {
+    var settings = SenderConfig.parse("ws::addr=" + endpoint).connectSettings();
+    return TableCache.of(new SqlOverHttp(settings, context), endpoint);
   }
 
   @Test
@@ -119,9 +150,9 @@ class SharedTableLookupTest {
                 ready.await();
                 for (int i = 0; i < 10; i++) {
                   long asked = System.nanoTime();
-                  SharedTableLookup.Result result = lookup(asked, "one");
+                  Lookup result = lookup(asked, "one");
                   assertTrue(result.began() - asked >= 0, "began before it was asked for");
-                  assertEquals("One", result.existing().get("one").table());
+                  assertEquals("One", result.existing().get("one").name());
                 }
                 return null;
               }));
@@ -136,11 +167,10 @@ class SharedTableLookupTest {
 
   @Test
   void aLookupThatBeganBeforeTheRequestDoesNotAnswerIt() throws Exception {
-    final Future<SharedTableLookup.Result> first =
-        lanes.submit(() -> lookup(System.nanoTime(), "one"));
+    final Future<Lookup> first = lanes.submit(() -> listing(System.nanoTime()));
     arrived.acquire();
     long asked = System.nanoTime();
-    final Future<SharedTableLookup.Result> second = lanes.submit(() -> lookup(asked, "one"));
+    final Future<Lookup> second = lanes.submit(() -> listing(asked));
     answers.release();
     assertTrue(first.get().began() - asked < 0);
     arrived.acquire();
@@ -153,32 +183,31 @@ class SharedTableLookupTest {
   @Test
   void aRunningLookupAnswersRequestsThatAcceptItsAge() throws Exception {
     final long before = System.nanoTime();
-    final Future<SharedTableLookup.Result> first = lanes.submit(() -> lookup(before, "one"));
+    final Future<Lookup> first = lanes.submit(() -> lookup(before, "one"));
     arrived.acquire();
-    final Future<SharedTableLookup.Result> second = lanes.submit(() -> lookup(before, "one"));
+    final Future<Lookup> second = lanes.submit(() -> lookup(before, "one"));
     answers.release(1_000_000);
-    assertSame(first.get(), second.get());
+    assertEquals(first.get().began(), second.get().began());
     assertEquals(1, queries.get());
   }
 
   @Test
   void anOlderLookupAnswersIfItIsFreshEnoughAndCoversTheTables() throws Exception {
     answers.release(1_000_000);
-    SharedTableLookup.Result first = lookup(System.nanoTime(), "one");
-    assertSame(first, lookup(first.began(), "one"));
+    Lookup first = lookup(System.nanoTime(), "one");
+    assertEquals(first.began(), lookup(first.began(), "one").began());
     assertEquals(1, queries.get());
-    SharedTableLookup.Result both = lookup(first.began(), "one", "other");
-    assertNotSame(first, both);
+    Lookup both = lookup(first.began(), "one", "other");
+    assertEquals(2, queries.get());
     assertFalse(both.existing().containsKey("other"));
-    assertSame(both, lookup(first.began(), "one"));
+    assertEquals(both.began(), lookup(first.began(), "one").began());
   }
 
   @Test
-  void aFailedLookupFailsAllWaitersAndTheNextOneRuns() throws Exception {
+  void aFailureIsNotKept() throws Exception {
     refuses = true;
     answers.release(1_000_000);
-    SqlFailure failure =
-        assertThrows(SqlFailure.class, () -> lookup(System.nanoTime(), "one").tables());
+    SqlFailure failure = assertThrows(SqlFailure.class, () -> lookup(System.nanoTime(), "one"));
     assertEquals(400, failure.httpStatus());
     refuses = false;
     assertEquals(1, lookup(System.nanoTime(), "one").existing().size());
@@ -188,11 +217,10 @@ class SharedTableLookupTest {
   @Test
   void aLongWaitForASlowServerIsStillAnswered() throws Exception {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
-      Future<SharedTableLookup.Result> first =
-          lanes.submit(() -> lookup(context, clock.nanoTime(), "other"));
+      Future<Lookup> first = lanes.submit(() -> lookup(context, clock.nanoTime(), "other"));
       arrived.acquire();
       AtomicReference<Thread> waiting = new AtomicReference<>();
-      final Future<SharedTableLookup.Result> second =
+      final Future<Lookup> second =
           lanes.submit(
               () -> {
                 waiting.set(Thread.currentThread());
@@ -205,7 +233,7 @@ class SharedTableLookupTest {
       answers.release(1_000_000);
       first.get();
       clock.pass(TimeUnit.SECONDS.toNanos(1)); // no lookup waits longer than this
-      assertEquals(Set.of("one"), second.get().tables().keySet());
+      assertEquals(Set.of("one"), second.get().existing().keySet());
     }
   }
 
@@ -216,9 +244,11 @@ class SharedTableLookupTest {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
       lookup(context, clock.nanoTime(), "one");
       clock.pass(TimeUnit.SECONDS.toNanos(10));
-      assertEquals(Set.of("one", "other"), lookup(context, clock.nanoTime(), "other").names());
+      lookup(context, clock.nanoTime(), "other");
+      assertTrue(lastListing.contains("one"));
       clock.pass(1 + TimeUnit.SECONDS.toNanos(10));
-      assertEquals(Set.of("third"), lookup(context, clock.nanoTime(), "third").names());
+      lookup(context, clock.nanoTime(), "third");
+      assertFalse(lastListing.contains("one") || lastListing.contains("other"));
     }
   }
 
@@ -226,14 +256,12 @@ class SharedTableLookupTest {
   @Test
   void aSlowLookupDelaysTheNextByASecondAtMost() throws Exception {
     try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
-      Future<SharedTableLookup.Result> first =
-          lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
+      Future<Lookup> first = lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
       arrived.acquire();
       clock.pass(TimeUnit.SECONDS.toNanos(2)); // how slow the server is
       answers.release(1_000_000);
       assertEquals(TimeUnit.SECONDS.toNanos(2), first.get().nanos());
-      Future<SharedTableLookup.Result> second =
-          lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
+      Future<Lookup> second = lanes.submit(() -> lookup(context, clock.nanoTime(), "one"));
       clock.pass(TimeUnit.SECONDS.toNanos(1));
       assertEquals(TimeUnit.SECONDS.toNanos(3), second.get().began() - first.get().began());
     }
@@ -261,58 +289,74 @@ class SharedTableLookupTest {
     assertEquals(Map.of(), lookup(context, new Query(since, false, Set.of()), "one").columns());
     var suspected = lookup(context, new Query(since, false, Set.of("one")), "one");
     assertEquals(Set.of("one"), suspected.columns().keySet());
-    var whole = lookup(since, "one");
-    assertNotSame(suspected, whole);
     lookup(context, new Query(System.nanoTime(), false, Set.of()), "one");
-    assertSame(whole, lookup(since, "one"), "a lookup without columns does not displace it");
+    assertEquals(Set.of("one"), lookup(since, "one").columns().keySet());
+    assertEquals(1, columnQueries.get());
+    lookup(context, new Query(since, false, Set.of("one")), "one");
+    assertEquals(2, columnQueries.get(), "a suspect is read after its newest listing");
   }
 
   /** The thread that runs the lookup for all may be stopped; another one takes over. */
   @Test
   void anotherWaiterRunsTheLookupIfTheFirstIsInterrupted() throws Exception {
-    final Future<SharedTableLookup.Result> first =
-        lanes.submit(() -> lookup(System.nanoTime(), "one"));
+    final Future<Lookup> first = lanes.submit(() -> lookup(System.nanoTime(), "one"));
     arrived.acquire();
-    List<Future<SharedTableLookup.Result>> others = new ArrayList<>();
+    List<Future<Lookup>> others = new ArrayList<>();
     for (int lane = 0; lane < 3; lane++) {
       others.add(lanes.submit(() -> lookup(System.nanoTime(), "one")));
     }
     first.cancel(true);
     answers.release(1_000_000);
-    for (Future<SharedTableLookup.Result> other : others) {
-      assertEquals(1, other.get().tables().size());
+    for (Future<Lookup> other : others) {
+      assertEquals(1, other.get().existing().size());
     }
   }
 
   /** Behind one address may be one server today and another tomorrow. */
   @Test
-  void aConnectionFromBeforeTheTablesWereCheckedIsNotUsed() throws Exception {
+  void whatCameThroughAConnectionFromBeforeAnOutageIsNotUsed() throws Exception {
     answers.release(1_000_000);
-    SqlOverHttp sql = new SqlOverHttp(SenderConfig.parse("ws::addr=" + endpoint).connectSettings());
-    SharedTableLookup.Result first = lookup(System.nanoTime(), "one");
-    long checked = System.nanoTime();
-    List<String> one = List.of("one");
-    assertNotSame(first, SharedTableLookup.lookup(sql, endpoint, one, all(first.began()), checked));
-    assertEquals(2, connections.get());
-    SharedTableLookup.lookup(sql, endpoint, one, all(System.nanoTime()), checked);
-    assertEquals(2, connections.get());
+    Lookup first = lookup(System.nanoTime(), "one");
+    long lostAt = System.nanoTime();
+    for (int lane = 0; lane < 2; lane++) {
+      cache(EngineContext.shared()).reconnectIfDialedBy(lostAt);
+      assertTrue(lookup(first.began(), "one").began() - lostAt > 0);
+      assertEquals(2, connections.get());
+    }
   }
 
-  /** A hundred tables of ordinary names are one query. */
   @Test
-  void manyTablesAreFewQueries() throws Exception {
+  void manyTablesAreOneListing() throws Exception {
     answers.release(1_000_000);
-    String[] tables = new String[100];
-    for (int i = 0; i < tables.length; i++) {
-      tables[i] = "measurements_" + i;
-    }
-    lookup(System.nanoTime(), tables);
+    String[] tables = many();
+    assertEquals(100, lookup(System.nanoTime(), tables).existing().size());
     assertEquals(1, queries.get());
-    for (int i = 0; i < tables.length; i++) {
-      tables[i] = "é".repeat(60) + i;
-    }
+    Arrays.setAll(tables, i -> "é".repeat(60) + i);
     lookup(System.nanoTime(), tables);
-    assertTrue(queries.get() > 2, "a URL is not to outgrow what servers take");
+    assertEquals(2, queries.get());
+    assertTrue(lastListing.length() < 1000, "a URL must not outgrow what servers take");
+  }
+
+  @Test
+  void lanesShareTheColumnsOfManyTablesUntilTheseAreTooOld() throws Exception {
+    answers.release(1_000_000);
+    try (EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION)) {
+      long run = clock.nanoTime();
+      for (int lane = 0; lane < 3; lane++) {
+        for (String table : many()) {
+          assertEquals(table, cache(context).recent(table, run).table().name());
+        }
+        clock.pass(TimeUnit.SECONDS.toNanos(lane == 0 ? 2 : 0));
+      }
+      assertEquals(100, columnQueries.get());
+      assertTrue(queries.get() < 40, queries + " listings");
+      clock.pass(TimeUnit.SECONDS.toNanos(2));
+      lookup(context, clock.nanoTime(), many());
+      assertEquals(200, columnQueries.get());
+      clock.pass(1);
+      cache(context).recent(many()[0], clock.nanoTime());
+      assertEquals(201, columnQueries.get(), "a new run takes nothing from before it");
+    }
   }
 
   /** A doubt is answered by a check at the next connect, and holds up nobody who goes elsewhere. */
@@ -320,11 +364,9 @@ class SharedTableLookupTest {
   void aDoubtAboutOneServerCausesNoLookupOnAnother() {
     TableChangeDetector detector = new TableChangeDetector(Clock.SYSTEM);
     Endpoint other = new Endpoint("other", 9000);
-    TableFacts snapshot =
-        new TableFacts(
-            "t", "1", null, Map.of(), Optional.of("ts"), List.of(), true, false, null, null);
-    detector.checked(endpoint, "t", snapshot);
-    detector.checked(other, "t", snapshot);
+    TableDescription snapshot = TableDescription.ofQuery(Map.of());
+    detector.checked(endpoint, "t", snapshot, 0);
+    detector.checked(other, "t", snapshot, 0);
     long now = System.nanoTime();
     detector.recordLookup(now, 0);
     detector.recordAuditFailure(endpoint, "t");

@@ -1,0 +1,1 @@
+"""``make crowd``: more lanes than a server accepts connections, beside another client."""

@@ -1,0 +1,69 @@
+package org.questdbsf.metadata;
+
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.net.ConnectionLimit;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.PerContext;
+
+/** Derives the default of {@code max_connections} from a server's settings. */
+public final class ServerLimits {
+  private static final String WRITERS = "cairo.wal.writer.pool.max.segments";
+  private static final int WRITERS_IN_SEGMENT = 32;
+  private static final long ANSWER_MILLIS = 2000;
+  private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private record Answer(OptionalInt connections, long at) {}
+
+  private static final PerContext<Map<Endpoint, Answer>> ANSWERS =
+      PerContext.of(ConcurrentHashMap::new);
+
+  private ServerLimits() {}
+
+  /**
+   * Three quarters of the server's limit of connections, and at most as many as may write to one
+   * table. The usual default if the server does not show its settings; empty if it does not answer.
+   */
+  public static OptionalInt maxConnections(SqlOverHttp sql, Endpoint host)
+      throws InterruptedException {
+    Map<Endpoint, Answer> answers = ANSWERS.in(sql.context());
+    long now = sql.context().clock().nanoTime();
+    answers.values().removeIf(answer -> now - answer.at > KEEP_NANOS);
+    Answer answer = answers.get(host);
+    if (answer == null) {
+      answer = new Answer(ask(sql.within(ANSWER_MILLIS), host), now);
+      answers.put(host, answer);
+    }
+    return answer.connections;
+  }
+
+  private static OptionalInt ask(SqlOverHttp sql, Endpoint host) throws InterruptedException {
+    String query =
+        "SELECT property_path, value FROM (SHOW PARAMETERS) WHERE property_path IN ('%s', '%s')";
+    try {
+      List<List<Object>> rows =
+          sql.query(host, query.formatted(ConnectionLimit.SETTING, WRITERS)).rows();
+      long connections = setting(rows, ConnectionLimit.SETTING, ConnectionLimit.DEFAULT) * 3 / 4;
+      long writers = setting(rows, WRITERS, Integer.MAX_VALUE) * WRITERS_IN_SEGMENT;
+      return OptionalInt.of((int) Math.min(connections, writers));
+    } catch (SqlFailure e) {
+      return e.isPermanent() ? OptionalInt.of(ConnectionBudget.DEFAULT) : OptionalInt.empty();
+    }
+  }
+
+  private static long setting(List<List<Object>> rows, String name, long otherwise) {
+    return rows.stream()
+        .filter(row -> row.size() == 2 && name.equals(row.get(0)))
+        .map(row -> String.valueOf(row.get(1)).replace("_", ""))
+        .filter(text -> text.matches("[1-9][0-9]{0,8}"))
+        .mapToLong(Long::parseLong)
+        .findAny()
+        .orElse(otherwise);
+  }
+}

@@ -1,0 +1,26 @@
+package org.questdbsf.net;
+
+import java.io.Serializable;
+
+/**
+ * The connections that an application may open to one server. One is the driver's, and the
+ * executors get equal shares of the rest: one connection for SQL, and WebSockets.
+ */
+public record ConnectionBudget(int maxConnections, int executors) implements Serializable {
+  /** Three quarters of what a server accepts by default. */
+  public static final int DEFAULT = ConnectionLimit.DEFAULT * 3 / 4;
+
+  /** The WebSockets of one executor. */
+  public int webSockets() {
+    return Math.max(1, share() - 1);
+  }
+
+  /** Whether the budget is too small for all executors to be connected at once. */
+  public boolean isScarce() {
+    return share() < 2;
+  }
+
+  private int share() {
+    return (maxConnections - 1) / Math.max(1, executors);
+  }
+}
