@@ -31,6 +31,7 @@ OTHERS = {
     *("lazy_connect", "os_roots", "pem_file", "webpki_roots", "webpki_and_os_roots"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
     *("lanes_ended", "rows_received", "unexpected_duplicates", "lost_silently", "rows_lost"),
+    *("property_path", "batch_vs_unlimited", "others_refused", "peak_connections"),
     *("assert_count", "await_count", "start_server"),  # fixtures
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak

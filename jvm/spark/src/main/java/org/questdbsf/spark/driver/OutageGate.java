@@ -54,6 +54,7 @@ public final class OutageGate implements AutoCloseable {
   private boolean tasksRun; // guarded by this
   private long phaseBegan; // when tasks last started or ended; guarded by this
   private volatile boolean lost; // the watch has no connection, and no server has answered since
+  private volatile boolean hasRoute; // so a failure of the driver means an outage
   private volatile boolean routeless; // only executors reach the server
 
   /**
@@ -83,7 +84,6 @@ public final class OutageGate implements AutoCloseable {
   private final class Watched implements ServerWatch.Stream {
     private Instant since; // of the outage; null while there is none
     private int attempts;
-    private boolean wasConnected; // so the driver has a route, and its failure means something
 
     @Override
     public ServerProbe probe() {
@@ -92,7 +92,7 @@ public final class OutageGate implements AutoCloseable {
 
     @Override
     public void lost() {
-      wasConnected = true;
+      hasRoute = true;
       lost = true;
     }
 
@@ -120,7 +120,7 @@ public final class OutageGate implements AutoCloseable {
       }
       since = since == null ? clock.now() : since;
       attempts++;
-      if (needsWatch() && (remoteTasksRun() || wasConnected) && !routeless) {
+      if (needsWatch() && (remoteTasksRun() || hasRoute) && !routeless) {
         var kind = SenderState.Kind.RECONNECTING;
         run.ledger().driverFails(new Health(kind, since, away.cause(), away.host(), attempts));
       }
@@ -177,6 +177,7 @@ public final class OutageGate implements AutoCloseable {
   public synchronized void leave() {
     inBatch = false;
     tasksRun = false;
+    hasRoute = hasRoute || context.isLocal();
     phaseBegan = clock.nanoTime();
     status.restore();
   }
