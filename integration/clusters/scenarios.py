@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 import statistics
 import time
+from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import ClassVar
 
@@ -18,7 +19,7 @@ from tests.harness.waiting import eventually
 BACKLOG = 100_000
 
 
-class Platform:
+class Platform(ABC):
     """Runs scenarios. Each is a method that leaves the job running, so that the run can judge it."""
 
     scenarios: ClassVar[tuple[str, ...]]
@@ -45,8 +46,9 @@ class Platform:
             self.stream.await_end()
         self._running = None
 
+    @abstractmethod
     def _kill(self) -> None:
-        raise NotImplementedError
+        """Ends the job's driver and executors without warning."""
 
     def _restart(self, text: str) -> None:
         """Kills the job with frames in flight, and submits it again."""
