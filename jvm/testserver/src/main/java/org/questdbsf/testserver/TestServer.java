@@ -253,8 +253,12 @@ public final class TestServer implements AutoCloseable {
       return false;
     }
     long committed = database.engine().getTableSequencerAPI().lastTxn(token);
+    // The server notes its progress a moment after the rows are visible, and that ends a
+    // suspension.
+    var tracker = database.engine().getTableSequencerAPI().getTxnTracker(token);
     try (TableReader reader = database.engine().getReader(token)) {
-      return reader.getSeqTxn() >= committed;
+      return reader.getSeqTxn() >= committed
+          && (committed == 0 || !tracker.isInitialised() || tracker.getWriterTxn() >= committed);
     }
   }
 
