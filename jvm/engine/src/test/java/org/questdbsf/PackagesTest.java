@@ -27,7 +27,7 @@ class PackagesTest {
       error
       qwp            error
       qwp.encode     error qwp
-      qwp.frame      qwp
+      qwp.frame      qwp qwp.encode
       qwp.result     error qwp
       fit            error qwp qwp.encode qwp.frame
       slot.io
@@ -48,8 +48,8 @@ class PackagesTest {
       target         config error fit metadata net qwp slot.dir slot.io table
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
-      replay         error qwp qwp.encode slot.log
-      ack            net.ws qwp replay
+      replay         error qwp qwp.encode qwp.frame slot.log
+      ack            net.ws qwp qwp.frame
       deliver        ack config error fit net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
       orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
       sender         config deliver error fit metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.ack.InFlight.IntQueue;
 import org.questdbsf.qwp.MessageHeader;
-import org.questdbsf.replay.FramePeek;
+import org.questdbsf.qwp.frame.FramePeek;
 
 /**
  * Tracks, in send order, the tables that each in-flight message commits rows to. A frame commits
@@ -154,7 +154,7 @@ final class FrameCommits {
     if (peek.hasOneTable()) {
       gather(tables.of(frame, peek.nameAt(), peek.nameLength()), peek.rows());
     } else if (peek.tableCount() > 1) {
-      var blocks = FrameTables.of(frame, offset, length);
+      var blocks = peek.tables();
       if (blocks.isPresent()) {
         blocks.get().forEach(table -> gather(tables.add(table.name()), table.rows()));
       } else {

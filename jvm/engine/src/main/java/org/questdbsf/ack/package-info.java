@@ -1,10 +1,10 @@
 /**
  * Matches acknowledgements to frames and audits them: {@code InFlight} (maps sequence numbers to
- * frames), {@code OkAudit} (whether the rows were committed), built on {@code FrameCommits}, {@code
- * FrameTables} and {@code TableNumbers}.
+ * frames), {@code OkAudit} (whether the rows were committed), built on {@code FrameCommits} and
+ * {@code TableNumbers}.
  *
  * <p>Bookkeeping for one connection, on the loop's thread. May depend on: {@code qwp}, {@code
- * replay}, values of {@code net.ws}. Must not depend on: a ring, a socket.
+ * qwp.frame}, values of {@code net.ws}. Must not depend on: a ring, a socket.
  */
 @org.questdbsf.Internal
 package org.questdbsf.ack;

@@ -13,7 +13,6 @@ import org.questdbsf.error.ShownLog;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.replay.FramePeek;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
@@ -281,7 +280,7 @@ public final class Delivery implements AutoCloseable {
   private long unackedRowsInMemory() {
     long rows = 0;
     for (long fsn = ring.ackedFsn() + 1; storage == ring && fsn <= ring.publishedFsn(); fsn++) {
-      rows += FramePeek.of(ring, fsn).rows();
+      rows += context.peek(fsn).rows();
     }
     return rows;
   }

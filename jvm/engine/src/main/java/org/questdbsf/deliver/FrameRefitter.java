@@ -13,11 +13,11 @@ import org.questdbsf.config.Policy;
 import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.fit.Refit;
+import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.qwp.frame.StoredFrame;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.replay.FramePeek;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.TableFit;
 

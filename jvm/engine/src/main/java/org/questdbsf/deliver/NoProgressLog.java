@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.replay.FramePeek;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.OutageNote;
@@ -102,7 +101,7 @@ final class NoProgressLog {
     }
     long rows = 0;
     for (long fsn = context.head(); fsn <= published; fsn++) {
-      rows += FramePeek.of(ring, fsn).rows();
+      rows += context.peek(fsn).rows();
     }
     return rows + " rows";
   }

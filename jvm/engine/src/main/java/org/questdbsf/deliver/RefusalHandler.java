@@ -13,6 +13,7 @@ import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ServerReply;
+import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.PoisonDetector;
 import org.questdbsf.reject.Refusal;
@@ -20,7 +21,6 @@ import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
 import org.questdbsf.reject.UnansweredDisconnects;
-import org.questdbsf.replay.FramePeek;
 import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.status.TerminalFailure;
 
@@ -93,7 +93,7 @@ final class RefusalHandler {
       // Dropping the frame would not help: the next one needs the same symbols.
       policy = Policy.RETRY;
     }
-    FramePeek peek = FramePeek.of(context.ring(), fsn);
+    FramePeek peek = context.peek(fsn);
     Frames frames = new Frames(unit.first(), unit.last(), peek.table(), peek.rows());
     String text = refusal.explain(nack.message());
     SenderError error =
@@ -117,7 +117,7 @@ final class RefusalHandler {
     long rows = 0;
     String keptIn = null;
     for (long fsn = context.head(); fsn <= error.toFsn(); fsn++) {
-      FramePeek peek = FramePeek.of(context.ring(), fsn);
+      FramePeek peek = context.peek(fsn);
       rows += peek.rows();
       if (context.deadLetters() != null) {
         try {
@@ -230,7 +230,7 @@ final class RefusalHandler {
   }
 
   private SenderError headError(long head, String text, String host) {
-    FramePeek peek = FramePeek.of(context.ring(), head);
+    FramePeek peek = context.peek(head);
     Frames frames = new Frames(head, head, peek.table(), peek.rows());
     return context.error(Category.PROTOCOL_VIOLATION, Policy.RETRY, frames, text, host);
   }

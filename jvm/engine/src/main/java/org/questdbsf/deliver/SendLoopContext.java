@@ -6,6 +6,7 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.ErrorPolicy;
@@ -66,6 +67,13 @@ record SendLoopContext(
   /** The FSN of the first unacknowledged frame. */
   long head() {
     return ring.ackedFsn() + 1;
+  }
+
+  /** Copies and inspects a published, unacknowledged frame. Loop thread only. */
+  FramePeek peek(long fsn) {
+    byte[] frame = new byte[ring.frameLength(fsn)];
+    ring.copyFrame(fsn, frame, 0);
+    return FramePeek.at(frame, 0, frame.length);
   }
 
   /** Creates the policy for refusals. */

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 
 /**
  * Holds the OKs that only SQL can decide, and runs all lookups of an admitted connection: before a
- * frame, ahead of an expected one, and after an OK. Each returns a {@link Decision}, which {@link
- * AckTracker} applies. Loop's thread only.
+ * frame, and after an OK. Each returns a {@link Decision}, which {@link AckTracker} applies. Loop's
+ * thread only.
  */
 final class UndecidedOks {
   private static final Logger LOG = ShownLog.of(AckTracker.class);
@@ -46,7 +46,6 @@ final class UndecidedOks {
   private final StopSignal stopSignal;
   private final InFlight inFlight;
   private final OkAudit audit;
-  private final Cadence cadence;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
 
   private Endpoint endpoint;
@@ -64,7 +63,6 @@ final class UndecidedOks {
     this.stopSignal = stopSignal;
     this.inFlight = inFlight;
     this.audit = audit;
-    this.cadence = new Cadence(context.clock().nanoTime());
   }
 
   /** Resets the state for a new connection. */
@@ -123,7 +121,6 @@ final class UndecidedOks {
   /** Looks the tables up if a held OK or the frame that is about to be sent needs it. */
   Decision beforeFrame() throws Disconnect, InterruptedException {
     long now = context.clock().nanoTime();
-    cadence.frame(now);
     return isLookupDue(now) ? settle(now, true) : refreshIfDue(now);
   }
 
@@ -138,9 +135,6 @@ final class UndecidedOks {
       // A producer may be waiting for just these OKs, and they need no columns.
       return settle(now, !coverAllSent());
     }
-    if (cadence.untilNextBatch(now) <= 0) {
-      lookAhead(cadence.takeNextBatch());
-    }
     return confirmationsPending ? refreshIfDue(now) : Decision.NONE;
   }
 
@@ -151,8 +145,7 @@ final class UndecidedOks {
 
   /** Nanoseconds until {@link #betweenFrames} has something to do. */
   long untilLookup(long now) {
-    long untilSettling = held.isEmpty() ? Long.MAX_VALUE : lookupAt - now;
-    return Math.max(1, Math.min(untilSettling, cadence.untilNextBatch(now)));
+    return held.isEmpty() ? Long.MAX_VALUE : Math.max(1, lookupAt - now);
   }
 
   private boolean isLookupDue(long now) {
@@ -163,22 +156,8 @@ final class UndecidedOks {
     return held.getLast().ok.sequence() == inFlight.lastSequence();
   }
 
-  private boolean isQuiet() {
-    return inFlight.okFsn() + 1 >= inFlight.nextFsn();
-  }
-
-  private void lookAhead(long frameAt) throws InterruptedException {
-    if (isQuiet() && watch.isDue(true, frameAt)) {
-      stopSignal.interruptibly(
-          () -> {
-            watch.lookAhead(endpoint, frameAt - watch.maxLookupAge(true));
-            return null;
-          });
-    }
-  }
-
   private Decision refreshIfDue(long now) throws Disconnect, InterruptedException {
-    boolean quiet = isQuiet();
+    boolean quiet = inFlight.okFsn() + 1 >= inFlight.nextFsn();
     return watch.isDue(quiet, now) ? settle(now - watch.maxLookupAge(quiet), true) : Decision.NONE;
   }
 

@@ -9,8 +9,8 @@
  * {@code Turn}, {@code ReconnectPacer}, {@link org.questdbsf.deliver.OutageClock}, {@code
  * BatchLimitTracker}, {@code NoProgressLog}), {@code FrameTransmitter} (sends on it until there is
  * a {@code Disconnect}; reads the {@code Mailbox}; {@code FrameRefitter}, {@code FrameSizeLimit},
- * {@code KeepaliveMonitor}), {@code AckTracker} with {@code UndecidedOks} and {@code Cadence}. When
- * frames are refused: {@code RefusalHandler}, {@code StopAndWait}.
+ * {@code KeepaliveMonitor}), {@code AckTracker} with {@code UndecidedOks}. When frames are refused:
+ * {@code RefusalHandler}, {@code StopAndWait}.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:
  * rows, {@code Sender}, an adopter of orphans.

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.qwp.frame.FramePeek;
 
 /**
  * The dictionary of a slot, rebuilt from its stored symbols and then from its frames, in order. A

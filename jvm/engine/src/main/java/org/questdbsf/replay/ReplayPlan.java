@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.slot.log.SegmentRing;
 
 /**

@@ -1,6 +1,13 @@
 package org.questdbsf.table;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import org.questdbsf.error.ShownLog;
@@ -17,42 +24,66 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.table.AdmissionCheck.LookupResult;
 import org.slf4j.Logger;
 
-/** Compares the tables of a {@link TableCheck} with what the {@link TableCache} finds. */
+/**
+ * Notices that the tables of a {@link TableCheck} have changed since their check. Clients are not
+ * notified of a drop: the server loses the next frame and recreates the table, without keys, for
+ * the one after it. Two signals reveal this: an acknowledgement that does not account for its
+ * frames ({@code OkAudit}), and the identity that the {@link TableCache} finds. Loop's thread only.
+ */
 final class SqlTableWatch implements TableWatch {
   private static final Logger LOG = ShownLog.of(TableCheck.class);
 
   /** Fewer may only mean that the server has just stopped. */
   private static final int UNANSWERED_TO_WARN = 3;
 
+  /**
+   * When a frame waits for a lookup.
+   *
+   * @param quietNanos the maximum age of a lookup when nothing is in flight
+   * @param busyNanos the maximum age of a lookup otherwise
+   * @param costFactor the minimum interval between lookups, as a multiple of their duration
+   */
+  record Schedule(long quietNanos, long busyNanos, int costFactor) {
+    static final Schedule USUAL = new Schedule(MILLISECONDS.toNanos(100), SECONDS.toNanos(1), 4);
+  }
+
   /** Checks a table that is new or was replaced. */
   interface Recheck {
-    void run(Endpoint endpoint, TableSpec spec) throws AdmissionDenied, InterruptedException;
+    void run(Endpoint endpoint, String table) throws AdmissionDenied, InterruptedException;
   }
 
   private final SqlOverHttp sql;
   private final Clock clock;
-  private final TableChangeDetector changes;
+  private final Schedule schedule;
   private final KnownTables known;
   private final SuspendedTables suspended;
-  private final Iterable<TableSpec> required;
   private final IntSupplier requiredCount;
   private final Recheck recheck;
+
+  /**
+   * Each server's tables as their checks found them, by lower-case name; null for a missing one.
+   */
+  private final Map<Endpoint, Map<String, TableDescription>> checked = new HashMap<>();
+
+  private final Set<TableKey> auditFailures = new HashSet<>();
+  private long checkedAt; // a check supersedes all older lookups
+  private long lookupAt;
+  private long lookupNanos;
   private int unanswered; // lookups in a row, on the current connection
 
   SqlTableWatch(
       SqlOverHttp sql,
-      TableChangeDetector changes,
+      Schedule schedule,
       KnownTables known,
       SuspendedTables suspended,
-      Iterable<TableSpec> required,
       IntSupplier requiredCount,
       Recheck recheck) {
     this.sql = sql;
     this.clock = sql.context().clock();
-    this.changes = changes;
+    this.checkedAt = clock.nanoTime();
+    this.schedule = schedule;
     this.known = known;
     this.suspended = suspended;
-    this.required = required;
     this.requiredCount = requiredCount;
     this.recheck = recheck;
   }
@@ -60,52 +91,63 @@ final class SqlTableWatch implements TableWatch {
   /** Records that all tables, as they were at this time, were checked for a new connection. */
   void begin(long at) {
     unanswered = 0;
-    changes.recordLookup(at, 0);
+    lookupAt = at;
+    lookupNanos = 0;
+  }
+
+  /** Records that a table passed its check; null if it is missing and the server may create it. */
+  void checked(Endpoint endpoint, String table, TableDescription found, long at) {
+    forget(endpoint, table);
+    on(endpoint).put(Names.fold(table), found);
+    checkedAt = TableCache.later(at, checkedAt);
+  }
+
+  /** Forgets a table, for example because the server provides no metadata for it. */
+  void forget(Endpoint endpoint, String table) {
+    on(endpoint).remove(Names.fold(table));
+    auditFailures.remove(new TableKey(endpoint, table));
+  }
+
+  /** The table as of its last check or lookup, or null. */
+  TableDescription snapshot(Endpoint endpoint, String table) {
+    return on(endpoint).get(Names.fold(table));
+  }
+
+  private Map<String, TableDescription> on(Endpoint endpoint) {
+    return checked.computeIfAbsent(endpoint, key -> new HashMap<>());
   }
 
   @Override
   public void unproven(Endpoint endpoint, String table) {
-    changes.recordAuditFailure(endpoint, table);
+    auditFailures.add(new TableKey(endpoint, table));
+  }
+
+  /** Whether an acknowledgement has failed the audit for this table since its last check. */
+  boolean failedAudit(Endpoint endpoint, String table) {
+    return auditFailures.contains(new TableKey(endpoint, table));
   }
 
   @Override
   public String identity(Endpoint endpoint, String table) {
-    TableDescription facts = changes.snapshot(endpoint, table);
+    TableDescription facts = snapshot(endpoint, table);
     return facts == null ? null : facts.identity();
   }
 
   @Override
   public boolean identifiesTables(Endpoint endpoint) {
     // Asked for each OK. Only required tables are checked, and none stops being required.
-    return changes.identifiedCount(endpoint) == requiredCount.getAsInt();
+    return on(endpoint).size() == requiredCount.getAsInt();
   }
 
   @Override
   public boolean isDue(boolean quiet, long time) {
-    return changes.isDue(quiet, time);
+    return time - lookupAt >= Math.max(maxLookupAge(quiet), schedule.costFactor * lookupNanos)
+        && !checked.values().stream().allMatch(Map::isEmpty);
   }
 
   @Override
   public long maxLookupAge(boolean quiet) {
-    return changes.maxLookupAge(quiet);
-  }
-
-  @Override
-  public void lookAhead(Endpoint endpoint, long since) throws InterruptedException {
-    try {
-      if (unanswered == 0) { // else the frame might wait for two timeouts
-        fetch(endpoint, new Query(since, true, Set.of()));
-      }
-    } catch (SqlFailure e) {
-      LOG.debug("Cannot look ahead on {}: {}", endpoint, e.describe()); // the frame asks again
-    }
-  }
-
-  private TableCache.Lookup fetch(Endpoint endpoint, Query query)
-      throws SqlFailure, InterruptedException {
-    long since = changes.notBefore(query.since());
-    return TableCache.of(sql, endpoint)
-        .lookUp(changes.tables(endpoint), since, query.columns(), query.suspects());
+    return quiet ? schedule.quietNanos : schedule.busyNanos;
   }
 
   @Override
@@ -113,7 +155,10 @@ final class SqlTableWatch implements TableWatch {
       throws AdmissionDenied, InterruptedException {
     long began = clock.nanoTime();
     try {
-      TableCache.Lookup found = fetch(endpoint, query);
+      long since = TableCache.later(query.since(), checkedAt);
+      TableCache.Lookup found =
+          TableCache.of(sql, endpoint)
+              .lookUp(on(endpoint).keySet(), since, query.columns(), query.suspects());
       began = found.began();
       unanswered = 0;
       if (isAnyUnread(query.suspects(), found)) {
@@ -121,7 +166,8 @@ final class SqlTableWatch implements TableWatch {
         return new Lookup(replaced ? LookupResult.REPLACED : LookupResult.UNKNOWN, began);
       }
       if (query.columns()) {
-        changes.recordLookup(began, found.nanos());
+        lookupAt = began;
+        lookupNanos = found.nanos();
       }
       return new Lookup(compare(endpoint, found, query.columns()), began);
     } catch (SqlFailure e) {
@@ -134,7 +180,8 @@ final class SqlTableWatch implements TableWatch {
             "Rows may wait, because table lookups fail: {}.",
             ConnectionLimit.explain(e.describe()));
       }
-      changes.recordLookup(began, clock.nanoTime() - began);
+      lookupAt = began;
+      lookupNanos = clock.nanoTime() - began;
       return new Lookup(LookupResult.UNKNOWN, began);
     }
   }
@@ -148,23 +195,22 @@ final class SqlTableWatch implements TableWatch {
   private LookupResult compare(Endpoint endpoint, TableCache.Lookup found, boolean columns)
       throws AdmissionDenied, InterruptedException {
     LookupResult result = LookupResult.SAME;
-    for (TableSpec spec : required) {
-      String name = spec.table();
-      TableDescription before = changes.snapshot(endpoint, name);
-      TableEntry now = found.existing().get(Names.fold(name));
-      if (before == null) { // was absent, is not checked yet, or cannot be checked
-        if (now != null && changes.isAbsent(endpoint, name)) {
-          recheck.run(endpoint, spec); // created since the last check: track it from now on
+    for (String name : List.copyOf(on(endpoint).keySet())) {
+      TableDescription before = on(endpoint).get(name);
+      TableEntry now = found.existing().get(name);
+      if (before == null) {
+        if (now != null) {
+          recheck.run(endpoint, name); // created since the last check: track it from now on
         }
       } else if (now == null || !before.identity().equals(now.identity())) {
-        recheck.run(endpoint, spec);
+        recheck.run(endpoint, name);
         result = LookupResult.REPLACED;
       } else {
         if (now.suspended() != null) {
           suspended.observe(endpoint, now.name(), now.suspended(), found.began(), clock.nanoTime());
         }
         if (columns
-            && follow(endpoint, name, before, found.columns().get(Names.fold(name)))
+            && follow(endpoint, name, before, found.columns().get(name))
             && result == LookupResult.SAME) {
           result = LookupResult.ALTERED;
         }
@@ -181,7 +227,7 @@ final class SqlTableWatch implements TableWatch {
       return false;
     }
     TableDescription current = before.with(now);
-    changes.altered(endpoint, table, current);
+    on(endpoint).put(table, current);
     known.put(table, current);
     return !current.keepsColumnsOf(before);
   }

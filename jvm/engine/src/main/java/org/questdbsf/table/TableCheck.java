@@ -23,6 +23,7 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.table.SqlTableWatch.Schedule;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.slf4j.Logger;
 
@@ -59,7 +60,6 @@ public final class TableCheck implements AdmissionCheck {
   private volatile long run;
 
   // Loop thread only.
-  private final TableChangeDetector changes;
   private final SqlTableWatch watch;
   private final DedupKeyRepair repair;
   private final Map<String, TableFit> fits = new HashMap<>();
@@ -84,28 +84,22 @@ public final class TableCheck implements AdmissionCheck {
    * @param runBegan when the newest run had its first lane, in clock nanoseconds
    */
   public TableCheck(SqlOverHttp sql, SuspendedTables suspended, LongSupplier runBegan) {
-    this(sql, suspended, runBegan, new TableChangeDetector(sql.context().clock()));
+    this(sql, suspended, runBegan, Schedule.USUAL);
   }
 
-  TableCheck(SqlOverHttp sql, SuspendedTables suspended, TableChangeDetector changes) {
-    this(sql, suspended, sql.context().clock()::nanoTime, changes);
+  TableCheck(SqlOverHttp sql, SuspendedTables suspended, Schedule schedule) {
+    this(sql, suspended, sql.context().clock()::nanoTime, schedule);
   }
 
   private TableCheck(
-      SqlOverHttp sql,
-      SuspendedTables suspended,
-      LongSupplier runBegan,
-      TableChangeDetector changes) {
+      SqlOverHttp sql, SuspendedTables suspended, LongSupplier runBegan, Schedule schedule) {
     this.runBegan = runBegan;
     this.suspended = suspended;
-    this.changes = changes;
     this.sql = sql;
     this.clock = sql.context().clock();
     this.repair = new DedupKeyRepair(sql);
     this.known = new KnownTables(sql);
-    Iterable<TableSpec> specs = () -> required.values().stream().map(Required::spec).iterator();
-    this.watch =
-        new SqlTableWatch(sql, changes, known, suspended, specs, required::size, this::checkAfresh);
+    this.watch = new SqlTableWatch(sql, schedule, known, suspended, required::size, this::recheck);
   }
 
   /**
@@ -139,7 +133,7 @@ public final class TableCheck implements AdmissionCheck {
     if (wanted == null) {
       return null;
     }
-    TableDescription facts = changes.snapshot(endpoint, table);
+    TableDescription facts = watch.snapshot(endpoint, table);
     TableFit fit = fits.get(key);
     if (fit == null || !fit.isOf(wanted.spec, facts)) {
       fit = new TableFit(wanted.spec, facts);
@@ -177,7 +171,7 @@ public final class TableCheck implements AdmissionCheck {
     TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
     once.begin(run);
     try {
-      once.checkAfresh(endpoint, spec);
+      once.check(endpoint, spec, clock.nanoTime());
       TableDescription facts = once.facts(spec.table()).orElse(null);
       known.put(spec.table(), facts);
       TableCompatibility.verifyRows(endpoint, spec, facts);
@@ -293,15 +287,15 @@ public final class TableCheck implements AdmissionCheck {
     return result;
   }
 
-  private void checkAfresh(Endpoint endpoint, TableSpec spec)
+  private void recheck(Endpoint endpoint, String table)
       throws AdmissionDenied, InterruptedException {
-    check(endpoint, spec, clock.nanoTime());
+    check(endpoint, required.get(table).spec, clock.nanoTime());
   }
 
   /** Checks a table as of a time or later, and returns how it has changed since its last check. */
   private LookupResult check(Endpoint endpoint, TableSpec spec, long since)
       throws AdmissionDenied, InterruptedException {
-    TableDescription before = changes.snapshot(endpoint, spec.table());
+    TableDescription before = watch.snapshot(endpoint, spec.table());
     long thisRun = run;
     boolean sameRun = checkedInRun.getOrDefault(key(spec.table()), thisRun) == thisRun;
     TableCache.Seen seen;
@@ -315,7 +309,7 @@ public final class TableCheck implements AdmissionCheck {
     oldestSeen = seen.at() - oldestSeen < 0 ? seen.at() : oldestSeen;
     if (found.isEmpty() && spec.onMissing() == OnMissingTable.BY_SERVER) {
       known.put(spec.table(), null);
-      changes.absent(endpoint, spec.table(), seen.at());
+      watch.checked(endpoint, spec.table(), null, seen.at());
       return before == null ? LookupResult.SAME : LookupResult.REPLACED;
     }
     TableDescription current =
@@ -342,7 +336,7 @@ public final class TableCheck implements AdmissionCheck {
     boolean remade = repaired || replaced && sameRun && isByServer(endpoint, spec, before, current);
     TypeRecorder.update(sql, endpoint, spec, current, found.isEmpty() || remade);
     boolean asSeen = found.isPresent() && !repaired;
-    changes.checked(endpoint, spec.table(), current, asSeen ? seen.at() : clock.nanoTime());
+    watch.checked(endpoint, spec.table(), current, asSeen ? seen.at() : clock.nanoTime());
     checkedInRun.put(key(spec.table()), thisRun);
     repair.remember(endpoint, spec, current, thisRun);
     if (repaired) {
@@ -386,7 +380,7 @@ public final class TableCheck implements AdmissionCheck {
   private boolean isByServer(
       Endpoint endpoint, TableSpec spec, TableDescription before, TableDescription found) {
     return mayBeAutoCreated(found)
-        && (changes.failedAudit(endpoint, spec.table()) || !mayBeAutoCreated(before));
+        && (watch.failedAudit(endpoint, spec.table()) || !mayBeAutoCreated(before));
   }
 
   /** A server-created table has no keys and the default name for its designated timestamp. */
@@ -423,7 +417,7 @@ public final class TableCheck implements AdmissionCheck {
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
     known.put(spec.table(), null);
-    changes.forget(endpoint, spec.table());
+    watch.forget(endpoint, spec.table());
     warnOnce(
         "unchecked " + endpoint,
         "Tables are not checked on {} (types, designated timestamp, dedup keys, TTL) because SQL"

@@ -68,10 +68,4 @@ public interface TableWatch {
       throws AdmissionDenied, InterruptedException {
     return new Lookup(LookupResult.SAME, query.since);
   }
-
-  /**
-   * Fetches what a later {@link #lookUp} can reuse. Acts on nothing: no frame may follow, and then
-   * a dropped table must stay dropped.
-   */
-  default void lookAhead(Endpoint endpoint, long since) throws InterruptedException {}
 }

@@ -7,11 +7,10 @@
  * org.questdbsf.table.TableFit} (how rows meet the table); {@link org.questdbsf.table.KnownTables}
  * and {@link org.questdbsf.table.RetentionFloor} with {@code RetentionLookup} (the results); {@code
  * TableDdl}; {@code TypeRecorder} and {@link org.questdbsf.table.RecordedFit} for columns with a
- * recorded Spark type; then {@link org.questdbsf.table.TableWatch} with {@code SqlTableWatch},
- * {@code TableChangeDetector} and {@code DedupKeyRepair} for tables that are dropped while rows are
- * in flight, {@link org.questdbsf.table.SuspendedTables}, and {@link
- * org.questdbsf.table.TableOverwrite} with {@code StagingTables} and {@code TableSwap} for a write
- * that replaces all rows.
+ * recorded Spark type; then {@link org.questdbsf.table.TableWatch} with {@code SqlTableWatch} and
+ * {@code DedupKeyRepair} for tables that are dropped while rows are in flight, {@link
+ * org.questdbsf.table.SuspendedTables}, and {@link org.questdbsf.table.TableOverwrite} with {@code
+ * StagingTables} and {@code TableSwap} for a write that replaces all rows.
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code
  * qwp.encode}, {@code qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on:

@@ -12,8 +12,8 @@ import org.questdbsf.fixture.Senders;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.table.SqlTableWatch.Schedule;
 
 /**
  * Tests tables that are missing at the check and left for the server to create. Others may recreate
@@ -24,8 +24,8 @@ class ServersTablesTest extends WithTestServer {
   private static final int OTHERS = 20;
 
   /** Looks tables up only if an OK is undecided. */
-  private static TableChangeDetector blind() {
-    return new TableChangeDetector(Long.MAX_VALUE, Long.MAX_VALUE, 0, Clock.SYSTEM);
+  private static Schedule blind() {
+    return new Schedule(Long.MAX_VALUE, Long.MAX_VALUE, 0);
   }
 
   private static TableSpec leftToServer(String name) {

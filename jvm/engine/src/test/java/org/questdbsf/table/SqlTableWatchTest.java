@@ -4,38 +4,52 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.Clock;
 
 class SqlTableWatchTest {
   private static final Endpoint ONE = new Endpoint("127.0.0.1", 1);
   private static final Endpoint OTHER = new Endpoint("127.0.0.1", 2);
 
-  /** It is asked for each OK, and a frame has one table. */
+  private final SqlOverHttp sql =
+      new SqlOverHttp(SenderConfig.parse("ws::addr=" + ONE).connectSettings());
+  private final SqlTableWatch watch =
+      new SqlTableWatch(
+          sql,
+          SqlTableWatch.Schedule.USUAL,
+          new KnownTables(sql),
+          new SuspendedTables(),
+          () -> 2,
+          (endpoint, table) -> fail("checks a table"));
+
   @Test
-  void knowsWhetherItIdentifiesAllTablesWithoutVisitingThem() {
-    SqlOverHttp sql = new SqlOverHttp(SenderConfig.parse("ws::addr=" + ONE).connectSettings());
-    TableChangeDetector changes = new TableChangeDetector(Clock.SYSTEM);
-    SqlTableWatch watch =
-        new SqlTableWatch(
-            sql,
-            changes,
-            new KnownTables(sql),
-            new SuspendedTables(),
-            () -> fail("visits the tables"),
-            () -> 2,
-            (endpoint, spec) -> fail("checks a table"));
-    changes.absent(ONE, "a", 0);
-    changes.absent(ONE, "A", 0);
-    changes.absent(OTHER, "b", 0);
+  void knowsWhetherItIdentifiesAllTablesOfAServer() {
+    watch.checked(ONE, "a", null, 0);
+    watch.checked(ONE, "A", null, 0);
+    watch.checked(OTHER, "b", null, 0);
     assertFalse(watch.identifiesTables(ONE));
-    changes.absent(ONE, "b", 0);
+    watch.checked(ONE, "b", null, 0);
     assertTrue(watch.identifiesTables(ONE));
     assertFalse(watch.identifiesTables(OTHER));
-    changes.forget(ONE, "B");
+    watch.forget(ONE, "B");
     assertFalse(watch.identifiesTables(ONE));
+  }
+
+  /** A doubt is answered by a check at the next connect, and holds up nobody who goes elsewhere. */
+  @Test
+  void aDoubtAboutOneServerCausesNoLookupOnAnother() {
+    TableDescription snapshot = TableDescription.ofQuery(Map.of());
+    watch.checked(ONE, "t", snapshot, 0);
+    watch.checked(OTHER, "t", snapshot, 0);
+    long now = System.nanoTime();
+    watch.begin(now);
+    watch.unproven(ONE, "t");
+    assertTrue(watch.failedAudit(ONE, "t"));
+    assertFalse(watch.failedAudit(OTHER, "t"));
+    assertFalse(watch.isDue(true, now) || watch.isDue(false, now));
   }
 }

@@ -30,12 +30,10 @@ import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.RawServer;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableCache.Lookup;
-import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.table.TableWatch.Query;
@@ -357,21 +355,5 @@ class TableCacheTest {
       cache(context).recent(many()[0], clock.nanoTime());
       assertEquals(201, columnQueries.get(), "a new run takes nothing from before it");
     }
-  }
-
-  /** A doubt is answered by a check at the next connect, and holds up nobody who goes elsewhere. */
-  @Test
-  void aDoubtAboutOneServerCausesNoLookupOnAnother() {
-    TableChangeDetector detector = new TableChangeDetector(Clock.SYSTEM);
-    Endpoint other = new Endpoint("other", 9000);
-    TableDescription snapshot = TableDescription.ofQuery(Map.of());
-    detector.checked(endpoint, "t", snapshot, 0);
-    detector.checked(other, "t", snapshot, 0);
-    long now = System.nanoTime();
-    detector.recordLookup(now, 0);
-    detector.recordAuditFailure(endpoint, "t");
-    assertTrue(detector.failedAudit(endpoint, "t"));
-    assertFalse(detector.failedAudit(other, "t"));
-    assertFalse(detector.isDue(true, now) || detector.isDue(false, now));
   }
 }

@@ -23,7 +23,6 @@ import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.ValueKind;
 import org.questdbsf.fixture.WithTestServer;
-import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -378,22 +377,6 @@ class TableCheckTest extends WithTestServer {
   void sqlFailuresAreThoseOfTheServer() {
     SqlFailure e = assertThrows(SqlFailure.class, () -> run("SELECT * FROM table_columns('no')"));
     assertEquals(400, e.httpStatus());
-  }
-
-  @Test
-  void aLookupAheadChangesNothingUntilAFrameUsesIt() throws Exception {
-    TableSpec.Builder spec = TableSpec.builder("ahead").designated("ts", QwpType.TIMESTAMP);
-    TableCheck check = check(spec.onMissing(OnMissingTable.CREATE).build());
-    check.admit(endpoint);
-    run("DROP TABLE ahead");
-    long since = System.nanoTime();
-    check.watch().lookAhead(endpoint, since);
-    assertTrue(TableCache.of(sql, endpoint).describe("ahead").isEmpty());
-    long asked = System.nanoTime();
-    var lookup = check.watch().lookUp(endpoint, new TableWatch.Query(since, true, Set.of()));
-    assertTrue(lookup.began() - asked < 0, "the earlier lookup is reused");
-    assertEquals(AdmissionCheck.LookupResult.REPLACED, lookup.result());
-    assertTrue(TableCache.of(sql, endpoint).describe("ahead").isPresent());
   }
 
   @Test

@@ -28,9 +28,9 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
+import org.questdbsf.table.SqlTableWatch.Schedule;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 import org.questdbsf.testserver.CutRule;
 import org.questdbsf.testserver.Release;
@@ -54,16 +54,16 @@ class TableReplacedTest extends WithTestServer {
   }
 
   /** Without periodic lookups: only acknowledgements can reveal a drop. */
-  private static TableChangeDetector blind() {
-    return new TableChangeDetector(NEVER, NEVER, 0, Clock.SYSTEM);
+  private static Schedule blind() {
+    return new Schedule(NEVER, NEVER, 0);
   }
 
   /** As after a pause: a lookup before each frame. */
-  private static TableChangeDetector attentive() {
-    return new TableChangeDetector(0, 0, 0, Clock.SYSTEM);
+  private static Schedule attentive() {
+    return new Schedule(0, 0, 0);
   }
 
-  private Sender open(TableSpec spec, TableChangeDetector watch, String keys) throws Exception {
+  private Sender open(TableSpec spec, Schedule watch, String keys) throws Exception {
     SenderBuilder builder = Senders.builder("127.0.0.1:" + server.port(), keys);
     SenderConfig config = SenderConfig.parse("ws::addr=127.0.0.1:" + server.port());
     TableCheck check =

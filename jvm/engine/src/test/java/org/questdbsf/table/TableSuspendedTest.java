@@ -15,8 +15,8 @@ import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
-import org.questdbsf.runtime.Clock;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.table.SqlTableWatch.Schedule;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** A table is suspended and resumed under a live connection. Acks continue throughout. */
@@ -32,7 +32,7 @@ class TableSuspendedTest extends WithTestServer {
     }
   }
 
-  private Lane open(TableChangeDetector watch) throws Exception {
+  private Lane open(Schedule watch) throws Exception {
     String address = "127.0.0.1:" + server.port();
     SenderConfig config = SenderConfig.parse("ws::addr=" + address);
     TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings()), known, watch);
@@ -47,8 +47,8 @@ class TableSuspendedTest extends WithTestServer {
   }
 
   /** As after a pause: a lookup before each frame. */
-  private static TableChangeDetector attentive() {
-    return new TableChangeDetector(0, 0, 0, Clock.SYSTEM);
+  private static Schedule attentive() {
+    return new Schedule(0, 0, 0);
   }
 
   /** Rows of one frame, until they are acknowledged. */
@@ -116,7 +116,7 @@ class TableSuspendedTest extends WithTestServer {
   /** The watch of production: frames follow each other without a pause. */
   @Test
   void itIsSeenWithinSecondsAlsoWhenFramesNeverPause() throws Exception {
-    try (Lane lane = open(new TableChangeDetector(Clock.SYSTEM))) {
+    try (Lane lane = open(Schedule.USUAL)) {
       publish(lane, 0);
       suspend();
       long next = flow(lane, 10, named());

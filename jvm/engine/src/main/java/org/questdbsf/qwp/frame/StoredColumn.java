@@ -1,14 +1,14 @@
 package org.questdbsf.qwp.frame;
 
-import static org.questdbsf.qwp.frame.StoredFrame.require;
-import static org.questdbsf.qwp.frame.StoredFrame.skip;
-import static org.questdbsf.qwp.frame.StoredFrame.varint;
+import static org.questdbsf.qwp.frame.FrameInput.require;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.questdbsf.qwp.LittleEndian;
+import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 
@@ -18,6 +18,9 @@ import org.questdbsf.qwp.QwpType;
  */
 public final class StoredColumn {
   private static final int NO_BITMAP = -1;
+
+  /** The bits of a compressed time, by the number of ones in its prefix. */
+  private static final List<Integer> GORILLA_BITS = List.of(0, 7, 9, 12, 32);
 
   private final String name;
   private final QwpType type;
@@ -31,57 +34,81 @@ public final class StoredColumn {
   private int[] entries; // of each value: a symbol's id, or an array's offset
   private int[] valueOfRow; // built on first use
 
-  /** Reads past the column's data. */
-  StoredColumn(String name, QwpType type, int rows, ByteBuffer in) {
+  /**
+   * Reads past the column's data. Compressed times, and symbols with a dictionary of their own, are
+   * only skipped: no {@link StoredFrame} has them.
+   */
+  StoredColumn(String name, QwpType type, int rows, FrameInput in, int flags) {
     this.name = name;
     this.type = type;
     this.rows = rows;
-    this.bytes = in.array();
-    this.bitmapAt = in.get() == 0 ? NO_BITMAP : in.position();
+    this.bytes = in.bytes;
+    this.bitmapAt = in.u8() == 0 ? NO_BITMAP : in.at;
     int nulls = 0;
     for (int left = rows; bitmapAt != NO_BITMAP && left > 0; left -= 8) {
-      nulls += Integer.bitCount(in.get() & ((1 << Math.min(left, 8)) - 1));
+      nulls += Integer.bitCount(in.u8() & ((1 << Math.min(left, 8)) - 1));
     }
     values = rows - nulls;
     width = type.width();
+    int encoding = 0;
     switch (type) {
       case GEOHASH -> {
-        parameter = varint(in);
+        parameter = in.varint();
         width = (parameter + 7) / 8;
         require(parameter > 0 && parameter <= QwpLimits.MAX_GEOHASH_BITS);
       }
-      case DECIMAL64, DECIMAL128, DECIMAL256 -> parameter = in.get() & 0xFF;
+      case DECIMAL64, DECIMAL128, DECIMAL256 -> parameter = in.u8();
+      case TIMESTAMP, TIMESTAMP_NANOS ->
+          encoding = (flags & MessageHeader.FLAG_GORILLA) == 0 ? 0 : in.u8();
+      case SYMBOL -> {
+        boolean shared = (flags & MessageHeader.FLAG_DELTA_SYMBOL_DICT) != 0;
+        for (int left = shared ? 0 : in.count(); left > 0; left--) {
+          in.take(in.varint());
+        }
+      }
       default -> {}
     }
-    valuesAt = in.position();
+    valuesAt = in.at;
+    require(encoding <= 1);
     switch (type) {
-      case BOOLEAN -> skip(in, (values + 7) / 8);
-      case SYMBOL -> {
-        entries = new int[values];
-        Arrays.setAll(entries, value -> varint(in));
-      }
+      case BOOLEAN -> in.take((values + 7) / 8);
+      case SYMBOL -> entries = IntStream.range(0, values).map(value -> in.varint()).toArray();
       case VARCHAR, BINARY -> {
-        skip(in, 4L * values);
-        skip(in, in.getInt()); // the last offset is the length of the data
+        in.take(4L * values);
+        in.take(LittleEndian.getInt(bytes, in.take(4))); // the last offset is the data's length
       }
-      case DOUBLE_ARRAY -> {
-        entries = new int[values];
-        Arrays.setAll(entries, value -> skipArray(in));
-      }
-      default -> skip(in, (long) values * width);
+      case DOUBLE_ARRAY, LONG_ARRAY ->
+          entries = IntStream.range(0, values).map(value -> skipArray(in)).toArray();
+      default -> in.take(encoding == 0 ? (long) values * width : compressedBytes(in));
     }
   }
 
-  private int skipArray(ByteBuffer in) {
-    int at = in.position();
-    parameter = in.get();
+  /** Two plain times are followed by a code for each change of the interval. */
+  private long compressedBytes(FrameInput in) {
+    long bit = (long) Long.SIZE * Math.min(values, 2);
+    for (int i = 2; i < values; i++) {
+      int ones = 0;
+      for (; ones < GORILLA_BITS.size() - 1; ones++) {
+        require(bit / 8 < in.end - in.at);
+        if ((bytes[in.at + (int) (bit / 8)] >> (bit++ % 8) & 1) == 0) {
+          break;
+        }
+      }
+      bit += GORILLA_BITS.get(ones);
+    }
+    return (bit + 7) / 8;
+  }
+
+  private int skipArray(FrameInput in) {
+    int at = in.at;
+    parameter = in.u8();
     long elements = 1;
     for (int i = 0; i < parameter; i++) {
-      int length = in.getInt();
+      int length = LittleEndian.getInt(bytes, in.take(4));
       require(length >= 0);
       elements = Math.min(elements * length, Integer.MAX_VALUE);
     }
-    skip(in, Double.BYTES * elements);
+    in.take(Double.BYTES * elements);
     return at;
   }
 

@@ -1,13 +1,15 @@
-package org.questdbsf.replay;
+package org.questdbsf.qwp.frame;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.Varint;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
-import org.questdbsf.slot.log.SegmentRing;
 
 /**
  * Reads where a message's dictionary section starts and which table the message is for. A malformed
@@ -16,17 +18,17 @@ import org.questdbsf.slot.log.SegmentRing;
 public final class FramePeek {
   /** Called for each symbol of a message. */
   @FunctionalInterface
-  interface Symbols {
+  public interface Symbols {
     /** Receives a symbol's bytes, which are valid only during the call. */
     void symbol(int id, byte[] bytes, int offset, int length);
   }
 
   private static final Symbols IGNORE = (id, bytes, offset, length) -> {};
 
+  private final FrameInput in = new FrameInput();
   private byte[] bytes;
   private int start;
   private int end;
-  private int at;
   private boolean broken;
 
   private int tableCount;
@@ -37,20 +39,13 @@ public final class FramePeek {
   private int nameLength;
   private int rows;
 
-  /** Copies and inspects a published, unacknowledged frame. Loop thread only. */
-  public static FramePeek of(SegmentRing ring, long fsn) {
-    byte[] frame = new byte[ring.frameLength(fsn)];
-    ring.copyFrame(fsn, frame, 0);
-    return at(frame, 0, frame.length);
-  }
-
   /** Inspects a message. */
   public static FramePeek at(byte[] bytes, int offset, int length) {
     return at(bytes, offset, length, IGNORE);
   }
 
   /** Inspects a message and passes its symbols to the callback. */
-  static FramePeek at(byte[] bytes, int offset, int length, Symbols symbols) {
+  public static FramePeek at(byte[] bytes, int offset, int length, Symbols symbols) {
     FramePeek peek = new FramePeek();
     peek.read(bytes, offset, length, symbols);
     return peek;
@@ -65,7 +60,7 @@ public final class FramePeek {
     bytes = message;
     start = offset;
     end = offset + length;
-    at = offset + MessageHeader.SIZE;
+    in.over(message, offset + MessageHeader.SIZE, end);
     deltaStart = 0;
     deltaCount = 0;
     tableCount = 0;
@@ -75,13 +70,42 @@ public final class FramePeek {
       return;
     }
     tableCount = MessageHeader.tableCount(message, offset);
-    if ((MessageHeader.flags(message, offset) & MessageHeader.FLAG_DELTA_SYMBOL_DICT) != 0) {
-      readSymbols(symbols);
+    try {
+      if ((MessageHeader.flags(message, offset) & MessageHeader.FLAG_DELTA_SYMBOL_DICT) != 0) {
+        deltaStart = in.varint();
+        for (int count = in.varint(); deltaCount < count; deltaCount++) {
+          int size = in.varint();
+          symbols.symbol(deltaStart + deltaCount, bytes, in.take(size), size);
+        }
+      }
+      bodyAt = in.at;
+      if (tableCount == 1) {
+        nameLength = in.varint();
+        nameAt = in.take(nameLength);
+        rows = in.varint();
+      }
+    } catch (IllegalArgumentException e) {
+      broken = true;
     }
-    bodyAt = at;
-    if (tableCount == 1) {
-      readTable();
+  }
+
+  /** Reads all table blocks. Checks their layout, but not their values; empty if it is wrong. */
+  public Optional<List<StoredTable>> tables() {
+    try {
+      FrameInput.require(!broken);
+      FrameInput body = new FrameInput().over(bytes, bodyAt, end);
+      List<StoredTable> tables = new ArrayList<>();
+      while (tables.size() < tableCount) {
+        tables.add(StoredTable.read(body, MessageHeader.flags(bytes, start)));
+      }
+      return body.at == end ? Optional.of(tables) : Optional.empty();
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
     }
+  }
+
+  byte[] dictionarySection() {
+    return Arrays.copyOfRange(bytes, start + MessageHeader.SIZE, bodyAt);
   }
 
   /** Whether the message is truncated or is not valid QWP. */
@@ -116,7 +140,7 @@ public final class FramePeek {
 
   /** Offset of the single table's column count, which the names and types follow. */
   public int schemaAt() {
-    return at;
+    return in.at;
   }
 
   /** Length of the table name in bytes. */
@@ -169,48 +193,5 @@ public final class FramePeek {
     int payload = renamed.length - MessageHeader.SIZE;
     LittleEndian.putInt(renamed, MessageHeader.SIZE - Integer.BYTES, payload);
     return renamed;
-  }
-
-  private void readSymbols(Symbols symbols) {
-    deltaStart = varint();
-    int count = varint();
-    for (int i = 0; i < count && !broken; i++) {
-      int length = varint();
-      if (length > end - at) {
-        broken = true;
-      } else if (!broken) {
-        symbols.symbol(deltaStart + i, bytes, at, length);
-        at += length;
-        deltaCount++;
-      }
-    }
-  }
-
-  private void readTable() {
-    int length = varint();
-    if (broken || length > end - at) {
-      broken = true;
-      return;
-    }
-    nameAt = at;
-    nameLength = length;
-    at += length;
-    rows = varint();
-  }
-
-  private int varint() {
-    long value = 0;
-    for (int shift = 0; shift < 35 && at < end; shift += 7) {
-      byte b = bytes[at++];
-      value |= (long) (b & 0x7F) << shift;
-      if (b >= 0) {
-        if (value <= Integer.MAX_VALUE) {
-          return (int) value;
-        }
-        break;
-      }
-    }
-    broken = true;
-    return 0;
   }
 }

@@ -1,4 +1,4 @@
-package org.questdbsf.replay;
+package org.questdbsf.qwp.frame;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -1,4 +1,4 @@
-package org.questdbsf.ack;
+package org.questdbsf.qwp.frame;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,8 +21,8 @@ import org.questdbsf.qwp.decode.ConnectionSymbols;
 import org.questdbsf.qwp.decode.MalformedMessageException;
 import org.questdbsf.qwp.decode.MessageDecoder;
 
-/** The walker and the full decoder agree on whole and truncated frames. */
-class FrameTablesTest {
+/** The parser and the full decoder agree on whole and truncated frames. */
+class StoredTableTest {
   private final Random random = new Random(1);
   private final ByteBuffer out = ByteBuffer.allocate(1 << 16).order(ByteOrder.LITTLE_ENDIAN);
   private boolean gorilla;
@@ -169,16 +169,21 @@ class FrameTablesTest {
             .put(3, frame)
             .putInt(3 + 8, length - 12)
             .array();
-    List<FrameTables.Table> expected;
+    List<String> expected;
     try {
       expected =
           decoderWithSymbols().decode(bytes, 3, length).tables().stream()
-              .map(t -> new FrameTables.Table(t.name(), t.rows()))
+              .map(t -> t.name() + " " + t.rows())
               .toList();
     } catch (MalformedMessageException e) {
       expected = null;
     }
-    assertEquals(expected, FrameTables.of(bytes, 3, length).orElse(null));
+    assertEquals(
+        expected,
+        FramePeek.at(bytes, 3, length)
+            .tables()
+            .map(all -> all.stream().map(t -> t.name() + " " + t.rows()).toList())
+            .orElse(null));
     return expected != null;
   }
 }
