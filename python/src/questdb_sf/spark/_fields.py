@@ -280,7 +280,7 @@ class OptionFields:
 
     linger_millis: int | None = None
     """How long a row may wait in its task for a frame to fill. Each frame is a transaction.
-    Default: 50 in Real-Time Mode; otherwise rows wait until a frame is full or the task ends.
+    Default: 100 in Real-Time Mode; otherwise rows wait until a frame is full or the task ends.
     """
 
     on_schema_error: _Policy | None = None

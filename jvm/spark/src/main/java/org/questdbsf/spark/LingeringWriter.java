@@ -37,6 +37,7 @@ final class LingeringWriter implements DataWriter<InternalRow> {
   private Thread publisher; // starts at the first row; task's thread only
   private boolean holdsRows; // guarded by lock
   private long oldestRowAt; // guarded by lock
+  private long newestRowAt; // guarded by lock
   private volatile boolean ended; // the publisher leaves the writer and the task alone
   private volatile RuntimeException failure;
 
@@ -56,9 +57,10 @@ final class LingeringWriter implements DataWriter<InternalRow> {
     takeOver();
     try {
       writer.writeAtOnce(row);
+      newestRowAt = clock.nanoTime();
       if (!holdsRows) {
         holdsRows = true;
-        oldestRowAt = clock.nanoTime();
+        oldestRowAt = newestRowAt;
         wakePublisher();
       }
     } catch (IOException | RuntimeException | Error e) {
@@ -116,8 +118,13 @@ final class LingeringWriter implements DataWriter<InternalRow> {
     }
   }
 
+  /**
+   * Rows leave when they have waited for half of the time on average. So a busy task makes half as
+   * many transactions as it would by the age of its oldest row, with the same typical delay.
+   */
   private long nanosToLinger() {
-    return holdsRows ? lingerNanos - (clock.nanoTime() - oldestRowAt) : Long.MAX_VALUE;
+    long wait = Math.min(lingerNanos, lingerNanos / 2 + (newestRowAt - oldestRowAt) / 2);
+    return holdsRows ? wait - (clock.nanoTime() - oldestRowAt) : Long.MAX_VALUE;
   }
 
   /** Runs under the lock, so the interrupt cannot reach the thread's next task. */

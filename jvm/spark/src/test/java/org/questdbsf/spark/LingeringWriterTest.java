@@ -47,21 +47,24 @@ class LingeringWriterTest {
   }
 
   @Test
-  void rowsGoTogetherWhenTheOldestIsDueAndAreCountedOnce() throws Exception {
+  void rowsGoTogetherWhenTheyAreDueAndAreCountedOnce() throws Exception {
     try (LingeringWriter writer = writer(50, Planned.store(dir))) {
       for (int n = 1; n <= 10; n++) {
         executor.pass(Duration.ofMillis(5));
         writer.write(row(n));
       }
       Await.until("the rows are counted", () -> value(SfMetric.ROWS_WRITTEN) == 10);
-      assertEquals(0, value(SfMetric.FRAMES_WRITTEN), "the oldest row has waited 45 ms");
+      assertEquals(0, value(SfMetric.FRAMES_WRITTEN), "the rows have waited 22.5 ms on average");
       executor.pass(Duration.ofMillis(5));
       Await.until("a frame", () -> value(SfMetric.FRAMES_WRITTEN) == 1);
       writer.write(row(11));
+      executor.pass(Duration.ofMillis(25));
+      Await.until("a single row's frame", () -> value(SfMetric.FRAMES_WRITTEN) == 2);
+      writer.write(row(12));
       TaskReport report = ((SfCommitMessage) writer.commit()).report();
-      assertEquals(2, value(SfMetric.FRAMES_WRITTEN));
-      assertEquals(11, report.output().rows() + value(SfMetric.ROWS_WRITTEN));
-      assertEquals(11, report.output().parts().get(0).rows());
+      assertEquals(3, value(SfMetric.FRAMES_WRITTEN));
+      assertEquals(12, report.output().rows() + value(SfMetric.ROWS_WRITTEN));
+      assertEquals(12, report.output().parts().get(0).rows());
     }
   }
 

@@ -28,7 +28,7 @@ public final class SparkRules {
   private static final Logger LOG = ShownLog.of(SparkRules.class);
 
   /** Short enough for rows to be visible within 100 ms, long enough for few transactions. */
-  private static final String REAL_TIME_LINGER_MILLIS = "50";
+  private static final String REAL_TIME_LINGER_MILLIS = "100";
 
   /** The names of the operators that keep state if their input is a stream, except joins. */
   private static final Pattern STATEFUL =

@@ -250,7 +250,7 @@ public enum SfOption {
       ValueType.millis(0),
       null,
       "How long a row may wait in its task for a frame to fill. Each frame is a transaction."
-          + " Default: 50 in Real-Time Mode; otherwise rows wait until a frame is full or the task"
+          + " Default: 100 in Real-Time Mode; otherwise rows wait until a frame is full or the task"
           + " ends."),
 
   // Refusals

@@ -47,7 +47,7 @@ class SparkRulesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"RealTimeTrigger(1),,50", "RealTimeTrigger(1),7,7", "ProcessingTimeTrigger(0),,"})
+  @CsvSource({"RealTimeTrigger(1),,100", "RealTimeTrigger(1),7,7", "ProcessingTimeTrigger(0),,"})
   void onlyRealTimeModeLingersByItself(String trigger, String given, String expected) {
     SfOptions options =
         given == null ? options(null) : options(null).with(SfOption.LINGER_MILLIS, given);
