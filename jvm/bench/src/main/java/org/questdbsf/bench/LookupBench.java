@@ -144,6 +144,9 @@ public final class LookupBench {
     } else if (watch.isDue(quiet, now)) {
       watch.lookUp(endpoint, new TableWatch.Query(now - watch.maxLookupAge(quiet), true, Set.of()));
     }
+    if (watch.hasOldColumns(null)) {
+      watch.followColumns(endpoint, null);
+    }
   }
 
   private void measure(PrintStream out) throws Exception {

@@ -48,6 +48,7 @@ final class FrameTransmitter {
   private final StopSignal stopSignal;
   private final StopAndWait stopAndWait;
   private final InFlight inFlight = new InFlight();
+  private final FramePeek peek = new FramePeek();
   private final RefusalHandler refusals;
   private final OkAudit audit = new OkAudit();
   private final UndecidedOks undecided;
@@ -265,7 +266,7 @@ final class FrameTransmitter {
     noteProgress();
   }
 
-  private void send(long fsn, int length) throws Disconnect, TerminalFailure {
+  private void send(long fsn, int length) throws Disconnect, TerminalFailure, InterruptedException {
     QwpConnection connection = admitted.connection();
     if (admitted.tooLarge(length)) {
       String cause = Connector.tooLarge(length, connection.maxBatchBytes());
@@ -276,6 +277,11 @@ final class FrameTransmitter {
     try {
       int offset = message.arrayOffset() + message.writerIndex();
       ring.copyFrame(fsn, message.array(), offset);
+      peek.read(message.array(), offset, length);
+      apply(undecided.beforeFrameTo(peek.table()));
+      if (altered) {
+        return;
+      }
       FrameRefitter.Replacement replacement =
           refitter.refit(fsn, message.array(), offset, length, admitted);
       if (replacement != null && replacement.goesAlone() && fsn > context.head()) {
@@ -294,7 +300,7 @@ final class FrameTransmitter {
         refitter.settleRefused(replacement, admitted.host());
       }
       if (catchUp != null && inFlight.fresh()) {
-        int known = FramePeek.at(message.array(), offset, length).deltaStart();
+        int known = peek.deltaStart();
         sendDictionary(symbols.shipping(), Math.max(known, symbols.catchUp()));
       }
       if (replacement == null) {

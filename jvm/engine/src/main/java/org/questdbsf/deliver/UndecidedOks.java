@@ -124,6 +124,13 @@ final class UndecidedOks {
     return isLookupDue(now) ? settle(now, true) : refreshIfDue(now);
   }
 
+  /** Reads the columns of the frame's table if they are old; of all tables if it is null. */
+  Decision beforeFrameTo(String table) throws Disconnect, InterruptedException {
+    return watch.hasOldColumns(table)
+        ? decide(() -> new Lookup(watch.followColumns(endpoint, table), 0), false)
+        : Decision.NONE;
+  }
+
   /**
    * Looks the tables up if that is due although no frame is about to be sent.
    *

@@ -66,6 +66,8 @@ final class SqlTableWatch implements TableWatch {
   private final Map<Endpoint, Map<String, TableDescription>> checked = new HashMap<>();
 
   private final Set<TableKey> auditFailures = new HashSet<>();
+  private final Set<String> oldColumns = new HashSet<>(); // not read since columnsSince
+  private long columnsSince;
   private long checkedAt; // a check supersedes all older lookups
   private long lookupAt;
   private long lookupNanos;
@@ -90,6 +92,7 @@ final class SqlTableWatch implements TableWatch {
 
   /** Records that all tables, as they were at this time, were checked for a new connection. */
   void begin(long at) {
+    oldColumns.clear();
     unanswered = 0;
     lookupAt = at;
     lookupNanos = 0;
@@ -105,6 +108,7 @@ final class SqlTableWatch implements TableWatch {
   /** Forgets a table, for example because the server provides no metadata for it. */
   void forget(Endpoint endpoint, String table) {
     on(endpoint).remove(Names.fold(table));
+    oldColumns.remove(Names.fold(table));
     auditFailures.remove(new TableKey(endpoint, table));
   }
 
@@ -153,24 +157,44 @@ final class SqlTableWatch implements TableWatch {
   @Override
   public Lookup lookUp(Endpoint endpoint, Query query)
       throws AdmissionDenied, InterruptedException {
+    return lookUp(endpoint, List.copyOf(on(endpoint).keySet()), query, false);
+  }
+
+  @Override
+  public boolean hasOldColumns(String table) {
+    return !oldColumns.isEmpty() && (table == null || oldColumns.contains(Names.fold(table)));
+  }
+
+  @Override
+  public LookupResult followColumns(Endpoint endpoint, String table)
+      throws AdmissionDenied, InterruptedException {
+    List<String> names = table == null ? List.copyOf(oldColumns) : List.of(Names.fold(table));
+    names.forEach(oldColumns::remove);
+    return lookUp(endpoint, names, new Query(columnsSince, false, Set.of()), true).result();
+  }
+
+  private Lookup lookUp(Endpoint endpoint, List<String> names, Query query, boolean columns)
+      throws AdmissionDenied, InterruptedException {
     long began = clock.nanoTime();
     try {
       long since = TableCache.later(query.since(), checkedAt);
       TableCache.Lookup found =
-          TableCache.of(sql, endpoint)
-              .lookUp(on(endpoint).keySet(), since, query.columns(), query.suspects());
+          TableCache.of(sql, endpoint).lookUp(names, since, columns, query.suspects());
       began = found.began();
       unanswered = 0;
       if (isAnyUnread(query.suspects(), found)) {
-        boolean replaced = compare(endpoint, found, false) == LookupResult.REPLACED;
+        boolean replaced = compare(endpoint, names, found, false) == LookupResult.REPLACED;
         return new Lookup(replaced ? LookupResult.REPLACED : LookupResult.UNKNOWN, began);
       }
       if (query.columns()) {
+        oldColumns.addAll(names);
+        columnsSince = since;
         lookupAt = began;
-        lookupNanos = found.nanos();
       }
-      return new Lookup(compare(endpoint, found, query.columns()), began);
+      lookupNanos = query.columns() || columns ? found.nanos() : lookupNanos;
+      return new Lookup(compare(endpoint, names, found, columns), began);
     } catch (SqlFailure e) {
+      oldColumns.clear(); // or a frame for each table would wait for its own timeout
       // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
       LOG.debug("Cannot recheck the tables on {}: {}", endpoint, e.describe());
       unanswered = e.isUnanswered() ? unanswered + 1 : 0;
@@ -192,10 +216,11 @@ final class SqlTableWatch implements TableWatch {
         .anyMatch(name -> found.existing().containsKey(name) && !found.columns().containsKey(name));
   }
 
-  private LookupResult compare(Endpoint endpoint, TableCache.Lookup found, boolean columns)
+  private LookupResult compare(
+      Endpoint endpoint, List<String> names, TableCache.Lookup found, boolean columns)
       throws AdmissionDenied, InterruptedException {
     LookupResult result = LookupResult.SAME;
-    for (String name : List.copyOf(on(endpoint).keySet())) {
+    for (String name : names) {
       TableDescription before = on(endpoint).get(name);
       TableEntry now = found.existing().get(name);
       if (before == null) {

@@ -16,7 +16,7 @@ public interface TableWatch {
    * What a lookup must cover.
    *
    * @param since its earliest acceptable start
-   * @param columns whether to follow the columns too, which takes a statement for each table
+   * @param columns whether later frames need columns that are as new; see {@link #followColumns}
    * @param suspects tables that must be shown to exist, since servers list a dropped one for a
    *     moment; names in lower case
    */
@@ -67,5 +67,21 @@ public interface TableWatch {
   default Lookup lookUp(Endpoint endpoint, Query query)
       throws AdmissionDenied, InterruptedException {
     return new Lookup(LookupResult.SAME, query.since);
+  }
+
+  /** Whether a frame must wait for {@link #followColumns}. Must be cheap: asked for each frame. */
+  default boolean hasOldColumns(String table) {
+    return false;
+  }
+
+  /**
+   * Reads the columns that the last lookup has left out. They take a statement for each table, so
+   * only the table of a frame is read.
+   *
+   * @param table null for all tables
+   */
+  default LookupResult followColumns(Endpoint endpoint, String table)
+      throws AdmissionDenied, InterruptedException {
+    return LookupResult.SAME;
   }
 }

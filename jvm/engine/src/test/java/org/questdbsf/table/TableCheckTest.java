@@ -23,6 +23,7 @@ import org.questdbsf.fit.ColumnType;
 import org.questdbsf.fit.FitRules;
 import org.questdbsf.fit.ValueKind;
 import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -377,6 +378,28 @@ class TableCheckTest extends WithTestServer {
   void sqlFailuresAreThoseOfTheServer() {
     SqlFailure e = assertThrows(SqlFailure.class, () -> run("SELECT * FROM table_columns('no')"));
     assertEquals(400, e.httpStatus());
+  }
+
+  @Test
+  void aFrameWaitsOnlyForTheColumnsOfItsOwnTable() throws Exception {
+    TableCheck check = check();
+    for (String name : List.of("near", "far")) {
+      run("CREATE TABLE " + name + " (n INT, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
+      check.require(TableSpec.builder(name).onMissing(OnMissingTable.FAIL).build());
+    }
+    check.admit(endpoint);
+    for (String name : List.of("near", "far")) {
+      run("ALTER TABLE " + name + " DROP COLUMN n");
+      new ServerTables(sql, List.of(endpoint)).awaitApplied(name);
+    }
+    TableWatch watch = check.watch();
+    watch.lookUp(endpoint, new TableWatch.Query(System.nanoTime(), true, Set.of()));
+    assertEquals(AdmissionCheck.LookupResult.ALTERED, watch.followColumns(endpoint, "NEAR"));
+    assertEquals(
+        List.of(false, true), List.of(watch.hasOldColumns("near"), watch.hasOldColumns("Far")));
+    assertEquals(Set.of("n", "ts"), check.facts("far").orElseThrow().columns().keySet());
+    assertEquals(AdmissionCheck.LookupResult.ALTERED, watch.followColumns(endpoint, null));
+    assertEquals(Set.of("ts"), check.facts("far").orElseThrow().columns().keySet());
   }
 
   @Test
