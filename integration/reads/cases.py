@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from integration.reads.rows import ROWS, UNORDERED
-from integration.reads.sources import Source
+from integration.reads.sources import EXPECTED, Source
 from tests.harness.predicates import ORDERS, Generator
 
 TABLE = "<table>"
@@ -27,6 +27,9 @@ _TRAPS = {
     "clock": ("clock = TIMESTAMP_NTZ '2024-03-10 02:30:00'",),
 }
 """Filters that have gone wrong. Each source that has the column gets them."""
+
+_SUMMED = ("n", "i8", "i16", "i32", "i64", "f32", "f64", "dec18", "a name")
+_UNITS = ("second", "minute", "hour", "hour", "day", "day", "week", "month", "quarter", "year")
 
 
 @dataclass(frozen=True)
@@ -113,14 +116,57 @@ class Questions:
 
     def aggregated(self) -> Case:
         """One to three aggregates. They are few, because one that is not pushed keeps the others in Spark."""
-        count = self._chance.choice((1, 1, 2, 3))
-        return Case([self._aggregate() for _ in range(count)], f"FROM {TABLE}{self._where(0.6)}")
+        return self._groups([], self._chance.choice((1, 1, 2, 3)))
+
+    def grouped(self) -> Case:
+        """Aggregates by one or two keys, or the distinct keys alone."""
+        keys = [self._key() for _ in range(self._chance.choice((1, 1, 2)))]
+        return self._groups(keys, self._chance.choice((0, 1, 1, 2, 3)))
+
+    def joined(self) -> Case:
+        """The rows that match a few keys of a side that is broadcast."""
+        key, few = self._join_key(), f"n % 29 = {self._chance.randrange(30)}"
+        side = f"SELECT /*+ BROADCAST({EXPECTED}) */ {key} AS wanted FROM {EXPECTED} WHERE {few}"
+        kind = self._chance.choice(("INNER", "INNER", "SEMI", "ANTI", "LEFT"))
+        rest = f"FROM {TABLE} {kind} JOIN ({side}) ON {key} = wanted{self._where(0.3)}"
+        return Case(self._some_columns(), rest)
+
+    def bounded(self) -> Case:
+        """The rows on one side of a value that a subquery computes."""
+        key, operator = self._join_key(), self._chance.choice(("=", *ORDERS))
+        value = f"SELECT max({key}) FROM {EXPECTED} WHERE n % 60 = {self._chance.randrange(61)}"
+        return Case(self._some_columns(), f"FROM {TABLE} WHERE {key} {operator} ({value})")
+
+    def _join_key(self) -> str:
+        usual = [name for name in ("ts", "sym", "indexed") if name in self._compared]
+        return f"`{self._chance.choice([*self._compared, *usual * 3])}`"
+
+    def _key(self) -> str:
+        if self._has_timestamp() and self._chance.random() < 0.3:
+            return f"date_trunc('{self._chance.choice(_UNITS)}', ts)"
+        return self._join_key()
+
+    def _has_timestamp(self) -> bool:
+        return self._compared["ts"].spark in ("TIMESTAMP", "TIMESTAMP_NTZ", "DATE")
+
+    def _groups(self, keys: list[str], functions: int) -> Case:
+        columns = [*keys, *(self._aggregate() for _ in range(functions))]
+        where = self._where(0.6)
+        if any("sum(`i64`)" in column or "avg(`i64`)" in column for column in columns):
+            # Whether a sum overflows on its way depends on the order, also in Spark.
+            where = f" WHERE i64 BETWEEN -{2**54} AND {2**54}"
+        grouping = f" GROUP BY {', '.join(keys)}" if keys else ""
+        return Case(columns, f"FROM {TABLE}{where}{grouping}")
 
     def _aggregate(self) -> str:
-        function = self._chance.choice(("count", "min", "max"))
-        name = self._chance.choice([*self._compared, *["ts"] * 4])
+        function = self._chance.choice(("count", "min", "max", "sum", "avg"))
         if self._chance.random() < 0.2:
             return "count(*)"
+        if function in ("sum", "avg"):
+            return _added(
+                function, self._chance.choice([c for c in _SUMMED if c in self._compared])
+            )
+        name = self._chance.choice([*self._compared, *["ts"] * 4])
         return f"{function}(`{name}`)" + (" + 0" if name in ("f32", "f64") else "")
 
     def _rows(self, columns: list[str], where: str) -> Case:
@@ -141,7 +187,7 @@ class Questions:
     def _where(self, share: float) -> str:
         if self._chance.random() >= share:
             return ""
-        zoned = self._chance.random() < 0.15 and self._zoned()
+        zoned = self._chance.random() < 0.2 and self._zoned()
         return f" WHERE {zoned or self._predicates.predicate()}"
 
     def _zoned(self) -> str | None:
@@ -154,6 +200,9 @@ class Questions:
             return None
         name, day = pick(times), pick(("2024-01-01", "2024-03-09", "2024-03-10", "2024-03-11"))
         clock = f"{day} {pick(('00:00', '02:00', '05:30', '20:00'))}:00"
+        if self._has_timestamp() and self._chance.random() < 0.4:
+            moment = pick((day, clock))
+            return f"date_trunc('{pick(_UNITS)}', ts) {pick(('=', '<>', *ORDERS))} TIMESTAMP '{moment}'"
         left, right = pick(
             (
                 (f"to_date({name})", f"DATE '{day}'"),
@@ -167,15 +216,31 @@ class Questions:
         return f"{left} {pick(('=', *ORDERS))} {right}"
 
 
+def _added(function: str, name: str) -> str:
+    """Returns a sum or an average, without what the order of adding doubles can change."""
+    value = f"{function}(`{name}`)"
+    if name not in ("f32", "f64") and (function, name) != ("avg", "i64"):
+        return value
+    if name == "f64":
+        # Two of its lowest values overflow, unless an infinity has come first.
+        infinity = "double('Infinity')"
+        value = f"if(isnan({value}) AND min(f64) > -{infinity}, {infinity}, {value})"
+    # The factor keeps decimal fractions away from the ties of rounding.
+    return f"format_string('%.6e', {value} / pi())"
+
+
 def _quoted(names: list[str]) -> list[str]:
     return [f"`{name}`" for name in dict.fromkeys(names)]
 
 
 KINDS: dict[Callable[[Questions], Case], int] = {
-    Questions.filtered: 50,
+    Questions.filtered: 35,
     Questions.projected: 5,
-    Questions.limited: 10,
-    Questions.top: 15,
-    Questions.aggregated: 20,
+    Questions.limited: 8,
+    Questions.top: 10,
+    Questions.aggregated: 12,
+    Questions.grouped: 20,
+    Questions.joined: 7,
+    Questions.bounded: 3,
 }
 """The kinds of case, and how often each is drawn."""

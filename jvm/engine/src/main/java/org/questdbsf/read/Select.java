@@ -17,6 +17,7 @@ import org.questdbsf.metadata.Sql;
  * @param upper the first time that is left out; null for no bound
  * @param descending whether the newest row comes first
  * @param limit the most rows; -1 for all
+ * @param grouping the clauses that follow the conditions of an aggregation; else empty
  */
 public record Select(
     String table,
@@ -27,7 +28,8 @@ public record Select(
     Long lower,
     Long upper,
     boolean descending,
-    long limit)
+    long limit,
+    String grouping)
     implements Serializable {
   static final String NO_COVERING = "/*+ no_covering */";
 
@@ -43,6 +45,20 @@ public record Select(
     }
   }
 
+  /** A select of rows that are not aggregated. */
+  public Select(
+      String table,
+      List<String> columns,
+      String from,
+      String where,
+      String designated,
+      Long lower,
+      Long upper,
+      boolean descending,
+      long limit) {
+    this(table, columns, from, where, designated, lower, upper, descending, limit, "");
+  }
+
   /** The statement. Without columns it counts the rows, and the cursor applies the limit. */
   public String sql() {
     return sql(0);
@@ -53,7 +69,7 @@ public record Select(
     if (columns.isEmpty()) {
       return verb() + "count() FROM " + from + conditions();
     }
-    String sql = verb() + String.join(", ", columns) + " FROM " + from + conditions();
+    String sql = verb() + String.join(", ", columns) + " FROM " + from + conditions() + grouping;
     if (designated != null) {
       sql += " ORDER BY " + Sql.identifier(designated) + (descending ? " DESC" : "");
     }
@@ -72,7 +88,7 @@ public record Select(
   }
 
   /** The same rows, reduced to aggregates. */
-  public Select aggregated(List<String> functions) {
+  public Select aggregated(List<String> functions, String grouping) {
     String conditions = conditions().replaceFirst(" WHERE ", "");
     return new Select(
         table,
@@ -83,7 +99,14 @@ public record Select(
         null,
         null,
         false,
-        -1);
+        -1,
+        grouping);
+  }
+
+  /** Those of the rows for which a further condition holds. */
+  public Select and(String condition) {
+    String both = where == null ? condition : where + " AND " + condition;
+    return new Select(table, columns, from, both, designated, lower, upper, descending, limit);
   }
 
   private String conditions() {

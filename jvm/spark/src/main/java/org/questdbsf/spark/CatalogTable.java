@@ -25,6 +25,7 @@ import org.questdbsf.spark.catalog.Insertion;
 import org.questdbsf.spark.catalog.TableDefinition;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.optimizer.PushdownRule;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.OwnReads;
 import org.questdbsf.spark.read.ReadTable;
@@ -64,6 +65,7 @@ final class CatalogTable
     this.cached = cached;
     this.spelling = spelling;
     this.options = options;
+    PushdownRule.install();
     this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
     // The read has waited for the log, in which a write may have added a column.
     boolean current =

@@ -11,6 +11,7 @@ import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.optimizer.PushdownRule;
 import org.questdbsf.spark.read.ReadTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
@@ -32,6 +33,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   /** Asks a server. Spark calls it only for reads, and then asks for the table. */
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
+    PushdownRule.install();
     loaded = SinkException.raised(() -> ReadTable.of(options, SinkException::of));
     return loaded.schema();
   }
@@ -57,11 +59,11 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
     if (read != null) {
       return read;
     }
-    return SinkException.raised(
-        () ->
-            isLoading()
-                ? ReadTable.of(properties, schema, SinkException::of)
-                : new SfTable(schema, properties));
+    if (!isLoading()) {
+      return SinkException.raised(() -> new SfTable(schema, properties));
+    }
+    PushdownRule.install();
+    return SinkException.raised(() -> ReadTable.of(properties, schema, SinkException::of));
   }
 
   /**

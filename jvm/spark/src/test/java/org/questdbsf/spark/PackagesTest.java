@@ -20,6 +20,7 @@ class PackagesTest {
       """
       options
       read      options
+      optimizer read
       letters   options
       plan      letters options
       encode    options plan
@@ -27,7 +28,7 @@ class PackagesTest {
       lane      encode letters options plan report
       driver    letters options plan report
       catalog   options plan
-      top       catalog driver encode lane letters options plan read report
+      top       catalog driver encode lane letters optimizer options plan read report
       """;
 
   private static final JavaClasses SINK =

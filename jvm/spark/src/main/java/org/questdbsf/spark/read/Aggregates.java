@@ -1,45 +1,169 @@
 package org.questdbsf.spark.read;
 
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.spark.sql.connector.expressions.Cast;
 import org.apache.spark.sql.connector.expressions.Expression;
 import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.aggregate.AggregateFunc;
+import org.apache.spark.sql.connector.expressions.aggregate.Aggregation;
 import org.apache.spark.sql.connector.expressions.aggregate.Count;
 import org.apache.spark.sql.connector.expressions.aggregate.CountStar;
 import org.apache.spark.sql.connector.expressions.aggregate.Max;
 import org.apache.spark.sql.connector.expressions.aggregate.Min;
+import org.apache.spark.sql.connector.expressions.aggregate.Sum;
+import org.apache.spark.sql.types.DataTypes;
+import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.read.Select;
 
-/** Translates the aggregates for which QuestDB and Spark agree, and declines the others. */
-final class Aggregates {
-  /** Not FLOAT and DOUBLE: one infinity makes the server's minimum and maximum null. */
+/**
+ * An aggregation that a server computes in parts, which Spark merges.
+ *
+ * <p>A server's sums wrap around, and it treats infinities as null in some steps and not in others.
+ * So the statement also tells whether a group has such values. If one has, the task reads its rows
+ * instead and gives each to Spark as a part of its own, so that Spark's arithmetic decides.
+ *
+ * @param parts the keys, and then the functions
+ * @param keys how many parts are keys
+ */
+record Aggregates(List<Aggregates.Part> parts, int keys) {
   private static final Set<QwpType> ORDERED =
       Set.of(QwpType.INT, QwpType.LONG, QwpType.DATE, QwpType.TIMESTAMP, QwpType.TIMESTAMP_NANOS);
-
+  private static final Set<QwpType> SMALL = Set.of(QwpType.BYTE, QwpType.SHORT);
+  private static final Set<QwpType> FLOATING = Set.of(QwpType.FLOAT, QwpType.DOUBLE);
   private static final Set<QwpType> TEXT = Set.of(QwpType.SYMBOL, QwpType.VARCHAR);
+  private static final String COUNT = "count()";
+  private static final String ONE = "cast(1 AS LONG)";
 
-  private Aggregates() {}
+  /**
+   * A key or a function.
+   *
+   * @param ofGroup its SQL for a group
+   * @param ofRow its SQL for a single row
+   * @param doubt SQL that is true for a group whose value may be wrong; null if it never is
+   */
+  record Part(ReadColumn column, String ofGroup, String ofRow, String doubt) {}
 
-  /** Returns the result's column, whose name is its SQL. */
-  static Optional<ReadColumn> translate(AggregateFunc function, Map<String, ReadColumn> columns) {
+  /**
+   * Translates an aggregation; empty if a part of it is left to Spark.
+   *
+   * @param columns the columns that it may name
+   */
+  static Optional<Aggregates> of(
+      Aggregation aggregation, Map<String, ReadColumn> columns, String designated) {
+    List<Optional<Part>> parts = new ArrayList<>();
+    for (Expression key : aggregation.groupByExpressions()) {
+      parts.add(key(key, columns, designated));
+    }
+    for (AggregateFunc function : aggregation.aggregateExpressions()) {
+      parts.add(function(function, columns));
+    }
+    if (parts.isEmpty() || parts.contains(Optional.empty())) {
+      return Optional.empty();
+    }
+    List<Part> all = parts.stream().map(Optional::orElseThrow).toList();
+    return Optional.of(new Aggregates(all, aggregation.groupByExpressions().length));
+  }
+
+  /** Spark groups again, so a key only has to keep apart the values that Spark keeps apart. */
+  private static Optional<Part> key(
+      Expression key, Map<String, ReadColumn> columns, String designated) {
+    DateTrunc function = DateTrunc.calledBy(key).orElse(null);
+    if (function == null) {
+      return plain(key, columns)
+          .filter(column -> !isOf(FLOATING, column))
+          .map(column -> new Part(column, column.expression(), column.expression(), null));
+    }
+    return plain(key.children()[0], columns)
+        .filter(column -> column.name().equals(designated))
+        .map(
+            column -> {
+              String time = column.expression();
+              String bucket = "timestamp_floor('" + function.bucketSeconds() + "s', " + time + ")";
+              return new Part(column.computedBy(bucket).through(function), bucket, time, null);
+            });
+  }
+
+  private static Optional<Part> function(AggregateFunc function, Map<String, ReadColumn> columns) {
     if (function instanceof CountStar) {
-      return Optional.of(ReadColumn.of("count()", "LONG"));
+      return Optional.of(new Part(ReadColumn.of(COUNT, "LONG"), COUNT, ONE, null));
     }
     if (function instanceof Count count && !count.isDistinct()) {
-      return column(count.column(), columns)
-          .filter(column -> isOf(ORDERED, column) || isOf(TEXT, column))
-          .map(column -> ReadColumn.of(call("count", column), "LONG"));
+      return number(count.column(), columns)
+          .or(() -> plain(count.column(), columns))
+          .map(Aggregates::count);
+    }
+    if (function instanceof Sum sum && !sum.isDistinct()) {
+      return number(sum.column(), columns).map(column -> sum(column, sum.column() instanceof Cast));
     }
     if (function instanceof Min || function instanceof Max) {
       String name = function instanceof Min ? "min" : "max";
-      return column(function.children()[0], columns)
-          .filter(column -> isOf(ORDERED, column) && column.keepsOrder())
-          .map(column -> column.computedBy(call(name, column)));
+      return plain(function.children()[0], columns).map(column -> extreme(name, column));
     }
     return Optional.empty();
+  }
+
+  /** Returns null for a type that is not pushed. */
+  private static Part count(ReadColumn column) {
+    if (isOf(SMALL, column) || column.is(QwpType.BOOLEAN)) {
+      return new Part(ReadColumn.of(COUNT, "LONG"), COUNT, ONE, null);
+    }
+    if (!isOf(ORDERED, column) && !isOf(TEXT, column) && !isOf(FLOATING, column)) {
+      return null;
+    }
+    // The sign of an infinity is not null.
+    String value = isOf(FLOATING, column) ? call("sign", column) : column.expression();
+    String sql = "count(" + value + ")";
+    String ofRow = "cast(CASE WHEN " + value + " IS NULL THEN 0 ELSE 1 END AS LONG)";
+    return new Part(ReadColumn.of(sql, "LONG"), sql, ofRow, null);
+  }
+
+  private static Part sum(ReadColumn column, boolean asDouble) {
+    String type = asDouble || isOf(FLOATING, column) ? "DOUBLE" : "LONG";
+    String value = column.serverType().equals(type) ? column.expression() : cast(column, type);
+    String doubt = null;
+    if (isOf(FLOATING, column)) {
+      doubt = hasInfinity(column);
+    } else if (column.is(QwpType.LONG) && !asDouble) {
+      doubt = "sum(abs(" + cast(column, "DOUBLE") + ")) > 4e18";
+    }
+    String sql = "sum(" + value + ")";
+    return new Part(ReadColumn.of(sql, type), sql, value, doubt);
+  }
+
+  /** Returns null for a type that is not pushed. */
+  private static Part extreme(String function, ReadColumn column) {
+    if (isOf(SMALL, column)) { // their own type has no null for a result of no rows
+      String value = cast(column, "INT");
+      String sql = function + "(" + value + ")";
+      return new Part(
+          ReadColumn.of(sql, "INT").as(column.dataType(), ZoneOffset.UTC), sql, value, null);
+    }
+    if (!isOf(FLOATING, column) && !(isOf(ORDERED, column) && column.keepsOrder())) {
+      return null;
+    }
+    String sql = call(function, column);
+    String doubt = isOf(FLOATING, column) ? hasInfinity(column) : null;
+    return new Part(column.computedBy(sql), sql, column.expression(), doubt);
+  }
+
+  /** Also true for a number so large that a sum might become infinite. */
+  private static String hasInfinity(ReadColumn column) {
+    return "count(CASE WHEN %s < 1e280 THEN NULL ELSE %s END) > 0"
+        .formatted(call("abs", column), call("sign", column));
   }
 
   /** The column that an expression names, if it is no more than a name. */
@@ -49,11 +173,95 @@ final class Aggregates {
         : Optional.empty();
   }
 
+  /** As {@link #column}, if a server can work with that name and type. */
+  private static Optional<ReadColumn> plain(Expression name, Map<String, ReadColumn> columns) {
+    return column(name, columns).filter(column -> Conditions.of(column, false).isPresent());
+  }
+
+  /**
+   * A column of integers or floating-point numbers, perhaps cast to DOUBLE. Decimals are left out,
+   * because Spark casts the parts of their sum back to the column's precision.
+   */
+  private static Optional<ReadColumn> number(Expression value, Map<String, ReadColumn> columns) {
+    boolean widened = value instanceof Cast cast && cast.dataType().equals(DataTypes.DoubleType);
+    return plain(widened ? value.children()[0] : value, columns)
+        .filter(
+            c -> isOf(SMALL, c) || isOf(FLOATING, c) || c.is(QwpType.INT) || c.is(QwpType.LONG));
+  }
+
   private static boolean isOf(Set<QwpType> types, ReadColumn column) {
     return column.type().filter(type -> types.contains(type.type())).isPresent();
   }
 
   private static String call(String function, ReadColumn column) {
     return function + "(" + Sql.identifier(column.name()) + ")";
+  }
+
+  private static String cast(ReadColumn column, String type) {
+    return "cast(" + Sql.identifier(column.name()) + " AS " + type + ")";
+  }
+
+  /** Whether each key is of a kind that usually has few values. */
+  boolean hasFewGroups() {
+    return parts.subList(0, keys).stream()
+        .map(Part::column)
+        .allMatch(
+            key ->
+                key.dateTrunc() == null
+                    ? key.is(QwpType.SYMBOL) || key.is(QwpType.BOOLEAN) || isOf(SMALL, key)
+                    : key.dateTrunc().bucketSeconds() > 1);
+  }
+
+  /** Whether a group's values may be wrong. The last column of {@link #ofGroups} then says so. */
+  boolean hasDoubts() {
+    return parts.stream().anyMatch(part -> part.doubt != null);
+  }
+
+  /** The columns for groups. */
+  Projection ofGroups() {
+    String doubts =
+        parts.stream()
+            .map(Part::doubt)
+            .filter(Objects::nonNull)
+            .distinct()
+            .collect(Collectors.joining(" OR "));
+    if (!doubts.isEmpty()) {
+      return projection(Part::ofGroup, Map.of(doubts, ColumnType.of(QwpType.BOOLEAN)));
+    }
+    // A server plans keys without any function as DISTINCT, in ways that depend on indexes.
+    boolean onlyKeys = keys == parts.size();
+    return projection(
+        Part::ofGroup, onlyKeys ? Map.of(COUNT, ColumnType.of(QwpType.LONG)) : Map.of());
+  }
+
+  /** The columns for single rows. */
+  Projection ofRows() {
+    return projection(Part::ofRow, Map.of());
+  }
+
+  private Projection projection(Function<Part, String> sql, Map<String, ColumnType> last) {
+    Map<String, ColumnType> asked = new LinkedHashMap<>();
+    parts.forEach(part -> asked.put(sql.apply(part), part.column.requireReadable()));
+    asked.putAll(last);
+    List<String> selectList = List.copyOf(asked.keySet());
+    return new Projection(
+        selectList,
+        List.copyOf(asked.values()),
+        parts.stream().map(Part::column).toList(),
+        parts.stream().map(sql).map(selectList::indexOf).toList());
+  }
+
+  /** The statement for the groups of some rows. Doubtful groups come first. */
+  Select grouped(Select rows) {
+    Projection groups = ofGroups();
+    String clauses = "";
+    if (keys > 0) {
+      Stream<String> numbers =
+          IntStream.rangeClosed(0, Collections.max(groups.positions().subList(0, keys)))
+              .mapToObj(position -> Integer.toString(position + 1));
+      clauses = " GROUP BY " + numbers.collect(Collectors.joining(", "));
+      clauses += hasDoubts() ? " ORDER BY " + groups.selectList().size() + " DESC" : "";
+    }
+    return rows.aggregated(groups.selectList(), clauses);
   }
 }

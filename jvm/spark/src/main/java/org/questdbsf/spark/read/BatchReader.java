@@ -18,14 +18,31 @@ import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
 import org.questdbsf.runtime.EngineContext;
 
-/** Gives the batches of one cursor to Spark, which closes the reader however the task ends. */
+/** Gives the batches of one task to Spark, which closes the reader however the task ends. */
 final class BatchReader implements PartitionReader<ColumnarBatch> {
-  private final SelectCursor cursor;
+  private final CursorSettings settings;
+  private final Projection ungroupedColumns;
   private final ReadVector[] vectors;
-  private final List<Integer> positions;
   private final ColumnarBatch batch;
+  private Select ungrouped; // null once the groups are known to be right
+  private SelectCursor cursor;
+  private List<Integer> positions;
+  private long discardedBytes;
 
-  BatchReader(CursorSettings settings, Select select, Projection columns) {
+  BatchReader(
+      CursorSettings settings,
+      ReadPartition task,
+      Projection columns,
+      Projection ungroupedColumns) {
+    this.settings = settings;
+    this.ungrouped = task.ungrouped();
+    this.ungroupedColumns = ungroupedColumns;
+    open(task.select(), columns);
+    vectors = columns.output().stream().map(ReadVector::of).toArray(ReadVector[]::new);
+    batch = new ColumnarBatch(vectors);
+  }
+
+  private void open(Select select, Projection columns) {
     TaskContext task = TaskContext.get();
     cursor =
         new SelectCursor(
@@ -36,8 +53,6 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
             () -> stopIfKilled(task),
             EngineContext.shared());
     positions = columns.positions();
-    vectors = columns.output().stream().map(ReadVector::of).toArray(ReadVector[]::new);
-    batch = new ColumnarBatch(vectors);
   }
 
   /** Uses the library that Spark has for its shuffles. */
@@ -66,6 +81,13 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
     ResultBatch rows;
     try {
       rows = cursor.next();
+      if (rows != null && ungrouped != null && isDoubtful(rows)) {
+        cursor.close();
+        discardedBytes = cursor.bytesRead();
+        open(ungrouped, ungroupedColumns);
+        rows = cursor.next();
+      }
+      ungrouped = null;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while reading from QuestDB");
@@ -80,6 +102,11 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
     return true;
   }
 
+  /** Doubtful groups come first, so the first row speaks for all; see {@link Aggregates}. */
+  private static boolean isDoubtful(ResultBatch groups) {
+    return groups.columns().get(groups.columns().size() - 1).bool(0);
+  }
+
   @Override
   public ColumnarBatch get() {
     return batch;
@@ -87,7 +114,7 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
 
   @Override
   public CustomTaskMetric[] currentMetricsValues() {
-    return ReadMetrics.of(cursor.rowsRead(), cursor.bytesRead(), cursor.resumes());
+    return ReadMetrics.of(cursor.rowsRead(), discardedBytes + cursor.bytesRead(), cursor.resumes());
   }
 
   @Override

@@ -108,6 +108,7 @@ public final class PredicateSql {
       return switch (operator) {
         case "IS_NULL" -> truth ? column.isNull() : column.isNotNull();
         case "IS_NOT_NULL" -> truth ? column.isNotNull() : column.isNull();
+        case "IN" -> truth ? NONE : DECLINED; // a join whose other side is empty
         default -> DECLINED;
       };
     }

@@ -4,7 +4,6 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fit.ColumnType;
@@ -28,13 +27,6 @@ record Projection(
   /** Asks only for the columns that Spark gets. */
   static Projection of(List<ReadColumn> output) {
     return asking(output.stream().map(ReadColumn::expression).toList(), output, output);
-  }
-
-  /** Asks for aggregates, whose names are their SQL. */
-  static Projection ofAggregates(List<ReadColumn> output) {
-    List<Integer> positions = IntStream.range(0, output.size()).boxed().toList();
-    return new Projection(
-        output.stream().map(ReadColumn::name).toList(), typesOf(output), output, positions);
   }
 
   /**

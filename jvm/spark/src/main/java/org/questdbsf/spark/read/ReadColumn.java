@@ -24,9 +24,16 @@ import org.questdbsf.qwp.QwpType;
  * @param dataType its type in Spark; Binary if it cannot be read
  * @param zone the zone whose wall clock shows its times; UTC for all but timestamps without a zone
  * @param truncates whether digits that the Spark type lacks are dropped instead of refused
+ * @param dateTrunc what Spark sees of each time; null for the time itself
  */
 public record ReadColumn(
-    String name, String serverType, String label, DataType dataType, ZoneId zone, boolean truncates)
+    String name,
+    String serverType,
+    String label,
+    DataType dataType,
+    ZoneId zone,
+    boolean truncates,
+    DateTrunc dateTrunc)
     implements Serializable {
   private static final String TYPE_METADATA = "questdb.type";
   private static final String UNIT_METADATA = "questdb.unit";
@@ -55,7 +62,7 @@ public record ReadColumn(
     DataType dataType = type.map(known -> byDefault(known, nanos)).orElse(DataTypes.BinaryType);
     boolean truncates =
         nanos == Nanos.TRUNCATE && type.equals(Optional.of(ColumnType.of(QwpType.TIMESTAMP_NANOS)));
-    return new ReadColumn(name, serverType, name, dataType, ZoneOffset.UTC, truncates);
+    return new ReadColumn(name, serverType, name, dataType, ZoneOffset.UTC, truncates, null);
   }
 
   /** A column whose nanoseconds, if any, are read as a Long. */
@@ -91,17 +98,22 @@ public record ReadColumn(
   ReadColumn as(DataType wanted, ZoneId wallClock) {
     ZoneId shown = TimeType.isWallClock(wanted) ? wallClock.normalized() : ZoneOffset.UTC;
     boolean cuts = truncates && !wanted.equals(DataTypes.DateType);
-    return new ReadColumn(name, serverType, label, wanted, shown, cuts);
+    return new ReadColumn(name, serverType, label, wanted, shown, cuts, dateTrunc);
   }
 
   /** The same column under another name in Spark. */
   ReadColumn labelled(String other) {
-    return new ReadColumn(name, serverType, other, dataType, zone, truncates);
+    return new ReadColumn(name, serverType, other, dataType, zone, truncates, dateTrunc);
   }
 
   /** An SQL expression whose values are read like those of this column. */
   ReadColumn computedBy(String sql) {
-    return new ReadColumn(sql, serverType, sql, dataType, zone, truncates);
+    return new ReadColumn(sql, serverType, sql, dataType, zone, truncates, dateTrunc);
+  }
+
+  /** The same times, as a function gives them. */
+  ReadColumn through(DateTrunc function) {
+    return new ReadColumn(name, serverType, label, dataType, zone, truncates, function);
   }
 
   /** The parsed type, in which STRING is VARCHAR; empty if the column cannot be read. */

@@ -7,5 +7,6 @@ import org.questdbsf.read.Select;
  * What one task reads.
  *
  * @param select its columns match those of the {@link ReaderFactory}, in order
+ * @param ungrouped the rows to read instead if a group is doubtful; null if none can be
  */
-public record ReadPartition(Select select) implements InputPartition {}
+public record ReadPartition(Select select, Select ungrouped) implements InputPartition {}

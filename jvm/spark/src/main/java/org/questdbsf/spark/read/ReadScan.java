@@ -1,17 +1,27 @@
 package org.questdbsf.spark.read;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.NamedReference;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.read.Batch;
 import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 import org.apache.spark.sql.connector.read.Statistics;
 import org.apache.spark.sql.connector.read.SupportsReportStatistics;
+import org.apache.spark.sql.connector.read.SupportsRuntimeV2Filtering;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
@@ -32,9 +42,12 @@ import org.questdbsf.spark.options.ReadOptions;
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
  * that server, because another may not have the rows that were waited for.
  */
-final class ReadScan implements Batch, SupportsReportStatistics {
+public final class ReadScan implements Batch, SupportsReportStatistics, SupportsRuntimeV2Filtering {
   /** One task reads a limit of up to this many rows. */
   private static final long SMALL_LIMIT = 1_000_000;
+
+  /** A server groups on all its cores, so this many of its rows weigh as one that a task reads. */
+  private static final long GROUPED_ROWS = 25;
 
   /**
    * The outcome of planning.
@@ -44,38 +57,58 @@ final class ReadScan implements Batch, SupportsReportStatistics {
    */
   private record Planned(Endpoint host, ReadPlan plan, String identity, String execution) {}
 
+  /**
+   * What was pushed.
+   *
+   * @param select all rows of the read, without bounds and before they are aggregated
+   * @param projection the columns of these rows
+   * @param used the table's columns that the read depends on
+   * @param aggregates null if there are none
+   */
+  record Pushed(
+      Select select,
+      Projection projection,
+      Set<ReadColumn> used,
+      Translation filter,
+      Aggregates aggregates) {}
+
   private final ReadTable table;
   private final ReadOptions options;
   private final Select select;
   private final Projection projection;
   private final Set<ReadColumn> used;
   private final Translation filter;
-  private final boolean aggregated;
+  private final Aggregates aggregates;
+  private final Function<Predicate, Optional<Translation>> translator;
   private final SparkContext spark = SparkSession.active().sparkContext();
+
+  /**
+   * The runtime filter of each thread, until that thread asks for the tasks. Several operators of a
+   * plan may share a scan, and the filter of one must not take rows from another.
+   */
+  private final Map<Thread, Translation> runtimeFilters = new ConcurrentHashMap<>();
+
   private Planned planned;
   private Statistics estimate;
 
   /**
    * Touches no server yet.
    *
-   * @param select all rows of the read, without bounds
-   * @param used the table's columns that it depends on
+   * @param translator translates runtime filters; null if the scan takes none
    */
   ReadScan(
       ReadTable table,
       ReadOptions options,
-      Select select,
-      Projection projection,
-      Set<ReadColumn> used,
-      Translation filter,
-      boolean aggregated) {
+      Pushed pushed,
+      Function<Predicate, Optional<Translation>> translator) {
     this.table = table;
     this.options = options;
-    this.select = select;
-    this.projection = projection;
-    this.used = used;
-    this.filter = filter;
-    this.aggregated = aggregated;
+    this.select = pushed.select;
+    this.projection = pushed.projection;
+    this.used = pushed.used;
+    this.filter = pushed.filter;
+    this.aggregates = pushed.aggregates;
+    this.translator = translator;
   }
 
   @Override
@@ -86,7 +119,23 @@ final class ReadScan implements Batch, SupportsReportStatistics {
   /** Shown by {@code explain()}. Each task adds its range. */
   @Override
   public String description() {
-    return select.sql();
+    return task(select).select().sql();
+  }
+
+  @Override
+  public NamedReference[] filterAttributes() {
+    return projection.output().stream()
+        .filter(column -> translator != null && Conditions.of(column, false).isPresent())
+        .map(column -> Expressions.column("`" + column.label() + "`"))
+        .toArray(NamedReference[]::new);
+  }
+
+  /** Spark still joins or filters the rows, so a condition may keep more than its predicate. */
+  @Override
+  public void filter(Predicate[] predicates) {
+    List<Translation> conditions =
+        Stream.of(predicates).map(translator).flatMap(Optional::stream).toList();
+    runtimeFilters.put(Thread.currentThread(), Translation.allOf(conditions));
   }
 
   @Override
@@ -106,9 +155,21 @@ final class ReadScan implements Batch, SupportsReportStatistics {
 
   @Override
   public InputPartition[] planInputPartitions() {
-    return planned().plan().selects(select).stream()
-        .map(ReadPartition::new)
+    Translation runtime =
+        Objects.requireNonNullElse(runtimeFilters.remove(Thread.currentThread()), Translation.ALL);
+    return planned()
+        .plan()
+        .selects(runtime.keepsAll() ? select : select.and(runtime.sql()))
+        .stream()
+        .filter(range -> runtime.reaches(range.lower(), range.upper()))
+        .map(this::task)
         .toArray(InputPartition[]::new);
+  }
+
+  private ReadPartition task(Select rows) {
+    return aggregates == null
+        ? new ReadPartition(rows, null)
+        : new ReadPartition(aggregates.grouped(rows), aggregates.hasDoubts() ? rows : null);
   }
 
   @Override
@@ -122,7 +183,8 @@ final class ReadScan implements Batch, SupportsReportStatistics {
             options.maxBatchRows(),
             options.compressionLevel());
     boolean waits = options.on(ReadOption.WAIT_FOR_WAL);
-    return new ReaderFactory(table.source(), settings, projection, waits, made.execution());
+    Projection asked = aggregates == null ? projection : aggregates.ofGroups();
+    return new ReaderFactory(table.source(), settings, asked, projection, waits, made.execution());
   }
 
   private SenderConfig pinned() {
@@ -140,12 +202,21 @@ final class ReadScan implements Batch, SupportsReportStatistics {
 
   private Statistics estimate() {
     OptionalLong stored = table.shape().isOnDisk() ? planned().plan().rows() : OptionalLong.empty();
-    OptionalLong rows = aggregated ? OptionalLong.of(1) : stored;
+    OptionalLong rows = isOneRow() ? OptionalLong.of(1) : stored;
     if (select.limit() >= 0) {
       rows = OptionalLong.of(Math.min(select.limit(), rows.orElse(Long.MAX_VALUE)));
     }
     ServerTables server = new ServerTables(pinned().connectSettings());
     return SizeEstimate.of(projection.output(), rows, timeRange(), stored, server);
+  }
+
+  /** Whether a single task gets all the groups of a pushed aggregation. Plans the read. */
+  public boolean isOneTaskOfGroups() {
+    return aggregates != null && planned().plan().cuts().isEmpty();
+  }
+
+  private boolean isOneRow() {
+    return aggregates != null && aggregates.keys() == 0;
   }
 
   private synchronized Planned planned() {
@@ -165,7 +236,7 @@ final class ReadScan implements Batch, SupportsReportStatistics {
     if (now.name() == null) {
       table.source().checkPlan(sql, host);
     }
-    if (aggregated || now.name() == null) {
+    if (now.name() == null || (isOneRow() && !aggregates.hasDoubts())) {
       return new Planned(host, ReadPlan.UNCUT, null, execution);
     }
     if (filter.keepsNone()) {
@@ -174,7 +245,8 @@ final class ReadScan implements Batch, SupportsReportStatistics {
     boolean few = select.limit() >= 0 && select.limit() <= SMALL_LIMIT;
     int cores = spark.defaultParallelism();
     long most = few ? 1 : mostTasks(sql, host, cores);
-    LongUnaryOperator tasks = rows -> few ? 1 : options.tasks(rows, cores, most);
+    long share = aggregates != null && aggregates.hasFewGroups() ? GROUPED_ROWS : 1;
+    LongUnaryOperator tasks = rows -> few ? 1 : options.tasks(rows / share, cores, most);
     ReadPlan plan = ReadPlan.of(statement -> sql.query(host, statement), timeRange(), tasks);
     return new Planned(host, plan, plan.cuts().isEmpty() ? null : now.identity(), execution);
   }
@@ -195,16 +267,14 @@ final class ReadScan implements Batch, SupportsReportStatistics {
 
   /** All rows in the filter's range of time. */
   private Select timeRange() {
-    Long lower = aggregated ? null : filter.lower();
-    Long upper = aggregated ? null : filter.upper();
     return new Select(
         select.table(),
         List.of(),
         select.from(),
         null,
         select.designated(),
-        lower,
-        upper,
+        filter.lower(),
+        filter.upper(),
         false,
         -1);
   }
@@ -217,6 +287,7 @@ final class ReadScan implements Batch, SupportsReportStatistics {
     return other instanceof ReadScan that
         && select.equals(that.select)
         && projection.equals(that.projection)
+        && Objects.equals(aggregates, that.aggregates)
         && options.equals(that.options);
   }
 

@@ -13,6 +13,7 @@ import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.SortDirection;
 import org.apache.spark.sql.connector.expressions.SortOrder;
 import org.apache.spark.sql.connector.expressions.aggregate.Aggregation;
+import org.apache.spark.sql.connector.expressions.aggregate.Avg;
 import org.apache.spark.sql.connector.expressions.filter.Predicate;
 import org.apache.spark.sql.connector.read.Scan;
 import org.apache.spark.sql.connector.read.SupportsPushDownAggregates;
@@ -20,6 +21,7 @@ import org.apache.spark.sql.connector.read.SupportsPushDownLimit;
 import org.apache.spark.sql.connector.read.SupportsPushDownRequiredColumns;
 import org.apache.spark.sql.connector.read.SupportsPushDownTopN;
 import org.apache.spark.sql.connector.read.SupportsPushDownV2Filters;
+import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.Select;
@@ -50,7 +52,8 @@ final class ReadScanBuilder
   private final Set<ReadColumn> used = new LinkedHashSet<>();
   private TableFeatures features; // asked for when they first matter
   private List<ReadColumn> output;
-  private boolean aggregated;
+  private Aggregates aggregates; // null unless they are pushed
+  private boolean averagesLongs;
   private boolean descending;
   private long limit = -1;
 
@@ -100,7 +103,7 @@ final class ReadScanBuilder
 
   @Override
   public void pruneColumns(StructType required) {
-    if (!aggregated) {
+    if (aggregates == null) {
       output = Stream.of(required.fieldNames()).map(columns::get).toList();
     }
   }
@@ -129,7 +132,9 @@ final class ReadScanBuilder
 
   @Override
   public boolean pushLimit(int rows) {
-    if (!options.on(ReadOption.PUSHDOWN) || aggregated || (pushesToTable() && !pushesAll())) {
+    if (!options.on(ReadOption.PUSHDOWN)
+        || aggregates != null
+        || (pushesToTable() && !pushesAll())) {
       return false;
     }
     limit = rows;
@@ -158,26 +163,32 @@ final class ReadScanBuilder
   }
 
   /**
-   * Spark aggregates the result again. That matters: for the first or last designated time of no
-   * rows, the server returns no row instead of null.
+   * Spark always merges the parts. That also matters for one range: for the first or last
+   * designated time of no rows, the server returns no row instead of null.
    */
   @Override
-  public boolean pushAggregation(Aggregation aggregation) {
-    if (limit >= 0 || aggregation.groupByExpressions().length > 0 || !pushesAll()) {
-      return false;
-    }
-    Map<String, ReadColumn> proven = comparable();
-    List<Optional<ReadColumn>> results =
+  public boolean supportCompletePushDown(Aggregation aggregation) {
+    // Spark now replaces an average by a sum and a count. A sum of longs could overflow.
+    averagesLongs |=
         Stream.of(aggregation.aggregateExpressions())
-            .map(function -> Aggregates.translate(function, proven))
-            .toList();
-    if (results.isEmpty() || results.contains(Optional.empty())) {
+            .filter(Avg.class::isInstance)
+            .flatMap(average -> Aggregates.column(average.children()[0], columns).stream())
+            .anyMatch(column -> column.dataType().equals(DataTypes.LongType));
+    return false;
+  }
+
+  @Override
+  public boolean pushAggregation(Aggregation aggregation) {
+    if (limit >= 0 || averagesLongs || !pushesAll()) {
       return false;
     }
-    Stream.of(aggregation.aggregateExpressions()).forEach(this::use);
-    output = results.stream().map(Optional::orElseThrow).toList();
-    aggregated = true;
-    return true;
+    aggregates = Aggregates.of(aggregation, comparable(), designated).orElse(null);
+    if (aggregates != null) {
+      Stream.of(aggregation.groupByExpressions()).forEach(this::use);
+      Stream.of(aggregation.aggregateExpressions()).forEach(this::use);
+      output = List.of();
+    }
+    return aggregates != null;
   }
 
   private void use(Expression expression) {
@@ -194,12 +205,12 @@ final class ReadScanBuilder
   private Scan scan() {
     boolean prunes = table.shape().isOnDisk();
     Set<ReadColumn> needed = new LinkedHashSet<>(used);
-    needed.addAll(aggregated ? List.of() : output);
+    needed.addAll(output);
     needed.forEach(table.readSchema()::warnAboutDays);
     needed.addAll(prunes ? List.of() : table.readSchema().all());
     Projection projection;
-    if (aggregated) {
-      projection = Projection.ofAggregates(output);
+    if (aggregates != null) {
+      projection = aggregates.ofRows();
     } else {
       projection =
           prunes ? Projection.of(output) : Projection.whole(table.readSchema().all(), output);
@@ -211,11 +222,14 @@ final class ReadScanBuilder
             projection.selectList(),
             table.source().from(),
             filter.keepsAll() ? null : filter.sql(),
-            aggregated ? null : designated,
+            designated,
             null,
             null,
             descending,
             limit);
-    return new ReadScan(table, options, select, projection, needed, filter, aggregated);
+    ReadScan.Pushed parts = new ReadScan.Pushed(select, projection, needed, filter, aggregates);
+    // A filter that comes later must not change which rows a limit or an aggregate has taken.
+    boolean takesFilters = pushesToTable() && limit < 0 && aggregates == null;
+    return new ReadScan(table, options, parts, takesFilters ? this::translate : null);
   }
 }

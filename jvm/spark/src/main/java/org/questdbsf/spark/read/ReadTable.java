@@ -21,6 +21,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ServerChoice;
 import org.questdbsf.read.TableFeatures;
@@ -176,6 +177,19 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
               + " nanos or column_types for the catalog, or read with format(\"questdb-sf\").");
     }
     return merged;
+  }
+
+  /** Whether a read with these further options pushes work to a table. */
+  public boolean pushes(Map<String, String> more) {
+    return shape.name() != null && raised(() -> options.with(more)).on(ReadOption.PUSHDOWN);
+  }
+
+  /** Whether the column that Spark knows by this name is the designated timestamp. */
+  public boolean isDesignated(String label) {
+    return shape
+        .designated()
+        .filter(name -> Names.fold(name).equals(Names.fold(label)))
+        .isPresent();
   }
 
   /** The servers that it may read from. */

@@ -14,6 +14,7 @@ import org.questdbsf.read.ReadSource;
  * Opens the reader of a {@link ReadPartition} on an executor.
  *
  * @param columns the columns that Spark gets
+ * @param ungrouped the same for {@link ReadPartition#ungrouped}
  * @param waitsForWal whether a task must see all acknowledged rows. Spark plans a DataFrame once,
  *     but may run it again after more rows were acknowledged
  * @param execution the id of the SQL execution in which the driver has waited; null outside of one
@@ -22,6 +23,7 @@ record ReaderFactory(
     ReadSource source,
     CursorSettings settings,
     Projection columns,
+    Projection ungrouped,
     boolean waitsForWal,
     String execution)
     implements PartitionReaderFactory {
@@ -45,7 +47,7 @@ record ReaderFactory(
                 return host;
               });
     }
-    return new BatchReader(settings, ((ReadPartition) partition).select(), columns);
+    return new BatchReader(settings, (ReadPartition) partition, columns, ungrouped);
   }
 
   @Override

@@ -44,6 +44,10 @@ final class TimeVector extends ReadVector {
   /** The microseconds of a timestamp, or the stored number. */
   @Override
   public long getLong(int row) {
+    return planned.dateTrunc() == null ? micros(row) : planned.dateTrunc().apply(micros(row));
+  }
+
+  private long micros(int row) {
     if (asStored) {
       return column.time(row);
     }

@@ -42,6 +42,13 @@ public record Translation(String sql, boolean exact, Long lower, Long upper) {
     return sql.equals(NONE.sql);
   }
 
+  /** Whether it may keep a row from {@code first} to before {@code end}; null is no bound. */
+  boolean reaches(Long first, Long end) {
+    return !keepsNone()
+        && (lower == null || end == null || lower < end)
+        && (upper == null || first == null || first < upper);
+  }
+
   /** Only the bounds of the designated timestamp; empty if there are none. */
   Optional<Translation> timeRange(String designated) {
     List<Translation> bounds = new ArrayList<>();

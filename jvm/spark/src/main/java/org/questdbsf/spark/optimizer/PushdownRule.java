@@ -1,0 +1,204 @@
+package org.questdbsf.spark.optimizer;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.SparkSessionExtensions;
+import org.apache.spark.sql.catalyst.expressions.And;
+import org.apache.spark.sql.catalyst.expressions.ApplyFunctionExpression;
+import org.apache.spark.sql.catalyst.expressions.AttributeReference;
+import org.apache.spark.sql.catalyst.expressions.Cast$;
+import org.apache.spark.sql.catalyst.expressions.EqualTo;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.aggregate.Average;
+import org.apache.spark.sql.catalyst.plans.InnerLike;
+import org.apache.spark.sql.catalyst.plans.LeftSemi$;
+import org.apache.spark.sql.catalyst.plans.logical.Aggregate;
+import org.apache.spark.sql.catalyst.plans.logical.Filter;
+import org.apache.spark.sql.catalyst.plans.logical.Join;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.Project;
+import org.apache.spark.sql.catalyst.plans.logical.Repartition;
+import org.apache.spark.sql.catalyst.rules.Rule;
+import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
+import org.apache.spark.sql.execution.datasources.v2.DataSourceV2ScanRelation;
+import org.apache.spark.sql.execution.datasources.v2.V2ScanRelationPushDown;
+import org.apache.spark.sql.types.DataTypes;
+import org.questdbsf.error.ShownLog;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.read.DateTrunc;
+import org.questdbsf.spark.read.OwnReads;
+import org.questdbsf.spark.read.ReadScan;
+import org.questdbsf.spark.read.ReadTable;
+import org.slf4j.Logger;
+
+/**
+ * Rewrites the parts of a plan that read from QuestDB, just before Spark pushes work to its scans.
+ * Spark's interfaces hide {@code date_trunc} from a scan, turn an average of longs into a sum that
+ * can overflow, and offer the keys of a join only if their side has a filter.
+ */
+public final class PushdownRule extends Rule<LogicalPlan> {
+  private static final Logger LOG = ShownLog.of(PushdownRule.class);
+
+  /** The extensions that have the rule. Sessions that are made from one another share them. */
+  private static final PerContext<Set<Object>> EXTENDED =
+      PerContext.of(
+          () -> Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>())));
+
+  private PushdownRule() {}
+
+  /** Adds the rule to the active session, unless it has it. Call it when a table is loaded. */
+  public static void install() {
+    try {
+      SparkSession session = SparkSession.active();
+      Object extensions = Trees.call(Trees.method(session.getClass(), "extensions"), session);
+      if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
+        PushdownRule rule = new PushdownRule();
+        Trees.callWith(
+            Trees.method(SparkSessionExtensions.class, "injectPreCBORule"),
+            extensions,
+            any -> rule);
+      }
+    } catch (RuntimeException | LinkageError e) {
+      warn(e);
+    }
+  }
+
+  private static void warn(Throwable cause) {
+    if (EngineContext.shared().warnOnce().isFirst(PushdownRule.class, cause.getClass())) {
+      LOG.warn("Spark will do some work that QuestDB could do; the results are the same.", cause);
+    }
+  }
+
+  @Override
+  public LogicalPlan apply(LogicalPlan plan) {
+    try {
+      return rewrite(plan);
+    } catch (IllegalStateException | ClassCastException | LinkageError e) { // an unknown Spark
+      warn(e);
+      return plan;
+    }
+  }
+
+  private static LogicalPlan rewrite(LogicalPlan plan) {
+    LogicalPlan node = Trees.mapChildren(plan, PushdownRule::rewrite);
+    if (node instanceof Filter filter) {
+      return timesOf(filter.child())
+          .map(times -> Trees.mapExpressions(node, times::asRange))
+          .orElse(node);
+    }
+    if (node instanceof Aggregate aggregate) {
+      return timesOf(aggregate.child()).map(times -> pushed(node, times)).orElse(node);
+    }
+    return node instanceof Join join ? offeringKeys(join) : node;
+  }
+
+  /** Empty unless the plan only selects and filters the rows of a table that takes pushed work. */
+  private static Optional<DateTruncs> timesOf(LogicalPlan plan) {
+    if (plan instanceof Project project) {
+      return timesOf(project.child());
+    }
+    if (plan instanceof Filter filter) {
+      return timesOf(filter.child());
+    }
+    return tableOf(plan)
+        .map(
+            table ->
+                new DateTruncs(c -> plan.outputSet().contains(c) && table.isDesignated(c.name())));
+  }
+
+  private static Optional<ReadTable> tableOf(LogicalPlan plan) {
+    return plan instanceof DataSourceV2Relation relation
+            && relation.table() instanceof OwnReads.Reader reader
+        ? Optional.of(reader.readTable()).filter(table -> table.pushes(relation.options()))
+        : Optional.empty();
+  }
+
+  /** Spark evaluates a connector's function slowly, so the plan stays as it was if one is left. */
+  private static LogicalPlan pushed(LogicalPlan aggregate, DateTruncs times) {
+    LogicalPlan marked =
+        Trees.mapExpressions(
+            Trees.mapChildren(
+                aggregate, c -> c instanceof Project ? Trees.mapExpressions(c, times::marked) : c),
+            expression -> averagingDoubles(times.marked(expression)));
+    LogicalPlan pushed = V2ScanRelationPushDown.apply(marked);
+    return hasMark(pushed) ? aggregate : unshuffled(pushed);
+  }
+
+  /** Tells Spark that one task has all groups, which saves it a shuffle and a second job. */
+  private static LogicalPlan unshuffled(LogicalPlan plan) {
+    return plan instanceof DataSourceV2ScanRelation relation
+            && relation.scan() instanceof ReadScan scan
+            && scan.isOneTaskOfGroups()
+        ? new Repartition(1, false, plan)
+        : Trees.mapChildren(plan, PushdownRule::unshuffled);
+  }
+
+  /** Spark adds the values of an average as doubles anyway. */
+  private static Expression averagingDoubles(Expression expression) {
+    return expression instanceof Average average
+            && average.child().dataType().equals(DataTypes.LongType)
+        ? Trees.mapChildren(
+            expression, value -> Cast$.MODULE$.apply(value, DataTypes.DoubleType, false))
+        : expression;
+  }
+
+  private static boolean hasMark(LogicalPlan plan) {
+    return Trees.exists(
+        plan,
+        node ->
+            Trees.expressions(node).stream().anyMatch(e -> Trees.exists(e, PushdownRule::isMark)));
+  }
+
+  private static boolean isMark(Expression expression) {
+    return expression instanceof ApplyFunctionExpression call
+        && call.function() instanceof DateTrunc;
+  }
+
+  /**
+   * Gives the other side of a join with a table the filter {@code key = key}, which removes only
+   * rows that match none. If Spark broadcasts that side, it then gives its keys to the table's
+   * scan.
+   */
+  private static LogicalPlan offeringKeys(Join join) {
+    boolean inner = join.joinType() instanceof InnerLike;
+    if (!inner && !(join.joinType() instanceof LeftSemi$)) {
+      return join;
+    }
+    boolean left = timesOf(join.left()).isPresent();
+    LogicalPlan other = left ? join.right() : join.left();
+    if ((!left && !(inner && timesOf(join.right()).isPresent()))
+        || other.isStreaming()
+        || Trees.exists(other, node -> tableOf(node).isPresent())) {
+      return join;
+    }
+    return Trees.expressions(join).stream()
+        .flatMap(condition -> keys(condition).stream())
+        .filter(key -> other.outputSet().contains(key))
+        .findFirst()
+        .map(
+            key ->
+                Trees.<LogicalPlan>mapChildren(
+                    join,
+                    side -> side.equals(other) ? new Filter(new EqualTo(key, key), side) : side))
+        .orElse(join);
+  }
+
+  /** The columns that must be equal to something for a condition to hold. */
+  private static List<AttributeReference> keys(Expression condition) {
+    List<Expression> parts = Trees.children(condition);
+    if (condition instanceof And) {
+      return parts.stream().flatMap(part -> keys(part).stream()).toList();
+    }
+    return condition instanceof EqualTo
+        ? parts.stream()
+            .filter(AttributeReference.class::isInstance)
+            .map(AttributeReference.class::cast)
+            .toList()
+        : List.of();
+  }
+}

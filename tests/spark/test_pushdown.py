@@ -1,0 +1,123 @@
+"""Grouped aggregates and runtime filters give Spark's own result, and QuestDB does the work."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from tests.harness.kinds import LONG_MAX
+from tests.harness.predicates import INTERPRETED
+from tests.harness.ways import load
+
+pytestmark = pytest.mark.spark
+
+ROWS = 1000
+START = 1_730_505_600_000_000
+"""2 November 2024. New York sets its clocks back on the next day."""
+
+
+@contextmanager
+def settings(spark, values) -> Iterator[None]:
+    before = {key: spark.conf.get(key, None) for key in values}
+    try:
+        for key, value in values.items():
+            spark.conf.set(key, value)
+        yield
+    finally:
+        for key, value in before.items():
+            spark.conf.unset(key) if value is None else spark.conf.set(key, value)
+
+
+@pytest.fixture
+def run(spark, server, table):
+    """Runs SQL on ``{t}`` with and without pushdown. Returns the rows, how many were read, and the plan."""
+    server.sql(
+        f"CREATE TABLE {table} AS (SELECT cast({START} + x * 420000000 AS timestamp) ts,"
+        " cast(CASE WHEN x % 10 > 0 THEN 's' || x % 10 END AS symbol) sym, x big, (x % 3)::short small,"
+        f" x / 4.0 price FROM long_sequence({ROWS})) TIMESTAMP(ts) PARTITION BY DAY WAL"
+    )
+
+    def ask(sql, **options):
+        load(spark, server, table=table, **options).createOrReplaceTempView("t")
+        frame = spark.sql(sql.format(t="t"))
+        rows = Counter(tuple(map(str, row)) for row in frame.collect())
+        plan = frame._jdf.queryExecution().executedPlan()
+        leaves = plan.collectLeaves()
+        read = [leaves.apply(i).metrics().get("questdbRowsRead") for i in range(leaves.size())]
+        return rows, sum(one.get().value() for one in read if one.isDefined()), plan.toString()
+
+    def compare(sql, tasks=2):
+        found = ask(sql, tasks=tasks)
+        assert found[0] == ask(sql, pushdown="off")[0], sql
+        return found
+
+    with settings(spark, INTERPRETED | {"spark.sql.session.timeZone": "America/New_York"}):
+        yield compare
+
+
+def test_groups_are_made_by_the_server(run):
+    for sql, groups in (
+        ("SELECT sym, count(*), sum(price), avg(big), min(price) FROM {t} GROUP BY sym", 10),
+        ("SELECT small, count(sym), sum(big), avg(price), max(small) FROM {t} GROUP BY 1", 3),
+        ("SELECT DISTINCT sym, small FROM {t} WHERE big > 5", 30),
+        ("SELECT sum(price), avg(small), count(price) FROM {t} WHERE big < 0", 1),
+    ):
+        rows, read, plan = run(sql)
+        assert (len(rows), read) == (groups, 2 * groups), plan
+    _, read, plan = run("SELECT sym, sum(big) FROM {t} GROUP BY sym", tasks=1)
+    assert read == 10 and "Exchange" not in plan
+
+
+@pytest.mark.parametrize("zone", ["America/New_York", "Asia/Kathmandu"])
+def test_date_trunc_groups_and_filters_in_the_sessions_zone(spark, run, zone):
+    with settings(spark, {"spark.sql.session.timeZone": zone}):
+        for unit in ("hour", "day"):
+            _, read, plan = run(f"SELECT date_trunc('{unit}', ts), sum(big) FROM {{t}} GROUP BY 1")
+            assert "timestamp_floor" in plan and read < ROWS / 2
+        day = "date_trunc('day', ts) = TIMESTAMP '2024-11-03'"
+        rows, read, _ = run(f"SELECT big FROM {{t}} WHERE {day}")
+        assert read == len(rows) == {"America/New_York": 215, "Asia/Kathmandu": 206}[zone]
+        assert run(f"SELECT sym, count(*) FROM {{t}} WHERE {day} GROUP BY 1")[1] == 20
+        *_, plan = run("SELECT date_trunc('day', ts), median(big) FROM {t} GROUP BY 1")
+        assert "questdb-sf.date_trunc" not in plan and "applyfunction" not in plan.lower()
+
+
+def test_infinities_and_overflow_are_left_to_spark(spark, server, table, run):
+    values = [("a", "'Infinity'"), ("a", "'-Infinity'"), ("a", 1), ("b", "'Infinity'"), ("b", 2)]
+    listed = ", ".join(f"({START}, '{sym}', {LONG_MAX}, 0, {price})" for sym, price in values)
+    server.sql(f"INSERT INTO {table} VALUES {listed}")
+    rows, read, _ = run("SELECT sym, sum(price), max(price), count(price) FROM {t} GROUP BY 1")
+    assert rows["a", "nan", "inf", "3"] == rows["b", "inf", "inf", "2"] == 1
+    assert ROWS / 3 < read < 2 * ROWS / 3, "only the range that has them is read as rows"
+    rows, *_ = run("SELECT sym, try_sum(big) FROM {t} GROUP BY 1")
+    assert rows["a", "None"] == 1
+    assert run("SELECT avg(big) FROM {t} WHERE sym = 'a'")[0] == {(str(float(LONG_MAX)),): 1}
+    with settings(spark, {"spark.sql.ansi.enabled": "false"}):
+        assert run("SELECT sum(big) FROM {t} WHERE sym = 'b'")[0] == {("-2",): 1}
+    with (
+        settings(spark, {"spark.sql.ansi.enabled": "true"}),
+        pytest.raises(Exception, match="ARITHMETIC_OVERFLOW"),
+    ):
+        run("SELECT sym, sum(big) FROM {t} GROUP BY 1")
+
+
+def test_the_keys_of_a_small_side_narrow_the_scan(spark, run):
+    small = "(VALUES ('s1'), ('s2'), (NULL)) AS small(sym)"
+    for sql, expected in (
+        (f"SELECT big FROM {{t}} JOIN {small} USING (sym)", 200),
+        (f"SELECT big FROM {small} JOIN {{t}} USING (sym)", 200),
+        (f"SELECT big FROM {{t}} WHERE sym IN (SELECT * FROM {small})", 200),
+        (f"SELECT big FROM {{t}} LEFT JOIN {small} USING (sym)", ROWS),
+        (f"SELECT big FROM {{t}} ANTI JOIN {small} USING (sym)", ROWS),
+        (f"SELECT big FROM (SELECT * FROM {{t}} ORDER BY ts LIMIT 9) JOIN {small} USING (sym)", 9),
+        ("SELECT ts FROM {t} JOIN range(5) ON big = id WHERE id * id > 99", 0),
+    ):
+        _, read, plan = run(sql)
+        assert read == expected, plan
+    rows, read, _ = run(
+        "SELECT big FROM {t} WHERE ts > (SELECT max(ts) - INTERVAL 1 HOUR FROM {t})"
+    )
+    assert (len(rows), read) == (9, 9 if spark.version >= "4.3" else ROWS)
