@@ -16,36 +16,37 @@ class Bar:
     unit: Literal["M rows/s", "ms", "MB"] = "M rows/s"
 
     @property
-    def _at_most(self) -> bool:
+    def at_most(self) -> bool:
+        """Whether a lower ratio is better."""
         return self.unit != "M rows/s"
 
     def met(self, value: float) -> bool:
         """Whether a ratio meets the bar."""
-        return value <= self.limit if self._at_most else value >= self.limit
-
-    def margin(self, value: float) -> float:
-        """Returns how many times better than the bar a ratio is."""
-        return self.limit / value if self._at_most else value / self.limit
+        return value <= self.limit if self.at_most else value >= self.limit
 
     def __str__(self) -> str:
-        return f"{'≤' if self._at_most else '≥'} {self.limit:.3g}"
+        return f"{'≤' if self.at_most else '≥'} {self.limit:.3g}"
 
 
 BARS = {
     bar.key: bar
     for bar in (
-        Bar("batch_vs_floor", "a batch write ÷ the floor", 0.8),
-        Bar("symbols_vs_floor", "the same with 75,000 symbols", 0.7),
-        Bar("wide_vs_floor", "the same with 300 columns, half null", 0.7),
-        Bar("store_vs_ack", "a stream with `store` ÷ with `ack`", 0.95),
-        Bar("batch_vs_released", "a batch write ÷ the peer", 3.2),
-        Bar("arrow_vs_released", "`Sender.write` ÷ `dataframe()`", 3),
-        Bar("database_vs_released", "into a database ÷ the peer", 1.2),
-        Bar("database_vs_jdbc", "into a database ÷ JDBC", 7),
-        Bar("ack_vs_released", "time to acknowledge 50 rows ÷ the released client", 5, "ms"),
-        Bar("small_batch_vs_noop", "time of a 100-row micro-batch ÷ `noop`", 1.5, "ms"),
-        Bar("read_vs_jdbc", "a full scan ÷ JDBC", 8),
-        Bar("read_vs_released", "a full scan ÷ the released client", 1.5),
-        Bar("read_day_bytes", "bytes read for one day of seven ÷ for all", 1 / 6, "MB"),
+        Bar("database_vs_java", "A write into a database, against the Java client", 2),
+        Bar("database_vs_released", "A write into a database, against the Python client", 1.2),
+        Bar("database_vs_jdbc", "A write into a database, against JDBC", 7),
+        Bar("batch_vs_java", "Sending alone, against the Java client", 1.8),
+        Bar("batch_vs_released", "Sending alone, against the Python client", 3.2),
+        Bar("batch_vs_floor", "Sending alone, against the floor", 0.8),
+        Bar("symbols_vs_floor", "Sending 75,000 symbols, against the floor", 0.7),
+        Bar("wide_vs_floor", "Sending 300 columns, against the floor", 0.7),
+        Bar("store_vs_ack", "A stream with store, against one with ack", 0.95),
+        Bar("arrow_vs_released", "Arrow without Spark, against the Python client", 3),
+        Bar("read_vs_jdbc", "A full scan, against JDBC", 8),
+        Bar("read_vs_released", "A full scan, against the Python client", 1.5),
+        Bar("ack_vs_released", "Acknowledging 50 rows, against the Python client", 4, "ms"),
+        Bar("small_batch_vs_noop", "A micro-batch of 100 rows, against noop", 1.5, "ms"),
+        Bar("group_vs_query", "GROUP BY, against the same in QuestDB's SQL", 1.5, "ms"),
+        Bar("read_day_bytes", "Reading one day of seven, against all", 1 / 6, "MB"),
+        Bar("join_bytes", "A join with 2 of 100 symbols, against all", 0.05, "MB"),
     )
 }

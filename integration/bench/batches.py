@@ -1,4 +1,4 @@
-"""Spark's batch writes: the sink, the floor, the peer and JDBC."""
+"""Spark's batch writes: the sink, the floor, QuestDB's two clients and JDBC."""
 
 from __future__ import annotations
 
@@ -13,14 +13,18 @@ from integration.bench.rounds import Comparison, Contender, Sample, check_rows, 
 from integration.bench.source import Source
 
 _FLOOR = "org.questdbsf.bench.FloorSink"
+_JAVA_CLIENT = "org.questdbsf.bench.PeerSink"
 
 Write = Callable[[Any, list[str], str, str], None]
 """Writes a DataFrame with these symbol columns to an address and a table."""
 
 
-def _sink(frame: Any, symbols: list[str], addr: str, table: str) -> None:
+def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str) -> None:
     options = {"addr": addr, "table": table, "timestamp": "ts", "symbols": ",".join(symbols)}
-    frame.write.format("questdb-sf").mode("append").options(**options).save()
+    frame.write.format(sink).mode("append").options(**options).save()
+
+
+_sink, _java = partial(_save, "questdb-sf"), partial(_save, _JAVA_CLIENT)
 
 
 def _peer(frame: Any, symbols: list[str], addr: str, table: str) -> None:
@@ -94,6 +98,7 @@ def _to_ack_server(
     frame = rig.spark.read.parquet(str(data.directory))
     others: dict[str, Contender] = {
         f"{case}_vs_floor": partial(_floor, rig, frame, data.rows),
+        f"{case}_vs_java": partial(_acknowledged, rig, "java", _java, frame, data),
         f"{case}_vs_released": partial(_acknowledged, rig, "released", _peer, frame, data),
     }
     sink = partial(_acknowledged, rig, "sink", _sink, frame, data)
@@ -121,6 +126,7 @@ def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     data = rig.trades(rig.effort.rows // 4)
     frame = rig.spark.read.parquet(str(data.directory))
     others: dict[str, Contender] = {
+        "database_vs_java": partial(_visible, rig, "java", _java, frame, data),
         "database_vs_released": partial(_visible, rig, "released", _peer, frame, data),
         "database_vs_jdbc": partial(_visible, rig, "jdbc", partial(_jdbc, rig), frame, data),
     }

@@ -1,4 +1,4 @@
-"""Spark's reads of one table to ``noop``, each in one task: ours, JDBC and the released client."""
+"""Spark's reads: full scans by us, JDBC and the released client, and the work that is pushed to the server."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ _WEEK_MICROS = 7 * 86_400_000_000
 _DAY = "ts >= '2024-01-04T00:00:00Z' AND ts < '2024-01-05T00:00:00Z'"
 
 
-def _create_week(rig: Rig, rows: int) -> str:
+def _create_week(rig: Rig, rows: int, symbols: int = 8) -> str:
     table = rig.unique("week")
     rig.database.sql(
         f"CREATE TABLE {table} AS (SELECT timestamp_sequence('2024-01-01', {_WEEK_MICROS // rows}) ts, "
-        "rnd_symbol(8, 4, 6, 0) symbol, rnd_double() price, x id, rnd_boolean() buy, rnd_int() size, "
+        f"rnd_symbol({symbols}, 4, 6, 0) symbol, rnd_double() price, x id, rnd_boolean() buy, rnd_int() size, "
         f"rnd_varchar(8, 12, 0) note FROM long_sequence({rows})) TIMESTAMP(ts) PARTITION BY DAY WAL"
     )
     rig.database.await_applied(table, 300)
@@ -102,5 +102,57 @@ def read(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         results["read_vs_jdbc"] = Comparison.of_rates(*samples.values())
     if rig.profile:
         jfr.profile(rig.spark._jvm, "read", ours)
+    rig.database.sql(f"DROP TABLE {table}")
+    return results
+
+
+def _grouping(rig: Rig, table: str, rows: int) -> Comparison:
+    """Both sides are timed from loading the DataFrame until Python has the groups."""
+    functions = "count(*) AS trades, sum(price) AS total"
+
+    def turn(name: str, frame: Callable[[], Any]) -> Sample:
+        groups: list[Any] = []
+        sample = timed(rows, lambda: groups.extend(frame().collect()), rig.spark_cpu)
+        check_rows(name, sum(group.trades for group in groups), rows)
+        return sample
+
+    def pushed() -> Any:
+        _ours(rig, table).createOrReplaceTempView("week")
+        return rig.spark.sql(f"SELECT symbol, {functions} FROM week GROUP BY symbol")
+
+    def query() -> Any:
+        text = f"SELECT symbol, {functions} FROM {table} GROUP BY symbol"
+        return (
+            rig.spark.read.format("questdb-sf").options(addr=rig.database.addr, query=text).load()
+        )
+
+    contenders = {side.__name__: partial(turn, side.__name__, side) for side in (pushed, query)}
+    # The turns are short, and most of their code runs once in each.
+    samples = interleave(contenders, 4 * rig.effort.warm_up, 3 * rig.effort.rounds)
+    if rig.profile:
+        jfr.profile(rig.spark._jvm, "group_vs_query", contenders["pushed"])
+    return Comparison.of_times(samples["pushed"], samples["query"])
+
+
+def _join(rig: Rig, table: str, rows: int) -> Comparison:
+    """The small side has no filter of its own."""
+    counts = dict(rig.database.sql(f"SELECT symbol, count() FROM {table} ORDER BY symbol LIMIT 2"))
+    small = rig.spark.sql("VALUES (?), (?) AS small(symbol)", args=list(counts))
+    received = []
+    for frame, expected in (
+        (_ours(rig, table).join(small, "symbol"), sum(counts.values())),
+        (_ours(rig, table), rows),
+    ):
+        _scan(rig, "the join", lambda frame=frame: frame, expected)
+        received.append([float(_metric(rig, "bytes read from QuestDB"))])
+    return Comparison(*received)
+
+
+def pushdown(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The same columns, with more rows and 100 symbols."""
+    rows = rig.effort.rows * 5 // 2
+    table = _create_week(rig, rows, symbols=100)
+    cases = {"group_vs_query": _grouping, "join_bytes": _join}
+    results = {key: cases[key](rig, table, rows) for key in keys}
     rig.database.sql(f"DROP TABLE {table}")
     return results

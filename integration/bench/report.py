@@ -17,9 +17,20 @@ from integration.bench.rounds import Comparison
 
 Results = Mapping[str, Comparison]
 
-_HEAD = ("key", "what", "ours", "theirs", "ratio", "spread", "bar", "result")
+_HEAD = ("key", "what", "ours", "theirs", "ratio", "spread", "goal", "result")
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
 _SEPARATE = " from a separate run:\n"
+_HEADLINES = {
+    "A batch write into a database, timed until its rows are visible, runs at": {
+        "database_vs_java": "a sink around QuestDB's Java client",
+        "database_vs_released": "QuestDB's Python client in Spark",
+        "database_vs_jdbc": "Spark's JDBC sink",
+    },
+    "One task reads": {
+        "read_vs_released": "QuestDB's Python client in Spark",
+        "read_vs_jdbc": "Spark's JDBC source",
+    },
+}
 
 
 @dataclass(frozen=True)
@@ -110,20 +121,25 @@ def setting(database: str | None, load: float) -> str:
     )
 
 
-def headlines(results: Results, written: str) -> str:
-    """Returns the three figures that the README repeats. One that was not measured stays as ``written``."""
-    lines = written.strip().splitlines()
-    if batch := results.get("batch_vs_released"):
-        lines[0] = (
-            f"- A batch write sends {statistics.median(batch.ours) / 1e6:.1f} million rows a second to a server "
-            f"that only acknowledges, {batch.value:.1f} times the rate of QuestDB's Python client in Spark."
-        )
-    if jdbc := results.get("database_vs_jdbc"):
-        lines[1] = f"- Into a database it is {jdbc.value:.1f} times as fast as Spark's JDBC sink."
-    if small := results.get("small_batch_vs_noop"):
-        lines[2] = (
-            f"- A micro-batch of 100 rows is written in {statistics.median(small.ours):.0f} ms; "
-            f"Spark's `noop` sink takes {statistics.median(small.theirs):.0f} ms."
+def _compared(row: Row, rival: str) -> str:
+    """Claims a difference only if the whole spread shows it."""
+    low, high = row.spread
+    return (
+        f"about as fast as {rival}"
+        if low <= 1 <= high
+        else f"{row.value:.1f} times as fast as {rival}"
+    )
+
+
+def headlines(rows: Mapping[str, Row]) -> str:
+    """Returns what the README repeats: a write into a database and a scan, each against its fastest rival."""
+    lines = []
+    for what, rivals in _HEADLINES.items():
+        key = min((key for key in rivals if key in rows), key=lambda key: rows[key].value)
+        rate = float(rows[key].ours.split()[0])
+        lines.append(
+            f"- {what} {rate:.1f} million rows a second. That is {_compared(rows[key], rivals[key])}, "
+            "the fastest other way that was measured."
         )
     return "\n".join(lines)
 

@@ -1,4 +1,4 @@
-"""Measures writes and reads beside the floor, the released client and JDBC. docs/performance.md has the method.
+"""Measures writes and reads beside the floor, QuestDB's clients and JDBC. docs/performance.md has the method.
 
 Prints a table, then one JSON line with each ratio. The picture, every round's figures and the profiles go to
 build/bench. A wrong count of rows fails the run; a missed bar does not, since it depends on the machine.
@@ -18,7 +18,7 @@ from pathlib import Path
 
 from integration.bench import batches, jfr, jmh, picture, reads, report, senders, streams
 from integration.bench.bars import BARS
-from integration.bench.rig import LONG, OUT, QUICK, USUAL, Rig
+from integration.bench.rig import CLIENT_JAR, LONG, OUT, QUICK, USUAL, Rig
 from integration.bench.rounds import Comparison
 from tests.harness import servers
 from tests.harness.server import REPOSITORY
@@ -26,16 +26,17 @@ from tests.harness.server import REPOSITORY
 Case = Callable[[Rig, Collection[str]], dict[str, Comparison]]
 
 CASES: dict[Case, tuple[str, ...]] = {
-    batches.batch: ("batch_vs_floor", "batch_vs_released"),
+    batches.batch: ("batch_vs_floor", "batch_vs_java", "batch_vs_released"),
     batches.symbols: ("symbols_vs_floor",),
     batches.wide: ("wide_vs_floor",),
     streams.store: ("store_vs_ack",),
     senders.arrow: ("arrow_vs_released",),
     # The database starts last, because even an idle one takes CPU.
-    batches.database: ("database_vs_released", "database_vs_jdbc"),
+    batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
     streams.small_batch: ("small_batch_vs_noop",),
     senders.acknowledgement: ("ack_vs_released",),
     reads.read: ("read_vs_jdbc", "read_vs_released", "read_day_bytes"),
+    reads.pushdown: ("group_vs_query", "join_bytes"),
 }
 """The cases in the order in which they run, and the keys that each measures."""
 
@@ -82,6 +83,13 @@ def arguments(given: list[str]) -> tuple[argparse.Namespace, list[str]]:
         parser.error(
             f"{jdbc[0]} cannot reach a container: set QUESTDB_JAR, or choose keys with --only"
         )
+    jar = os.environ.get(CLIENT_JAR)
+    if jar and not Path(jar).is_file():
+        parser.error(f"{CLIENT_JAR} names no file: {jar}")
+    java = [key for key in BARS if key.endswith("_vs_java")]
+    if not jar and set(java) & set(chosen.only or ()):
+        parser.error(f"set {CLIENT_JAR} to a jar of QuestDB's Java client that speaks QWP")
+    chosen.only = chosen.only or [key for key in BARS if jar or key not in java]
     return chosen, rest
 
 
@@ -100,9 +108,9 @@ def write(results: report.Results, setting: str, repository: Path = REPOSITORY) 
     """Puts the results into the pages and their picture. The figures of other keys stay."""
     page, readme = repository / "docs/performance.md", repository / "README.md"
     rows, settings = report.merge(report.parts(page)[1], report.rows_of(results), setting)
-    image = "![Each ratio against its bar](images/bench.svg)"
+    image = "![The ratios of the table below, with their spreads](images/bench.svg)"
     report.rewrite(page, f"{image}\n\n{report.table(rows)}\n\n{settings}")
-    report.rewrite(readme, report.headlines(results, report.parts(readme)[1]))
+    report.rewrite(readme, report.headlines(rows))
     picture.draw(rows, repository / "docs/images/bench.svg")
 
 
@@ -124,7 +132,7 @@ def main() -> None:
         tempfile.TemporaryDirectory(dir=OUT) as work,
         Rig(Path(work), effort, chosen.profile) as rig,
     ):
-        results = measure(rig, chosen.only or BARS)
+        results = measure(rig, chosen.only)
     kind = "the test server, on" if servers.scriptable() else "a real server,"
     database = rig.database_version and f"{kind} QuestDB {rig.database_version}"
     rows, setting = report.rows_of(results), report.setting(database, load)

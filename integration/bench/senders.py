@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 import time
 from collections.abc import Callable, Collection
 from functools import partial
@@ -18,7 +19,8 @@ from questdb_sf import Sender
 _WARMING_TABLES = 10
 """Java compiles a method after some hundred calls, and only a young table needs a lookup after each flush."""
 _FLUSH_ROWS = 50
-_FLUSH_SECONDS = 0.2
+_PAUSE_SECONDS = (0.05, 0.25)
+"""The clients take turns, so each flushes after two such pauses."""
 _TIMEOUT_SECONDS = 120
 
 
@@ -83,14 +85,14 @@ class _Flusher:
         self._drain = drain
         self._rows = 0
 
-    def turn(self, period: float = 0, phase: float = 0) -> Sample:
-        """Flushes when the clock is next at ``phase`` within a ``period``."""
+    def turn(self, chance: random.Random | None = None) -> Sample:
+        """Flushes at once, or after a pause that ``chance`` draws."""
         for row in source.trades(_FLUSH_ROWS, first=self._rows).to_pylist():
             at, symbols = row.pop("ts"), {name: row.pop(name) for name in source.SYMBOLS}
             self._sender.row(self._table, symbols=symbols, columns=row, at=at)
         self._rows += _FLUSH_ROWS
-        if period:
-            time.sleep((phase - time.monotonic()) % period)
+        if chance:
+            time.sleep(chance.uniform(*_PAUSE_SECONDS))
         return timed(_FLUSH_ROWS, partial(self._drain, self._sender), lambda: 0)
 
     def check(self, who: str) -> None:
@@ -99,7 +101,7 @@ class _Flusher:
 
 
 def acknowledgement(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
-    """Each client flushes every 200 ms, halfway between the other's flushes."""
+    """The clients flush in turn, at random intervals."""
     conf = f"ws::addr={rig.database.addr};auto_flush=off;"
     with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
         clients = ((sender, _drain), (released, _drain_released))
@@ -110,9 +112,10 @@ def acknowledgement(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
                 warming.turn()
             warming.check("the warm-up")
         ours, theirs = (_Flusher(rig, *client) for client in clients)
+        chance = random.Random(0)
         contenders = {
-            "sender": partial(ours.turn, _FLUSH_SECONDS),
-            "released": partial(theirs.turn, _FLUSH_SECONDS, _FLUSH_SECONDS / 2),
+            "sender": partial(ours.turn, chance),
+            "released": partial(theirs.turn, chance),
         }
         samples = interleave(contenders, rig.effort.warm_up, rig.effort.samples, alternate=False)
         if rig.profile:

@@ -57,16 +57,26 @@ def test_a_rate_must_reach_its_bar_and_a_time_must_stay_below(tmp_path: Path) ->
     shown = report.rows_of(results)
     rows = [line.split("|") for line in report.table(shown).splitlines()[2:]]
     assert [row[1].strip("` ") for row in rows if row[-2].strip() == "missed"] == [
+        "database_vs_jdbc",
         "batch_vs_released",
         "arrow_vs_released",
-        "database_vs_jdbc",
-        "small_batch_vs_noop",
         "read_vs_jdbc",
+        "small_batch_vs_noop",
+        "group_vs_query",
         "read_day_bytes",
+        "join_bytes",
     ]
-    assert report.headlines(results, "a\nb\nc").count("2.0 times") == 2
     picture.draw(shown, tmp_path / "bench.svg")
-    assert (tmp_path / "bench.svg").read_text().count("missed") == 6
+    assert (tmp_path / "bench.svg").read_text().count("missed") == 8
+
+
+def test_the_readme_names_the_fastest_rival_and_no_difference_within_the_spread() -> None:
+    results = dict.fromkeys(BARS, Comparison([3e6], [1e6]))
+    results["database_vs_released"] = Comparison([2e6], [1e6])
+    results["read_vs_jdbc"] = Comparison([0.8e6, 0.9e6, 1.2e6, 1.3e6, 1.4e6], [1e6] * 5)
+    write, read = report.headlines(report.rows_of(results)).splitlines()
+    assert "2.0 times as fast as QuestDB's Python client" in write
+    assert "about as fast as Spark's JDBC source" in read
 
 
 def test_writing_some_keys_keeps_the_other_figures_and_names_each_run(tmp_path: Path) -> None:
@@ -91,7 +101,7 @@ def test_writing_some_keys_keeps_the_other_figures_and_names_each_run(tmp_path: 
     assert (second_last in third, last in third, third[-2:]) == (False, True, "C.")
     assert readme.read_bytes() == headlines
     drawn = (tmp_path / "docs/images/bench.svg").read_text(encoding="utf-8")
-    assert (drawn.count("2.00  (bar"), drawn.count("4.00  (bar")) == (len(others), 1)
+    assert (drawn.count("2.00  (goal"), drawn.count("4.00  (goal")) == (len(others), 1)
     assert write(BARS, 5, "D.")[1] == ["D."]
 
 

@@ -6,7 +6,8 @@
  * <p>Start with {@link org.questdbsf.bench.AppendBench}, which appends to a {@link
  * org.questdbsf.bench.BusyRing}, and {@link org.questdbsf.bench.EncodeBench}. {@code LookupBench}
  * counts the table queries of many lanes. {@link org.questdbsf.bench.FloorSink} is the floor of the
- * Spark sink. This package is not part of the product.
+ * Spark sink, and {@link org.questdbsf.bench.PeerSink} its rival. This package is not part of the
+ * product.
  */
 @org.questdbsf.Internal
 package org.questdbsf.bench;
