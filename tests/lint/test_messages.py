@@ -26,7 +26,15 @@ COMMAND = re.compile(r"questdb-sf (slots|frame|dlq|doctor|check)(?: ([a-z-]+))?"
 OTHERS = {
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
-    *("table_name", "wal_tables", "current_timestamp", "from_json", "acked_fsn", "published_fsn"),
+    *(
+        "table_name",
+        "wal_tables",
+        "current_timestamp",
+        "from_json",
+        "date_trunc",
+        "acked_fsn",
+        "published_fsn",
+    ),
     *("base_table_name", "view_name", "view_sql", "view_status"),
     *("lazy_connect", "os_roots", "pem_file", "webpki_roots", "webpki_and_os_roots"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),
