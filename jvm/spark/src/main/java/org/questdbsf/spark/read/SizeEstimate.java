@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.spark.sql.connector.read.Statistics;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.sql.types.NumericType;
 import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
@@ -63,6 +64,9 @@ record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements S
 
   /** SQL for at least the bytes of a value, if they vary. The length of a null is -1. */
   private static Optional<String> length(ReadColumn column) {
+    if (column.dataType() instanceof NumericType || TimeType.step(column.dataType()) > 0) {
+      return Optional.empty(); // also an aggregate, whose name is SQL
+    }
     String name = Sql.identifier(column.name());
     String ofUtf16 = "3L * (length(" + name + ") + 1)";
     return column
