@@ -90,6 +90,7 @@ OLDEST_SPARK_SAMPLE = (
     # The interfaces of pushdown.
     "tests/spark/test_scan.py::test_pushed_parts_show_and_keep_the_result",
     "tests/spark/test_scan.py::test_the_size_is_an_upper_bound",
+    "tests/spark/test_pushdown.py",
     # A stream with its listener, and errors on their way to Python.
     "tests/spark/test_handlers.py::test_handlers_hear_of_starts_ends_and_row_errors",
     "tests/spark/test_exceptions.py",

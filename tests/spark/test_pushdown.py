@@ -95,6 +95,8 @@ def test_infinities_and_overflow_are_left_to_spark(spark, server, table, run):
     rows, *_ = run("SELECT sym, try_sum(big) FROM {t} GROUP BY 1")
     assert rows["a", "None"] == 1
     assert run("SELECT avg(big) FROM {t} WHERE sym = 'a'")[0] == {(str(float(LONG_MAX)),): 1}
+    server.sql(f"INSERT INTO {table} VALUES ({START}, 'a', {LONG_MAX - 1}, 0, 0)")
+    run("SELECT avg(DISTINCT big) FROM {t}")  # two of its longs are the same double
     with settings(spark, {"spark.sql.ansi.enabled": "false"}):
         assert run("SELECT sum(big) FROM {t} WHERE sym = 'b'")[0] == {("-2",): 1}
     with (

@@ -13,6 +13,7 @@ import org.apache.spark.sql.catalyst.expressions.AttributeReference;
 import org.apache.spark.sql.catalyst.expressions.Cast$;
 import org.apache.spark.sql.catalyst.expressions.EqualTo;
 import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.aggregate.AggregateExpression;
 import org.apache.spark.sql.catalyst.expressions.aggregate.Average;
 import org.apache.spark.sql.catalyst.plans.InnerLike;
 import org.apache.spark.sql.catalyst.plans.LeftSemi$;
@@ -26,6 +27,7 @@ import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2ScanRelation;
 import org.apache.spark.sql.execution.datasources.v2.V2ScanRelationPushDown;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.EngineContext;
@@ -94,7 +96,10 @@ public final class PushdownRule extends Rule<LogicalPlan> {
     if (node instanceof Aggregate aggregate) {
       return timesOf(aggregate.child()).map(times -> pushed(node, times)).orElse(node);
     }
-    return node instanceof Join join ? offeringKeys(join) : node;
+    // With the other setting Spark might compute a side twice, and get other keys each time.
+    return node instanceof Join join && SQLConf.get().dynamicPartitionPruningReuseBroadcastOnly()
+        ? offeringKeys(join)
+        : node;
   }
 
   /** Empty unless the plan only selects and filters the rows of a table that takes pushed work. */
@@ -138,13 +143,18 @@ public final class PushdownRule extends Rule<LogicalPlan> {
         : Trees.mapChildren(plan, PushdownRule::unshuffled);
   }
 
-  /** Spark adds the values of an average as doubles anyway. */
+  /** Spark adds the values of an average as doubles anyway, but finds distinct ones before that. */
   private static Expression averagingDoubles(Expression expression) {
-    return expression instanceof Average average
-            && average.child().dataType().equals(DataTypes.LongType)
-        ? Trees.mapChildren(
-            expression, value -> Cast$.MODULE$.apply(value, DataTypes.DoubleType, false))
-        : expression;
+    if (expression instanceof AggregateExpression call
+        && !call.isDistinct()
+        && call.aggregateFunction() instanceof Average average
+        && average.child().dataType().equals(DataTypes.LongType)) {
+      Expression ofDoubles =
+          Trees.<Expression>mapChildren(
+              average, value -> Cast$.MODULE$.apply(value, DataTypes.DoubleType, false));
+      return Trees.mapChildren(expression, part -> part instanceof Average ? ofDoubles : part);
+    }
+    return expression;
   }
 
   private static boolean hasMark(LogicalPlan plan) {
