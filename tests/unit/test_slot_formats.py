@@ -65,6 +65,17 @@ def test_a_slot_of_the_released_client_can_be_sent(tmp_path, name, expected):
     assert slot_commands.plan_repair(slot).given_up == []
 
 
+def test_another_client_may_use_a_spare_after_a_newer_segment(tmp_path):
+    slot = make_delta_slot(tmp_path, (0, 2), (2, 2), (4, 2), (6, 2), ours=False)
+    second, third = (slot / f"sf-{n:016x}.sfa" for n in (1, 2))
+    earlier, later = second.read_bytes(), third.read_bytes()
+    second.write_bytes(later)
+    third.write_bytes(earlier)
+    assert state(slot) == (slots.CLEAN, -1, 7)
+    assert symbols(slot) == [f"s{n // 2}" for n in range(8)]
+    assert slot_commands.plan_repair(slot).given_up == []
+
+
 @pytest.mark.parametrize(
     ("name", "kept"),
     [("gap", 13), ("off_man_corrupt", 4), ("off_dict_wrong", 4)],

@@ -310,8 +310,12 @@ def dump(slot: str | os.PathLike[str], rows: bool = False) -> Iterator[dict[str,
     """
     directory = Path(slot)
     files = [directory / name for name in _names(directory) if name.endswith(SEGMENT_SUFFIX)]
-    # The order of creation is that of the FSNs, and also holds for a segment whose header is damaged.
-    files.sort(key=lambda file: (_judge.generation(found := scan(file)), found.base_fsn))
+    if (
+        inspect(directory).verdict == REFUSED
+    ):  # a header may be damaged, but the names tell the order
+        files.sort(key=lambda file: (_judge.generation(found := scan(file)), found.base_fsn))
+    else:
+        files.sort(key=lambda file: scan(file).base_fsn)
     try:
         symbols = _symbols.Dictionary(_side_files.dictionary(directory))
     except OSError:  # inspect() reports it; the frames can still be saved

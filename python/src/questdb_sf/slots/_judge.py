@@ -128,7 +128,7 @@ def judge_frames(segments: Sequence[Segment], clues: Clues) -> Judgement:
         result.kept = kept + framed[-1:]
         result.acked = max(acked, result.kept[0].base_fsn - 1)
         result.refusal = (
-            _order(framed)
+            _order(framed, clues)
             or _front(framed, result.kept[0], clues, result.missing)
             or contiguity(result.kept)
         )
@@ -228,10 +228,14 @@ def _last_held(segment: Segment, following: Segment) -> int:
     return max(segment.last_fsn, torn_up_to)
 
 
-def _order(framed: Sequence[Segment]) -> str | None:
-    """Segments are made in the order of their frames, so a base FSN out of it is wrong."""
+def _order(framed: Sequence[Segment], clues: Clues) -> str | None:
+    """Segments are made in the order of their frames, so a base FSN out of it is wrong.
+
+    Another client may overtake its own spare, so two that join without a gap pass if a manifest vouches for the ends.
+    """
     for before, after in pairwise(framed):
-        if generation(before) > generation(after):
+        joins = clues.manifest is not None and before.last_fsn + 1 == after.base_fsn
+        if generation(before) > generation(after) and not joins:
             return (
                 f"{before.file} begins with FSN {before.base_fsn}, but the older {after.file} begins with FSN "
                 f"{after.base_fsn}: one of the two headers is wrong"

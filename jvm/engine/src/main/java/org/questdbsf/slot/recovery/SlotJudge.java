@@ -332,12 +332,17 @@ final class SlotJudge {
     return fits ? Math.min(evidence.witness().get().marks().forced(), published) : -1;
   }
 
-  /** Checks that base FSNs follow the order in which the segments were created. */
+  /**
+   * Checks that base FSNs follow the order in which the segments were created. Another client may
+   * overtake its own spare, so two that join without a gap pass if a manifest vouches for the ends.
+   */
   private void checkOrder() throws Refusal {
     for (int i = 1; i < framed.size(); i++) {
       ScannedFile before = framed.get(i - 1);
       ScannedFile after = framed.get(i);
-      if (before.generation() > after.generation()) {
+      boolean joins =
+          evidence.manifest().isPresent() && before.scan().lastFsn() + 1 == after.scan().baseFsn();
+      if (before.generation() > after.generation() && !joins) {
         throw new Refusal(
             ("%s begins with FSN %s, but the older %s begins with FSN %s: one of the two headers is"
                     + " wrong")

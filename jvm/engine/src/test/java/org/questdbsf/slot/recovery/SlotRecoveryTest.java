@@ -370,6 +370,18 @@ class SlotRecoveryTest {
     assertEquals(ErrorCode.SLOT_REFUSED, e.code());
   }
 
+  @Test
+  void anotherClientMayUseASpareAfterANewerSegment() throws Exception {
+    Path swapped = fix.slot("swapped");
+    SlotFiles.copy(resource("multi_segment"), swapped);
+    Files.move(
+        swapped.resolve(SegmentFormat.fileName(0)), swapped.resolve(SegmentFormat.fileName(3)));
+    try (Slot slot = fix.open("swapped", DiskIo.PRODUCTION)) {
+      assertEquals(RecoveryReport.Verdict.CLEAN, slot.report().verdict());
+      assertEquals(List.of(-1L, 19L), List.of(slot.ring().ackedFsn(), slot.ring().publishedFsn()));
+    }
+  }
+
   private static Path resource(String name) throws Exception {
     return Path.of(SlotRecoveryTest.class.getResource("/slots/" + name).toURI());
   }
