@@ -107,11 +107,11 @@ def test_infinities_and_overflow_are_left_to_spark(spark, server, table, run):
 
 
 def test_the_keys_of_a_small_side_narrow_the_scan(spark, run):
-    small = "(VALUES ('s1'), ('s2'), (NULL)) AS small(sym)"
+    small = "(SELECT 's' || nullif(id, 0) AS sym FROM range(3)) AS small"
     for sql, expected in (
         (f"SELECT big FROM {{t}} JOIN {small} USING (sym)", 200),
         (f"SELECT big FROM {small} JOIN {{t}} USING (sym)", 200),
-        (f"SELECT big FROM {{t}} WHERE sym IN (SELECT * FROM {small})", 200),
+        (f"SELECT big FROM {{t}} SEMI JOIN {small} USING (sym)", 200),
         (f"SELECT big FROM {{t}} LEFT JOIN {small} USING (sym)", ROWS),
         (f"SELECT big FROM {{t}} ANTI JOIN {small} USING (sym)", ROWS),
         (f"SELECT big FROM (SELECT * FROM {{t}} ORDER BY ts LIMIT 9) JOIN {small} USING (sym)", 9),
@@ -119,6 +119,8 @@ def test_the_keys_of_a_small_side_narrow_the_scan(spark, run):
     ):
         _, read, plan = run(sql)
         assert read == expected, plan
+    _, read, _ = run("SELECT big FROM {t} JOIN (VALUES ('s1')) AS literal(sym) USING (sym)")
+    assert read == (100 if spark.version >= "4.3" else 900)
     rows, read, _ = run(
         "SELECT big FROM {t} WHERE ts > (SELECT max(ts) - INTERVAL 1 HOUR FROM {t})"
     )

@@ -15,6 +15,7 @@ import org.apache.spark.sql.catalyst.expressions.EqualTo;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.aggregate.AggregateExpression;
 import org.apache.spark.sql.catalyst.expressions.aggregate.Average;
+import org.apache.spark.sql.catalyst.optimizer.PushDownPredicates;
 import org.apache.spark.sql.catalyst.plans.InnerLike;
 import org.apache.spark.sql.catalyst.plans.LeftSemi$;
 import org.apache.spark.sql.catalyst.plans.logical.Aggregate;
@@ -45,6 +46,7 @@ import org.slf4j.Logger;
  */
 public final class PushdownRule extends Rule<LogicalPlan> {
   private static final Logger LOG = ShownLog.of(PushdownRule.class);
+  private static final int MAX_STEPS = 100;
 
   /** The extensions that have the rule. Sessions that are made from one another share them. */
   private static final PerContext<Set<Object>> EXTENDED =
@@ -193,9 +195,24 @@ public final class PushdownRule extends Rule<LogicalPlan> {
         .map(
             key ->
                 Trees.<LogicalPlan>mapChildren(
-                    join,
-                    side -> side.equals(other) ? new Filter(new EqualTo(key, key), side) : side))
+                    join, side -> side.equals(other) ? filtered(side, key) : side))
         .orElse(join);
+  }
+
+  /**
+   * Moves the filter to its final place. Spark copies the side before it would do that, and takes
+   * keys only from a broadcast that equals the copy.
+   */
+  private static LogicalPlan filtered(LogicalPlan side, AttributeReference key) {
+    LogicalPlan plan = new Filter(new EqualTo(key, key), side);
+    for (int step = 0; step < MAX_STEPS; step++) {
+      LogicalPlan moved = PushDownPredicates.apply(plan);
+      if (moved.equals(plan)) {
+        break;
+      }
+      plan = moved;
+    }
+    return plan;
   }
 
   /** The columns that must be equal to something for a condition to hold. */
