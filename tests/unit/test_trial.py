@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import socket
+import sys
 from pathlib import Path
 
 import pytest
 
 from questdb_sf import cli
-from questdb_sf._trial import demo, rows, server
+from questdb_sf._text.output import aligned
+from questdb_sf._trial import demo, progress, rows, server
 
 REPO = Path(__file__).resolve().parents[2]
 
@@ -90,3 +93,25 @@ def test_the_demo_fails_if_a_promise_is_broken(fault: dict) -> None:
     }
     assert demo.promises_held(good, killed=True)
     assert not demo.promises_held(good | fault, killed=True)
+
+
+def test_columns_line_up_with_wide_and_combining_characters() -> None:
+    table = aligned([["city", "n"], ["東京", 10], ["Zu\u0308rich", 5]], numbers=True)
+    assert table == ["city     n", "東京    10", "Zu\u0308rich   5"]
+
+
+def test_a_terminal_shows_a_clock_that_lines_replace(monkeypatch) -> None:
+    screen, device = os.openpty()
+    with (
+        os.fdopen(screen, "rb", buffering=0) as shown,
+        os.fdopen(device, "w", encoding="utf-8") as terminal,
+    ):
+        monkeypatch.setattr(sys, "stderr", terminal)
+        with progress.clock():
+            seen = b""
+            while b"working" not in seen:
+                seen += shown.read(100)
+            progress.say("next")
+            while b"next\r\n" not in seen:
+                seen += shown.read(100)
+    assert re.search(rb"working, \d+ s\r +\rnext", seen)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import html
 import os
 import sys
+import unicodedata
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, TextIO
 
@@ -29,9 +30,19 @@ def paint(text: str, kind: str, colours: bool) -> str:
 def aligned(rows: Sequence[Sequence[object]], *, numbers: bool = False) -> list[str]:
     """Pads cells into columns. With ``numbers``, all columns but the first are right-aligned."""
     cells = [[shown.message(str(cell)) for cell in row] for row in rows]
-    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    specs = [f"{'>' if numbers and i else '<'}{width}" for i, width in enumerate(widths)]
-    return ["  ".join(map(format, row, specs)).rstrip() for row in cells]
+    widths = [max(map(_width, column)) for column in zip(*cells, strict=True)]
+
+    def padded(index: int, cell: str) -> str:
+        blanks = " " * (widths[index] - _width(cell))
+        return blanks + cell if numbers and index else cell + blanks
+
+    return ["  ".join(map(padded, range(len(row)), row)).rstrip() for row in cells]
+
+
+def _width(text: str) -> int:
+    """The columns that a terminal gives a text: two for a wide character, and none for a combining mark."""
+    spacing = (c for c in text if unicodedata.category(c) not in ("Mn", "Me"))
+    return sum(2 if unicodedata.east_asian_width(c) in ("W", "F") else 1 for c in spacing)
 
 
 def html_rows(rows: Iterable[Sequence[str]]) -> str:

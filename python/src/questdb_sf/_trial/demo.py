@@ -3,7 +3,7 @@
 Two streaming queries write the same files with ``commit_on=store``: one to a table with deduplication keys, one to a
 table without. The demo hands the files to Spark one by one, so the kill always meets unacknowledged rows.
 
-Progress goes to standard error, and standard output has one JSON line.
+Progress goes to standard error, and standard output has one JSON line unless it is a terminal.
 """
 
 from __future__ import annotations
@@ -20,8 +20,9 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
-from questdb_sf._text.output import aligned, say
-from questdb_sf._trial import session, signals
+from questdb_sf._text.output import aligned
+from questdb_sf._trial import progress, session, signals
+from questdb_sf._trial.progress import say
 from questdb_sf._trial.rows import Difference, Source
 from questdb_sf._trial.server import DESCRIPTION, LocalServer, free_port
 from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError, UseError
@@ -54,7 +55,7 @@ class Server(Protocol):
 
 def local_server(directory: Path) -> Server:
     """The package's own server."""
-    _say(f"starting {DESCRIPTION}")
+    say(f"starting {DESCRIPTION}")
     quick = ("-XX:TieredStopAtLevel=1", "-Dquestdbsf.testserver.noConsole=true")
     return LocalServer(directory, free_port(), java_options=quick)
 
@@ -63,23 +64,28 @@ def main(
     load: Callable[[], Source],
     target: Callable[[Path], Server] | str = local_server,
     keep: bool = False,
+    as_json: bool = False,
 ) -> int:
     """Runs the demo. Returns 0 if every row arrived unchanged.
 
     :param target: makes a server in a directory; or the connect string of one that is not to be killed
     :param keep: whether to keep the tables and files
+    :param as_json: whether to print the JSON line also on a terminal
     """
     started = time.monotonic()
     try:
-        with signals.deferred(), contextlib.ExitStack() as cleanup:
+        with signals.deferred(), progress.clock(), contextlib.ExitStack() as cleanup:
             result = _run(load, target, keep, cleanup)
     except signals.Interrupted as interrupted:
-        _say("interrupted")
+        say("interrupted")
         return interrupted.status
     result["seconds"] = round(time.monotonic() - started, 1)
     held = promises_held(result, killed=not isinstance(target, str))
-    _say("every row arrived unchanged" if held else "FAILED: see the counts below")
-    print(json.dumps(result))
+    say("every row arrived unchanged" if held else "FAILED: see the counts below")
+    if as_json or not sys.stdout.isatty():
+        print(json.dumps(result))
+    elif not held:
+        say("\n".join(aligned(list(result.items()))))
     return 0 if held else 1
 
 
@@ -105,12 +111,12 @@ def _run(
     builder = session.builder()
     work = Path(tempfile.mkdtemp(prefix="questdb-sf-demo-")).resolve()
     if keep:
-        cleanup.callback(_say, f"kept: the source files, the logs and a local database in {work}")
+        cleanup.callback(say, f"kept: the source files, the logs and a local database in {work}")
     else:
         cleanup.callback(shutil.rmtree, work, ignore_errors=True)
     source = load()
     files = source.write_files(work / "waiting", _FILES)
-    _say(f"{len(source.rows):,} {source.table} in {_FILES} files")
+    say(f"{len(source.rows):,} {source.table} in {_FILES} files")
     server, table = None, source.table
     if isinstance(target, str):
         connect_string, table = target, f"questdb_sf_demo_{secrets.token_hex(6)}"
@@ -120,7 +126,7 @@ def _run(
         server.start()
         connect_string = f"ws::addr={server.addr};"
     signals.check()
-    _say("starting Spark")
+    say("starting Spark")
     spark = cleanup.enter_context(session.running(builder, work))
     signals.check()
     run = _Run(source, session.Sql(spark, connect_string), table, server)
@@ -163,13 +169,13 @@ class _Run:
             try:
                 self._sql.rows(f"DROP TABLE IF EXISTS {table}")
             except QuestDBSfError as error:
-                _say(f"table {table} was not dropped: {error.message}")
+                say(f"table {table} was not dropped: {error.message}")
 
     def start(self, spark: Any, connect_string: str, work: Path) -> None:
         """Starts the queries on a directory that is still empty."""
         source = self._source
         (work / "source").mkdir()
-        _say(f"streaming to {self._keyed}, which has deduplication keys, and {self._plain}")
+        say(f"streaming to {self._keyed}, which has deduplication keys, and {self._plain}")
         options = {
             "connect_string": connect_string,
             "timestamp": source.keys[0],
@@ -198,14 +204,14 @@ class _Run:
 
     def stream(self, files: list[tuple[Path, int]], directory: Path) -> None:
         """Hands over the files, with the outage in their midst, and waits until all rows are acknowledged."""
-        _say(f"\n{'server':6}  {'written':>9}  {'acknowledged':>12}  {'waiting':>9}  reconnects")
+        say(f"\n{'server':6}  {'written':>9}  {'acknowledged':>12}  {'waiting':>9}  reconnects")
         server, before = self._server, 0
         for index, (file, rows) in enumerate(files):
             if server and index == _KILL_AT:
                 self._await_delivery()
                 server.pause()
             if server and index == _RESTART_AT:
-                _say("starting the server again on the same directory")
+                say("starting the server again on the same directory")
                 server.start()
             file.rename(directory / file.name)
             self._await_batch(index, rows)
@@ -250,7 +256,7 @@ class _Run:
         self._rows_at_kill = self._received(self._keyed) or acknowledged
         self._unacked_at_kill = written - acknowledged
         server.kill()
-        _say(
+        say(
             f"SIGKILL: the server dies with {self._unacked_at_kill:,} rows unacknowledged; the stream continues"
         )
 
@@ -262,26 +268,26 @@ class _Run:
     def _show(self, state: str, rows: int) -> None:
         now = counters(self._queries[0])
         waiting = now.undelivered_rows
-        _say(
+        say(
             f"{state:6}  {rows:>9,}  {rows - waiting:>12,}  {waiting:>9,}  {now.reconnects_succeeded:>10}"
         )
 
     def judge(self, load: Callable[..., Any]) -> dict[str, Any]:
         """Reads both tables back. Returns the result without its duration."""
         source, now = self._source, counters(self._queries[0])
-        _say("")
+        say("")
         for line in str(now).splitlines():
-            _say(line)
-        _say("\nreading both tables back with Spark, and comparing every value with the source")
+            say(line)
+        say("\nreading both tables back with Spark, and comparing every value with the source")
         keyed_rows, keyed = self._compare(load(table=self._keyed))
         plain_rows, plain = self._compare(load(table=self._plain))
         summary = source.summary.format(table=self._keyed)
         frame = load(query=summary)
         rows = [[f"{c:.1f}" if isinstance(c, float) else c for c in row] for row in frame.collect()]
         for line in ("", summary, *aligned([frame.columns, *rows], numbers=True), ""):
-            _say(line)
+            say(line)
         if plain.duplicates:
-            _say(f"{self._plain} has {plain.duplicates:,} rows twice: that is what keys prevent")
+            say(f"{self._plain} has {plain.duplicates:,} rows twice: that is what keys prevent")
         return {
             "rows_read": len(source.rows),
             "rows_in_questdb": keyed_rows,
@@ -316,8 +322,3 @@ class _Run:
 
 def _load(spark: Any, connect_string: str, **what: str) -> Any:
     return spark.read.format(FORMAT).options(connect_string=connect_string, **what).load()
-
-
-def _say(text: str) -> None:
-    for line in text.split("\n"):
-        say(line, file=sys.stderr)

@@ -71,7 +71,7 @@ def show_demo(options: argparse.Namespace) -> int:
     from questdb_sf._trial import demo, rows
 
     if options.addr is None:
-        return demo.main(rows.readings, keep=options.keep)
+        return demo.main(rows.readings, keep=options.keep, as_json=options.json)
     connect_string = commands.connect_string(options.addr)
     # The sink would wait for a server that is away.
     for finding in commands.check(connect_string)["findings"]:
@@ -80,4 +80,4 @@ def show_demo(options: argparse.Namespace) -> int:
             raise DeliveryError(
                 ErrorCode.CONNECT_FAILED, f"{finding['about']}: {finding['what']}{todo}"
             )
-    return demo.main(rows.readings, connect_string, options.keep)
+    return demo.main(rows.readings, connect_string, options.keep, options.json)

@@ -25,7 +25,8 @@ public final class Main {
         --host H              address to listen on (default 127.0.0.1)
         --ack-delay-millis N  delay every acknowledgement by N ms (default 0)
         --like july|10.1      the QuestDB to imitate when a table is dropped or altered
-                              (default: QUESTDB_SF_TESTSERVER_LIKE, or july)
+                              (default: QUESTDB_SF_TESTSERVER_LIKE, or july;
+                              `questdb-sf server` uses 10.1 in place of july)
         --max-uncommitted-rows N                 as qwp.max.uncommitted.rows
         --deny-suspended-writes true|false       as cairo.wal.apply.suspended.write.denied
         --user U --password P require basic authentication
