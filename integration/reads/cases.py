@@ -144,7 +144,9 @@ class Questions:
     def _key(self) -> str:
         if self._has_timestamp() and self._chance.random() < 0.3:
             return f"date_trunc('{self._chance.choice(_UNITS)}', ts)"
-        return self._join_key()
+        key = self._join_key()
+        # Spark 4.3 itself splits the nulls of a nanosecond type into several groups, so Parquet has no right answer.
+        return "`ts`" if key == "`fine`" else key
 
     def _has_timestamp(self) -> bool:
         return self._compared["ts"].spark in ("TIMESTAMP", "TIMESTAMP_NTZ", "DATE")
