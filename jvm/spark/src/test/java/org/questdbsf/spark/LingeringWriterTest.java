@@ -50,12 +50,12 @@ class LingeringWriterTest {
   void rowsGoTogetherWhenTheyAreDueAndAreCountedOnce() throws Exception {
     try (LingeringWriter writer = writer(50, Planned.store(dir))) {
       for (int n = 1; n <= 10; n++) {
-        executor.pass(Duration.ofMillis(5));
+        executor.pass(Duration.ofMillis(4)); // with 5, nine rows are due before the tenth comes
         writer.write(row(n));
       }
       Await.until("the rows are counted", () -> value(SfMetric.ROWS_WRITTEN) == 10);
-      assertEquals(0, value(SfMetric.FRAMES_WRITTEN), "the rows have waited 22.5 ms on average");
-      executor.pass(Duration.ofMillis(5));
+      assertEquals(0, value(SfMetric.FRAMES_WRITTEN), "the rows have waited 18 ms on average");
+      executor.pass(Duration.ofMillis(7));
       Await.until("a frame", () -> value(SfMetric.FRAMES_WRITTEN) == 1);
       writer.write(row(11));
       executor.pass(Duration.ofMillis(25));
