@@ -224,7 +224,7 @@ def test_the_bill_of_materials_has_the_shape_of_cyclonedx_1_5(archive: Path) -> 
 
 
 def test_standalone_holds_the_engine_with_all_it_needs_and_no_spark() -> None:
-    assert "Main-Class: org.questdbsf.orphan.DrainCommand\r\n" in manifest(STANDALONE)
+    assert "Main-Class: org.questdbsf.command.DrainCommand\r\n" in manifest(STANDALONE)
     for part in ("org/questdbsf/sender/", "io/netty/", "org/slf4j/simple/", "com/sun/jna/"):
         assert has(STANDALONE, part), part
     assert not has(STANDALONE, "org/questdbsf/spark/")

@@ -105,7 +105,7 @@ FAULTS = (
     ),
     Fault(
         "recovery forgets the last frame",
-        f"{ENGINE}/slot/recovery/SlotJudge.java",
+        f"{ENGINE}/slot/recovery/SlotValidator.java",
         "long published = framed.get(framed.size() - 1).scan().lastFsn();",
         "long published = framed.get(framed.size() - 1).scan().lastFsn() - 1;",
         # A kill run loses no row to this: the witness notices, and the slot is refused.
@@ -199,7 +199,7 @@ FAULTS = (
     Fault(
         "no audit: every OK settles its frames",
         f"{ENGINE}/deliver/AckTracker.java",
-        "OkAudit.Verdict verdict = audit.judge(ok.sequence(), tables, now);",
+        "OkAudit.Verdict verdict = audit.validate(ok.sequence(), tables, now);",
         "OkAudit.Verdict verdict = OkAudit.Verdict.PROVEN;",
         (TABLES_DROPPED, JUnit(("org.questdbsf.deliver.AckAuditTest",))),
     ),
@@ -233,14 +233,14 @@ FAULTS = (
     ),
     Fault(
         "no refit: frames are sent as they were stored",
-        f"{ENGINE}/deliver/FrameRefitter.java",
-        "Refit refit = fit.refit(frame).orElse(null);",
-        "Refit refit = null;",
+        f"{ENGINE}/deliver/FrameConverter.java",
+        "ConvertedFrame refit = fit.convert(frame).orElse(null);",
+        "ConvertedFrame refit = null;",
         (VALUES_FITTED,),
     ),
     Fault(
         "no key check: rows may lack a DEDUP key",
-        f"{ENGINE}/table/TableFit.java",
+        f"{ENGINE}/table/SchemaMatch.java",
         "facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));",
         "",
         (VALUES_FITTED,),

@@ -100,8 +100,8 @@ def _takes_library(directory: Path) -> bool:
 
 
 def repair(slot: Path, plan: Mapping[str, Any]) -> dict[str, Any]:
-    """Applies a plan through ``org.questdbsf.orphan.RepairCommand``, which describes it. Returns the report."""
-    command = [*_main_class("org.questdbsf.orphan.RepairCommand"), str(slot)]
+    """Applies a plan through ``org.questdbsf.command.RepairCommand``, which describes it. Returns the report."""
+    command = [*_main_class("org.questdbsf.command.RepairCommand"), str(slot)]
     return _report(_run(command, None, lines=[json.dumps(plan)]))
 
 
@@ -109,14 +109,14 @@ def send_frames(
     slot: Path, server: str, messages: Sequence[bytes], tables: Collection[str], unit: str | None
 ) -> dict[str, Any]:
     """Sends frames from a new slot, in which their FSNs count from 0. Returns the report of :func:`drain`."""
-    command = [*_main_class("org.questdbsf.orphan.FramesCommand"), str(slot)]
+    command = [*_main_class("org.questdbsf.command.FramesCommand"), str(slot)]
     lines = [json.dumps(sorted(tables)), *(base64.b64encode(m).decode() for m in messages)]
     return _report(_run([*command, unit] if unit else command, server, lines=lines))
 
 
 def check(server: str, *tables: str) -> dict[str, Any]:
-    """What ``org.questdbsf.check.CheckCommand`` reports of servers and tables."""
-    return _report(_run([*_main_class("org.questdbsf.check.CheckCommand"), *tables], server))
+    """What ``org.questdbsf.command.CheckCommand`` reports of servers and tables."""
+    return _report(_run([*_main_class("org.questdbsf.command.CheckCommand"), *tables], server))
 
 
 def _main_class(name: str) -> list[str]:
@@ -148,10 +148,10 @@ def spark_jars() -> Path:
 
 
 class RowReplay:
-    """Sends rows through ``org.questdbsf.letters.ReplayCommand``, which describes the lines. A context manager."""
+    """Sends rows through ``org.questdbsf.command.ReplayCommand``, which describes the lines. A context manager."""
 
     def __init__(self, server: str) -> None:
-        program = ["-cp", str(jar.jar_path()), "org.questdbsf.letters.ReplayCommand"]
+        program = ["-cp", str(jar.jar_path()), "org.questdbsf.command.ReplayCommand"]
         self._process = subprocess.Popen(
             [str(java()), _SILENT, *program],
             env=_environment(server),

@@ -1,4 +1,4 @@
-"""Makes text from users and servers safe for a message or a terminal, by the rules of the JVM's ``Shown``."""
+"""Makes text from users and servers safe for a message or a terminal, by the rules of the JVM's ``Escaping``."""
 
 from __future__ import annotations
 

@@ -87,7 +87,7 @@ class Jvm:
             self.numbers = jpype.JClass("org.questdbsf.arrow.ArrowNumbers")
             self.types = jpype.JClass("org.questdbsf.qwp.QwpType")
             self.names = jpype.JClass("org.questdbsf.qwp.Names")
-            self.column_type = jpype.JClass("org.questdbsf.fit.ColumnType")
+            self.column_type = jpype.JClass("org.questdbsf.convert.ColumnType")
             self.table_spec = jpype.JClass("org.questdbsf.table.TableSpec")
             self.list = jpype.JClass("java.util.ArrayList")
             self.units = jpype.JClass("java.time.temporal.ChronoUnit")

@@ -29,7 +29,7 @@ class PackagesTest {
       qwp.encode     error qwp
       qwp.frame      qwp qwp.encode
       qwp.result     error qwp
-      fit            error qwp qwp.encode qwp.frame
+      convert        error qwp qwp.encode qwp.frame
       slot.io
       runtime        slot.io
       slot.log       error runtime slot.io
@@ -42,19 +42,20 @@ class PackagesTest {
       net.sql        error net net.query qwp qwp.result runtime
       config         error net qwp runtime slot.log
       metadata       error net net.sql qwp runtime
-      table          error fit metadata net net.sql qwp qwp.encode qwp.frame runtime
-      read           config error fit metadata net net.query net.sql qwp qwp.result runtime
+      table          error convert metadata net net.sql qwp qwp.encode qwp.frame runtime
+      read           config error convert metadata net net.query net.sql qwp qwp.result runtime
       check          config error metadata net net.sql net.ws runtime table
-      target         config error fit metadata net qwp slot.dir slot.io table
+      target         config error convert metadata net qwp slot.dir slot.io table
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode qwp.frame slot.log
       ack            net.ws qwp qwp.frame
-      deliver        ack config error fit net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
-      orphan         config deliver error fit net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
-      sender         config deliver error fit metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
-      arrow          error fit qwp qwp.encode sender status
-      letters        config deliver error fit metadata net net.sql qwp qwp.encode reject sender status table
+      deliver        ack config error convert net net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
+      orphan         config deliver error convert net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
+      sender         config deliver error convert metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target
+      arrow          error convert qwp qwp.encode sender status
+      deadletter     config deliver error convert metadata net net.sql qwp qwp.encode reject sender status table
+      command        check config convert deadletter deliver error net net.sql orphan reject runtime slot.dir slot.io slot.log slot.recovery status table target
       """;
 
   private static final JavaClasses ENGINE =

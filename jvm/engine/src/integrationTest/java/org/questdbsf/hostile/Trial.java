@@ -41,7 +41,7 @@ final class Trial {
   private static final int ROWS_AFTERWARDS = 2;
 
   /** For everything that is over in about a second; how slow a machine may be is not on trial. */
-  private static final long PATIENCE_MILLIS = 60_000;
+  private static final long TIMEOUT_MILLIS = 60_000;
 
   /** An end and two attempts more: it goes on trying. */
   private static final int CONNECTIONS = 3;
@@ -82,7 +82,7 @@ final class Trial {
           finish(sender);
         }
       } catch (SfException e) {
-        judge(e);
+        validate(e);
         ended = true;
       }
       if (ended) {
@@ -133,14 +133,14 @@ final class Trial {
   }
 
   private void judgeEnd(Sender sender, HostileServer server) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
     while (!hasEnded(sender, server)) {
       if (System.nanoTime() - end > 0) {
         faults.add(
             "not "
                 + mode.end()
                 + " within "
-                + PATIENCE_MILLIS
+                + TIMEOUT_MILLIS
                 + " ms: "
                 + server.upgrades()
                 + " connections, "
@@ -150,11 +150,11 @@ final class Trial {
       Thread.sleep(2); // there is no event for "nothing more happens"
     }
     if (sender.terminalError().isPresent()) {
-      judge(assertThrows(SfException.class, sender::checkError));
+      validate(assertThrows(SfException.class, sender::checkError));
     }
   }
 
-  private void judge(SfException end) {
+  private void validate(SfException end) {
     if (mode.end() != Mode.End.TERMINAL || end.code() != mode.error()) {
       faults.add("ended by " + end.getMessage());
     }
@@ -195,7 +195,7 @@ final class Trial {
 
   private void finish(Sender sender) throws InterruptedException {
     publish(sender, ROWS_AFTERWARDS);
-    if (!sender.drain(PATIENCE_MILLIS)) {
+    if (!sender.drain(TIMEOUT_MILLIS)) {
       faults.add("not drained after the server was healed: " + sender.state());
     }
   }

@@ -188,7 +188,7 @@ public final class OkAudit {
    * @param sequence the last message it acknowledges; must have been sent
    * @param entries the tables it names
    */
-  public Verdict judge(long sequence, List<TableTxn> entries, long now) {
+  public Verdict validate(long sequence, List<TableTxn> entries, long now) {
     for (; audited < sequence; audited++) {
       inFlight.removeFirst(count);
     }
@@ -202,7 +202,7 @@ public final class OkAudit {
     exact = inFlight.areAllSimple();
     for (Table table : touched) {
       exact &= table.commits == 1 && table.reported > 0;
-      Verdict verdict = judge(table, millis(now));
+      Verdict verdict = validate(table, millis(now));
       worst = verdict.compareTo(worst) > 0 ? verdict : worst;
       table.commits = 0;
       table.reported = 0;
@@ -219,7 +219,7 @@ public final class OkAudit {
     table.newestSent = sentMillis;
   }
 
-  private Verdict judge(Table table, long now) {
+  private Verdict validate(Table table, long now) {
     long least = table.transaction + table.commits;
     if (table.reported < least) {
       unprovenTable = table.name;
@@ -229,7 +229,7 @@ public final class OkAudit {
               ? "names no transaction of the table"
               : "names transaction %s of the table, too low for %s commits after transaction %s"
                   .formatted(table.reported, table.commits, table.transaction);
-      return table.identity == null ? Verdict.UNPROVEN : judgeShortfall(table, least);
+      return table.identity == null ? Verdict.UNPROVEN : auditShortfall(table, least);
     }
     // With several commits and no baseline, the number may date from before the table was dropped.
     boolean countable = table.transaction > 0 || table.commits == 1;
@@ -246,7 +246,7 @@ public final class OkAudit {
     return Verdict.PROVEN;
   }
 
-  private Verdict judgeShortfall(Table table, long least) {
+  private Verdict auditShortfall(Table table, long least) {
     if (table.reported == 0 || table.reported > table.transaction) {
       table.doubted = true;
       // If the rows are there, so are their commits. Without a baseline they cannot be counted.

@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
-import org.questdbsf.fit.ColumnFit;
-import org.questdbsf.fit.NestedLists;
-import org.questdbsf.fit.ValueKind;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.NestedLists;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.SourceRows;
@@ -17,7 +17,7 @@ import org.questdbsf.qwp.encode.SourceSpans;
 record ArrowValues(ValueKind kind, Reader reader) {
   /** Gives one value to the fit. Called once for each value that is not null, in order. */
   interface Reader {
-    void put(int index, ColumnFit fit, ColumnBuffer out);
+    void put(int index, ColumnConverter fit, ColumnBuffer out);
   }
 
   static ArrowValues numbers(QwpType type, ArrowNumbers numbers) {
@@ -25,7 +25,7 @@ record ArrowValues(ValueKind kind, Reader reader) {
         ValueKind.of(type), (index, fit, out) -> put(numbers.get(index), fit, out));
   }
 
-  private static void put(Number number, ColumnFit fit, ColumnBuffer out) {
+  private static void put(Number number, ColumnConverter fit, ColumnBuffer out) {
     if (number instanceof Long whole) {
       fit.putInteger(whole, out);
     } else if (number instanceof Float single) {
@@ -47,7 +47,7 @@ record ArrowValues(ValueKind kind, Reader reader) {
         (index, fit, out) -> {
           long time = numbers.get(index).longValue();
           if (Math.multiplyHigh(time, factor) != time * factor >> 63) {
-            throw ColumnFit.invalid("time " + time + " is out of range in microseconds");
+            throw ColumnConverter.invalid("time " + time + " is out of range in microseconds");
           }
           fit.putTime(time * factor, type, out);
         });

@@ -1,15 +1,15 @@
 package org.questdbsf.arrow;
 
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnFit;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
-import org.questdbsf.fit.ValueKind;
 
 /** The type that the caller wants a column to have, if that is not the type of its layout. */
 public final class Conversion {
-  final ColumnFit fit;
+  final ColumnConverter fit;
   private final String label;
   private final boolean hasUnit;
 
@@ -32,7 +32,9 @@ public final class Conversion {
     if (ValueKind.of(target.type()) == ValueKind.DECIMAL && target.precision() == 0) {
       throw unsupported(type + " needs a precision and a scale here, as in DECIMAL(18,3)");
     }
-    this.fit = new ColumnFit("", target, hasUnit ? FitRules.PLAIN.withUnit(unit) : FitRules.PLAIN);
+    this.fit =
+        new ColumnConverter(
+            "", target, hasUnit ? ConversionRules.PLAIN.withUnit(unit) : ConversionRules.PLAIN);
   }
 
   /** Throws TYPE_UNSUPPORTED if no value of this kind can be converted. */

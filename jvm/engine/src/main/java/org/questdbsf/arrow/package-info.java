@@ -8,7 +8,7 @@
  * the rows into frames, has {@link org.questdbsf.qwp.encode.BulkColumn} fill the block, and
  * publishes it. A column with a {@link org.questdbsf.arrow.Conversion} is instead read value by
  * value, by {@link org.questdbsf.arrow.ArrowValues} and {@link org.questdbsf.arrow.ArrowNumbers},
- * and judged by {@link org.questdbsf.fit.ColumnFit}.
+ * and checked by {@link org.questdbsf.convert.ColumnConverter}.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Nothing in the
  * engine depends on it.

@@ -1,7 +1,7 @@
 /**
  * Server requests for {@code questdb-sf check} that send no frames. {@link
  * org.questdbsf.check.ServerCheck} checks servers and tables and fills a {@link
- * org.questdbsf.check.CheckReport}; {@link org.questdbsf.check.CheckCommand} is the program that
+ * org.questdbsf.check.CheckReport}; {@link org.questdbsf.command.CheckCommand} is the program that
  * the Python package starts.
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). Must not depend on:

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Shown;
 import org.questdbsf.net.Endpoint;
 
 /** Reads the entries of {@code addr}: host, host:port, [IPv6] or [IPv6]:port, also as a URL. */
@@ -94,7 +94,7 @@ public final class Addresses {
 
   private static SfException invalid(String entry, String what) {
     // Hide a URL's query, and any key that ';;' merged into the value.
-    String shown = Shown.value(entry.replaceFirst("(?s)[;=?].*", "…"));
+    String shown = Escaping.value(entry.replaceFirst("(?s)[;=?].*", "…"));
     return ConfigRules.invalid("addr entry '" + shown + "' " + what + ".");
   }
 }

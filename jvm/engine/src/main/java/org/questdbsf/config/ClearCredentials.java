@@ -1,7 +1,7 @@
 package org.questdbsf.config;
 
 import java.util.List;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.WarnOnce;
@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 
 /** Warns once per context if a password or token is sent to another host without TLS. */
 public final class ClearCredentials {
-  private static final Logger LOG = ShownLog.of(ClearCredentials.class);
+  private static final Logger LOG = EscapingLogger.of(ClearCredentials.class);
 
   private ClearCredentials() {}
 

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.UserText;
 import org.slf4j.Logger;
 
@@ -24,7 +24,7 @@ import org.slf4j.Logger;
  * semicolon. Values remain text; {@link SenderConfig} converts them.
  */
 public final class ConnectString {
-  private static final Logger LOG = ShownLog.of(ConnectString.class);
+  private static final Logger LOG = EscapingLogger.of(ConnectString.class);
   private static final String FORM = "use ws::addr=HOST:PORT;key=value; or wss::… for TLS";
   private static final int MAX_KEY_LENGTH = 128;
   private static final String LAZY_CONNECT = "lazy_connect";

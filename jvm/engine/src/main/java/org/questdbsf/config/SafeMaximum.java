@@ -1,7 +1,7 @@
 package org.questdbsf.config;
 
 import java.util.List;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.runtime.WarnOnce;
 import org.slf4j.Logger;
@@ -15,7 +15,7 @@ public enum SafeMaximum {
   /** The longest name that QWP allows. */
   MAX_NAME_LEN(127);
 
-  private static final Logger LOG = ShownLog.of(SafeMaximum.class);
+  private static final Logger LOG = EscapingLogger.of(SafeMaximum.class);
 
   private final int most;
 

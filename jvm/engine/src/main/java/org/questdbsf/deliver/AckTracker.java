@@ -5,7 +5,7 @@ import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.config.Policy;
 import org.questdbsf.deliver.SendLoopContext.Frames;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.DurableAckLedger;
 import org.questdbsf.net.ws.ServerReply;
@@ -30,7 +30,7 @@ import org.slf4j.Logger;
  * only.
  */
 final class AckTracker {
-  private static final Logger LOG = ShownLog.of(AckTracker.class);
+  private static final Logger LOG = EscapingLogger.of(AckTracker.class);
 
   /** A dropped table explains one rejection, or two if it races with the replay, but no more. */
   private static final int EXPLAINED_BY_DROPS = 2;
@@ -90,7 +90,7 @@ final class AckTracker {
     List<TableTxn> tables = audit.known(ok.tables());
     activity.accepted(tables, now);
     ServerReply.Ok ours = new ServerReply.Ok(ok.sequence(), tables);
-    OkAudit.Verdict verdict = audit.judge(ok.sequence(), tables, now);
+    OkAudit.Verdict verdict = audit.validate(ok.sequence(), tables, now);
     if (verdict == OkAudit.Verdict.UNPROVEN) {
       verdict = reassess(ok);
     }

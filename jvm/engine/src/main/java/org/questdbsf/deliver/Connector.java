@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig.InitialConnect;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * between rounds, and stays within the outage budget. Loop's thread only.
  */
 final class Connector {
-  private static final Logger LOG = ShownLog.of(Connector.class);
+  private static final Logger LOG = EscapingLogger.of(Connector.class);
   private static final int SINK_AUTH_ROUNDS = 3;
 
   /** A full server leaves a WebSocket waiting, while the loop holds a connection for SQL. */

@@ -8,8 +8,8 @@ import java.util.function.IntSupplier;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
@@ -26,7 +26,7 @@ import org.slf4j.Logger;
  * method except {@link #start}.
  */
 public final class Delivery implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(Delivery.class);
+  private static final Logger LOG = EscapingLogger.of(Delivery.class);
   private static final long STALL_MILLIS = 100;
   private static final String DISK_IS_FULL =
       "the disk of sf_dir is full, or its free space is below sf_min_free_bytes";

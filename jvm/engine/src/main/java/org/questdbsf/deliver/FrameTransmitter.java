@@ -53,7 +53,7 @@ final class FrameTransmitter {
   private final OkAudit audit = new OkAudit();
   private final UndecidedOks undecided;
   private final AckTracker acks;
-  private final FrameRefitter refitter;
+  private final FrameConverter converter;
   private final MessageEncoder catchUp; // null if each frame carries its symbols
   private final Connector connector;
   private final Turn turn;
@@ -92,7 +92,7 @@ final class FrameTransmitter {
     this.turn = turn;
     this.undecided = new UndecidedOks(context, stopSignal, inFlight, audit);
     this.acks = new AckTracker(context, inFlight, audit, undecided, refusals, activity);
-    this.refitter = new FrameRefitter(context);
+    this.converter = new FrameConverter(context);
     this.symbols = context.symbols();
     this.catchUp = symbols.inEachFrame() ? null : new MessageEncoder();
     this.ackedBefore = ring.ackedFsn();
@@ -282,8 +282,8 @@ final class FrameTransmitter {
       if (altered) {
         return;
       }
-      FrameRefitter.Replacement replacement =
-          refitter.refit(fsn, message.array(), offset, length, admitted);
+      FrameConverter.Replacement replacement =
+          converter.convert(fsn, message.array(), offset, length, admitted);
       if (replacement != null && replacement.goesAlone() && fsn > context.head()) {
         alone = fsn;
         return;
@@ -297,7 +297,7 @@ final class FrameTransmitter {
         return;
       }
       if (replacement != null) {
-        refitter.settleRefused(replacement, admitted.host());
+        converter.settleRefused(replacement, admitted.host());
       }
       if (catchUp != null && inFlight.fresh()) {
         int known = peek.deltaStart();

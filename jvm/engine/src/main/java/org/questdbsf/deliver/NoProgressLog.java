@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.slot.log.SegmentRing;
@@ -31,7 +31,7 @@ final class NoProgressLog {
   private static final PerContext<Map<List<Endpoint>, Long>> LAST_LINES =
       PerContext.of(HashMap::new);
 
-  private static final Logger LOG = ShownLog.of(NoProgressLog.class);
+  private static final Logger LOG = EscapingLogger.of(NoProgressLog.class);
 
   private final SendLoopContext context;
   private final OutageNote note = new OutageNote();

@@ -3,8 +3,8 @@ package org.questdbsf.deliver;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.reject.Category;
 import org.questdbsf.runtime.Clock;
@@ -42,7 +42,7 @@ import org.slf4j.Logger;
  * </ol>
  */
 final class SendLoop {
-  private static final Logger LOG = ShownLog.of(SendLoop.class);
+  private static final Logger LOG = EscapingLogger.of(SendLoop.class);
   private static final long JOIN_MILLIS = 30_000;
 
   private final SendLoopContext context;

@@ -6,7 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.ConnectionPermits;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
  * {@link ConnectionPermits.Holder}.
  */
 final class Turn implements ConnectionPermits.Holder {
-  private static final Logger LOG = ShownLog.of(Turn.class);
+  private static final Logger LOG = EscapingLogger.of(Turn.class);
   private static final long POLL_NANOS = MILLISECONDS.toNanos(250);
   private static final long LEAST_NANOS = SECONDS.toNanos(1);
 

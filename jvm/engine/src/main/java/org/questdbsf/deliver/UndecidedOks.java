@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ServerReply.Ok;
 import org.questdbsf.table.AdmissionCheck.LookupResult;
@@ -22,7 +22,7 @@ import org.slf4j.Logger;
  * thread only.
  */
 final class UndecidedOks {
-  private static final Logger LOG = ShownLog.of(AckTracker.class);
+  private static final Logger LOG = EscapingLogger.of(AckTracker.class);
 
   /** How long undecided OKs wait for the next table lookup while frames are in flight. */
   private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);

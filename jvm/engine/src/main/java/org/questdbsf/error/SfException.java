@@ -25,9 +25,9 @@ public class SfException extends RuntimeException {
   }
 
   private SfException(ErrorCode code, String place, String fault, Throwable cause) {
-    super(code + ": " + Shown.message(place == null ? fault : place + ": " + fault), cause);
+    super(code + ": " + Escaping.message(place == null ? fault : place + ": " + fault), cause);
     this.code = code;
-    this.fault = Shown.message(fault);
+    this.fault = Escaping.message(fault);
   }
 
   /** Creates an error with a location that a caller can replace; see {@link #fault}. */

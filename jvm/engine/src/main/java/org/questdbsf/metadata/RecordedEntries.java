@@ -80,7 +80,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   List<Entry> complete(TableDescription table) throws SqlFailure, InterruptedException {
     List<List<Object>> rows = select(table);
     if (isBehind(rows)) {
-      ServerTables.awaitApplied(sql, host, TABLE, ServerTables.PATIENCE_MILLIS);
+      ServerTables.awaitApplied(sql, host, TABLE, ServerTables.TIMEOUT_MILLIS);
       rows = select(table);
     }
     return entries(table, rows);

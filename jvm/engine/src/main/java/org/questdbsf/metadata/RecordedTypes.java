@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedEntries.Entry;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -30,7 +30,7 @@ public final class RecordedTypes {
   /** The table that holds the record. */
   public static final String TABLE = "questdb_sf_types";
 
-  private static final Logger LOG = ShownLog.of(RecordedTypes.class);
+  private static final Logger LOG = EscapingLogger.of(RecordedTypes.class);
   private static final Set<String> TIMES = Set.of("TIMESTAMP", "TIMESTAMP_NS", "DATE");
 
   /** How long a write waits to see whether a column that it lacks is in the table's log. */
@@ -104,7 +104,7 @@ public final class RecordedTypes {
           if (!hasAll(found, types.keySet())) {
             // A new column shows only when the server has applied the table's log.
             ServerTables.awaitApplied(
-                entries.sql(), entries.host(), found.name(), ServerTables.PATIENCE_MILLIS);
+                entries.sql(), entries.host(), found.name(), ServerTables.TIMEOUT_MILLIS);
             found = describe(entries, table);
           }
           List<Entry> rows = new ArrayList<>();

@@ -22,7 +22,7 @@ import org.questdbsf.net.sql.SqlResult;
  */
 public final class ServerTables {
   /** How long a server may apply nothing of a table's log, by default. */
-  public static final long PATIENCE_MILLIS = 60_000;
+  public static final long TIMEOUT_MILLIS = 60_000;
 
   /** Queries that belong together on one server. They may run again on another. */
   public interface Work<T> {
@@ -90,16 +90,16 @@ public final class ServerTables {
         (sql, host) -> {
           Optional<TableEntry> entry = TableCache.of(sql, host).entry(name);
           if (entry.isPresent()) {
-            awaitApplied(sql, host, entry.get().name(), PATIENCE_MILLIS);
+            awaitApplied(sql, host, entry.get().name(), TIMEOUT_MILLIS);
           }
           return entry;
         });
   }
 
   /** As {@link #awaitApplied(String)}, on one server and for a name as that server spells it. */
-  public static void awaitApplied(SqlOverHttp sql, Endpoint host, String table, long patienceMillis)
+  public static void awaitApplied(SqlOverHttp sql, Endpoint host, String table, long timeoutMillis)
       throws SqlFailure, InterruptedException {
-    WalProgress progress = WalProgress.await(sql, host, table, patienceMillis);
+    WalProgress progress = WalProgress.await(sql, host, table, timeoutMillis);
     if (progress == WalProgress.APPLIED) {
       return;
     }
@@ -108,7 +108,7 @@ public final class ServerTables {
             ? "is suspended. Fix the cause that wal_tables() shows, then run ALTER TABLE %s RESUME WAL"
                 .formatted(Sql.identifier(table))
             : "has applied nothing for %s ms. Look at wal_tables() and the server's log"
-                .formatted(patienceMillis);
+                .formatted(timeoutMillis);
     throw new SfException(
         ErrorCode.TABLE_SUSPENDED,
         "table '%s' on %s has acknowledged changes that are not visible yet, and %s."

@@ -20,21 +20,21 @@ public enum WalProgress {
    * Waits for what a table's log holds now.
    *
    * @param table the name as the server spells it
-   * @param patienceMillis how long the server may apply nothing, or not answer; 0 for no limit
+   * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
    */
-  public static WalProgress await(SqlOverHttp sql, Endpoint host, String table, long patienceMillis)
+  public static WalProgress await(SqlOverHttp sql, Endpoint host, String table, long timeoutMillis)
       throws SqlFailure, InterruptedException {
     String query =
         "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
             + Sql.literal(table);
-    long patienceNanos =
-        patienceMillis > 0 ? TimeUnit.MILLISECONDS.toNanos(patienceMillis) : Long.MAX_VALUE;
+    long timeoutNanos =
+        timeoutMillis > 0 ? TimeUnit.MILLISECONDS.toNanos(timeoutMillis) : Long.MAX_VALUE;
     Clock clock = sql.context().clock();
     long progressAt = clock.nanoTime();
     long applied = -1;
     long target = Long.MAX_VALUE;
     while (true) {
-      boolean late = clock.nanoTime() - progressAt > patienceNanos;
+      boolean late = clock.nanoTime() - progressAt > timeoutNanos;
       try {
         SqlResult wal = sql.query(host, query);
         if (wal.rows().isEmpty()) {

@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.Delivery;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
@@ -26,8 +26,8 @@ import org.slf4j.Logger;
  *
  * @param check null if the slot has no usable target
  */
-record Drainer(Slot slot, Delivery delivery, TableCheck check) {
-  private static final Logger LOG = ShownLog.of(Drainer.class);
+public record Drainer(Slot slot, Delivery delivery, TableCheck check) {
+  private static final Logger LOG = EscapingLogger.of(Drainer.class);
 
   /**
    * The settings and services that the drainers of a pool share.
@@ -35,7 +35,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
    * @param amendment adds what the user has allowed since a slot was written
    * @param connections null for no limit
    */
-  record Setup(
+  public record Setup(
       SenderConfig config,
       DeadLetterSink deadLetters,
       SuspendedTables suspended,
@@ -49,7 +49,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
    *
    * @throws SfException SLOT_LOCKED if another owner locked it first; SLOT_REFUSED if it is damaged
    */
-  static Drainer open(OrphanScanner.Orphan orphan, Setup setup, SenderErrorHandler errors)
+  public static Drainer open(OrphanScanner.Orphan orphan, Setup setup, SenderErrorHandler errors)
       throws InterruptedException {
     SenderConfig config = setup.config();
     EngineContext context = setup.context();
@@ -88,20 +88,20 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
     return slot.name();
   }
 
-  long ackedFsn() {
+  public long ackedFsn() {
     return slot.ring().ackedFsn();
   }
 
-  long publishedFsn() {
+  public long publishedFsn() {
     return slot.ring().publishedFsn();
   }
 
-  boolean isDrained() {
+  public boolean isDrained() {
     return slot.ring().ackedFsn() >= slot.ring().publishedFsn();
   }
 
   /** The terminal error, if any. */
-  Optional<SfException> error() {
+  public Optional<SfException> error() {
     try {
       delivery.checkError();
       return Optional.empty();
@@ -116,7 +116,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
   }
 
   /** Writes the error to {@code .last_error}, for display. */
-  void recordError(SfException error) {
+  public void recordError(SfException error) {
     slot.writeLastError(reason(error));
   }
 
@@ -126,7 +126,7 @@ record Drainer(Slot slot, Delivery delivery, TableCheck check) {
   }
 
   /** Stops sending and releases the slot. Failures are only logged, because the frames are safe. */
-  void close() {
+  public void close() {
     try {
       delivery.close();
     } catch (SfException e) {

@@ -14,8 +14,8 @@ import org.questdbsf.config.Behavior;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.dir.SlotDirectory;
@@ -36,7 +36,7 @@ import org.slf4j.Logger;
  * .last_error} and are retried with back-off.
  */
 public final class DrainerPool implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(DrainerPool.class);
+  private static final Logger LOG = EscapingLogger.of(DrainerPool.class);
   private static final long POLL_MILLIS = 100;
   private static final long NO_THREAD_MILLIS = 1000;
   private static final long CLOSE_MILLIS = 60_000;

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.dir.SlotDirectory;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.questdbsf.slot.io.DiskIo;
@@ -23,8 +23,8 @@ import org.slf4j.Logger;
  * another target are stranded: counted, and logged once with advice. Takes no lock; not
  * thread-safe.
  */
-final class OrphanScanner {
-  private static final Logger LOG = ShownLog.of(OrphanScanner.class);
+public final class OrphanScanner {
+  private static final Logger LOG = EscapingLogger.of(OrphanScanner.class);
   private static final String RETRY_ADVICE = "To retry its frames: questdb-sf slots clear-failed ";
   private static final String DRAIN_ADVICE =
       "To send its frames to a server of your choice:"
@@ -46,8 +46,9 @@ final class OrphanScanner {
    * @param target empty if the slot has no readable target
    * @param mismatch why the slot may not belong to the sender's target, or null if it does
    */
-  record Orphan(String name, Optional<SlotTarget> target, String mismatch) {
-    static Orphan of(SlotInfo slot, SlotTarget own) {
+  public record Orphan(String name, Optional<SlotTarget> target, String mismatch) {
+    /** Describes a slot that was found on disk. Its target is null if it has no usable one. */
+    public static Orphan of(SlotInfo slot, SlotTarget own) {
       if (slot.target().isEmpty()) {
         return new Orphan(slot.name(), Optional.empty(), "its destination is unknown (no .target)");
       }
@@ -76,7 +77,7 @@ final class OrphanScanner {
    *
    * @param own this sender's target
    */
-  OrphanScanner(SenderConfig config, SlotTarget own, DiskIo io) {
+  public OrphanScanner(SenderConfig config, SlotTarget own, DiskIo io) {
     this.sfDir = config.sfDir().orElseThrow();
     this.ownSlot = config.preset().has(Behavior.RESERVE_OWN_SLOT) ? config.senderId() : null;
     this.scope =

@@ -1,9 +1,7 @@
 /**
  * Drains slots that have no owner. {@link org.questdbsf.orphan.DrainerPool} finds them ({@code
  * OrphanScanner}), drains each through a {@code Delivery} ({@code Drainer}), and schedules them
- * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerRetries}); {@link
- * org.questdbsf.orphan.DrainCommand} drains one slot manually. {@code FramesCommand} and {@code
- * RepairCommand} write slots for the Python package.
+ * ({@code DrainerPoolBuilder}, {@code DrainerThreads}, {@code DrainerRetries}).
  *
  * <p>May depend on: the packages below it ({@code PackagesTest} has the list). It delivers frames
  * that are already in a ring. Must not depend on: rows.

@@ -95,7 +95,7 @@ public record ReadSource(String name, String from, List<String> tables) implemen
     for (List<Object> row : behind.rows()) {
       String table = (String) row.get(0);
       if (read.contains(Names.fold(table))) {
-        ServerTables.awaitApplied(sql, host, table, ServerTables.PATIENCE_MILLIS);
+        ServerTables.awaitApplied(sql, host, table, ServerTables.TIMEOUT_MILLIS);
       }
     }
   }

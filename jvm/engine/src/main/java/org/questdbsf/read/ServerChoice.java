@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
  * @param zone the zone to prefer among the servers that suit the target; null for none
  */
 public record ServerChoice(String target, String zone) {
-  private static final Logger LOG = ShownLog.of(ServerChoice.class);
+  private static final Logger LOG = EscapingLogger.of(ServerChoice.class);
   private static final long QUEUE_BYTES = 1 << 16;
 
   private record Answer(Endpoint host, ServerInfo info) {}

@@ -6,7 +6,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.slot.io.DiskIo;
 import org.slf4j.Logger;
 
@@ -18,7 +18,7 @@ import org.slf4j.Logger;
  * since 1970>.qwp}.
  */
 public final class LocalDeadLetters implements DeadLetterSink {
-  private static final Logger LOG = ShownLog.of(LocalDeadLetters.class);
+  private static final Logger LOG = EscapingLogger.of(LocalDeadLetters.class);
 
   private final DiskIo io = DiskIo.PRODUCTION;
   private final Path directory;

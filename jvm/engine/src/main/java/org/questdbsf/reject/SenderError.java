@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.Objects;
 import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
-import org.questdbsf.error.Shown;
+import org.questdbsf.error.Escaping;
 
 /**
  * A refusal by the server, or a sender's terminal error.
@@ -66,7 +66,7 @@ public record SenderError(
       text.append(", host ").append(endpoint);
     }
     text.append(", policy ").append(policy).append(": ").append(message);
-    return Shown.message(text + (deadLetter == null ? "" : " [kept in " + deadLetter + "]"));
+    return Escaping.message(text + (deadLetter == null ? "" : " [kept in " + deadLetter + "]"));
   }
 
   /** Returns a copy with another message. */

@@ -58,7 +58,7 @@ final class FramePublisher {
    * Publishes a block's completed, unpublished rows and clears the block; see {@link
    * Sender#publish}.
    *
-   * @param origin SPARSE for rows that {@link #judgeLastRow} has passed
+   * @param origin SPARSE for rows that {@link #validateLastRow} has passed
    * @param firstNumber the number of the block's first row in error messages
    * @return FSN of the newest frame
    */
@@ -67,7 +67,7 @@ final class FramePublisher {
     if (tables != null && origin != TableSpec.Origin.SPARSE) {
       for (int from = block.published(); from < block.rows(); from += config.frameRows()) {
         int to = Math.min(block.rows(), from + config.frameRows());
-        tables.judge(new RowJudge.Rows(block, from, to, origin, Set.of()), firstNumber);
+        tables.validate(new RowValidator.Rows(block, from, to, origin, Set.of()), firstNumber);
       }
     }
     if (tables != null && tables.isNew(block)) {
@@ -112,10 +112,11 @@ final class FramePublisher {
    *
    * @param nulls folded names of the columns that it gave as null
    */
-  void judgeLastRow(TableBlock block, Set<String> nulls) throws InterruptedException {
+  void validateLastRow(TableBlock block, Set<String> nulls) throws InterruptedException {
     if (tables != null) {
       int end = block.rows();
-      tables.judge(new RowJudge.Rows(block, end - 1, end, TableSpec.Origin.SPARSE, nulls), -1);
+      tables.validate(
+          new RowValidator.Rows(block, end - 1, end, TableSpec.Origin.SPARSE, nulls), -1);
     }
   }
 

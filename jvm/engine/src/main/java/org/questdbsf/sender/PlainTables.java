@@ -6,8 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -22,10 +22,10 @@ import org.slf4j.Logger;
  * Producer's thread only.
  */
 final class PlainTables {
-  private static final Logger LOG = ShownLog.of(PlainTables.class);
+  private static final Logger LOG = EscapingLogger.of(PlainTables.class);
 
   private final TableCheck check;
-  private final RowJudge judge; // null if the user has asked for rows to be dropped instead
+  private final RowValidator validator; // null if the user has asked for rows to be dropped instead
   private final SlotTargetFile targetFile; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
   private boolean unrecorded; // the target file lacks some requirements
@@ -61,8 +61,8 @@ final class PlainTables {
    * @param targetFile the slot's target file, or null; the tables that an earlier process recorded
    *     there are also checked
    */
-  PlainTables(TableCheck check, SlotTargetFile targetFile, RowJudge judge) {
-    this.judge = judge;
+  PlainTables(TableCheck check, SlotTargetFile targetFile, RowValidator validator) {
+    this.validator = validator;
     this.check = check;
     this.targetFile = targetFile;
     if (targetFile != null) {
@@ -71,17 +71,17 @@ final class PlainTables {
   }
 
   /**
-   * Refuses rows that their table is known not to take; see {@link RowJudge#check}. Notes the nulls
-   * of the others for the send loop.
+   * Refuses rows that their table is known not to take; see {@link RowValidator#check}. Notes the
+   * nulls of the others for the send loop.
    */
-  void judge(RowJudge.Rows rows, long firstNumber) throws InterruptedException {
+  void validate(RowValidator.Rows rows, long firstNumber) throws InterruptedException {
     TableBlock block = rows.block();
     try {
-      if (judge != null) {
-        judge.check(rows, firstNumber);
+      if (validator != null) {
+        validator.check(rows, firstNumber);
       }
     } catch (SfException e) {
-      // The judge expects the server to create a missing table; this one the loop will create.
+      // The validator expects the server to create a missing table; this one the loop will create.
       if (!known(block.table()).requested || check.facts(block.table()).isPresent()) {
         throw e;
       }
@@ -91,7 +91,7 @@ final class PlainTables {
     }
   }
 
-  private void noteNulls(RowJudge.Rows rows, Known known) {
+  private void noteNulls(RowValidator.Rows rows, Known known) {
     boolean grown = known.nullInRows.addAll(rows.nulls());
     if (rows.origin() != TableSpec.Origin.SPARSE) {
       for (ColumnBuffer column : rows.block().columns()) {

@@ -85,7 +85,7 @@ final class RowWriter {
 
   ColumnBuffer column(String name, QwpType type) {
     ColumnBuffer column = current().column(name, type);
-    column.keepUnjudged(); // or a refit would turn an unset BOOLEAN into 0 or "false"
+    column.keepUnchecked(); // or a conversion would turn an unset BOOLEAN into 0 or "false"
     return column;
   }
 
@@ -135,7 +135,7 @@ final class RowWriter {
     publisher.checkRow(current());
     row.endRow();
     try {
-      publisher.judgeLastRow(row, nulls);
+      publisher.validateLastRow(row, nulls);
     } catch (SfException | InterruptedException e) {
       row.reopenRow();
       cancel();

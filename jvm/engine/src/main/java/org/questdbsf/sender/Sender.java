@@ -6,11 +6,11 @@ import java.util.Collection;
 import java.util.Optional;
 import org.questdbsf.Stable;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.deliver.Delivery;
 import org.questdbsf.deliver.Outbox;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.FitRules;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.SymbolDictionary;
@@ -160,7 +160,8 @@ public final class Sender implements AutoCloseable {
           ErrorCode.CONFIG_CONFLICT,
           "this sender was built with its own admission check; require the table there");
     }
-    TableSpec spec = table.onMissing(TableSpec.OnMissingTable.CREATE).rules(FitRules.PLAIN).build();
+    TableSpec spec =
+        table.onMissing(TableSpec.OnMissingTable.CREATE).rules(ConversionRules.PLAIN).build();
     Names.table(spec.table(), config.maxNameLen());
     return tables.create(spec, state().kind() != SenderState.Kind.RECONNECTING);
   }
@@ -216,7 +217,7 @@ public final class Sender implements AutoCloseable {
     checkError();
     delivery.checkOpen();
     try {
-      return publisher.publish(block, TableSpec.Origin.JUDGED, firstNumber, Sender::refuse);
+      return publisher.publish(block, TableSpec.Origin.CHECKED, firstNumber, Sender::refuse);
     } catch (SfException e) {
       // If a terminal error ended the wait for space, throw it and mark it as reported.
       checkError();

@@ -59,7 +59,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
       PlainTables tables =
           check == null
               ? null
-              : new PlainTables(check, delivery.targetFile(), judge(check, delivery));
+              : new PlainTables(check, delivery.targetFile(), validator(check, delivery));
       Sender sender = new Sender(config, context.clock(), delivery, tables);
       delivery.start();
       sender.adopt(adopter());
@@ -74,7 +74,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
   }
 
   /** Returns null if the user has asked for all unfit rows to be dropped instead of refused. */
-  private RowJudge judge(TableCheck check, Delivery delivery) {
+  private RowValidator validator(TableCheck check, Delivery delivery) {
     boolean drops =
         config
             .errorPolicy(ConnectKey.ON_SCHEMA_ERROR)
@@ -82,7 +82,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
             .filter(Policy.DROP::equals)
             .isPresent();
     boolean handled = errorHandler != null && delivery.dropsUnfitRows();
-    return drops ? null : new RowJudge(check.known(), !handled);
+    return drops ? null : new RowValidator(check.known(), !handled);
   }
 
   /** The adopter of a plain sender, or null. A caller that supplies slots runs its own. */

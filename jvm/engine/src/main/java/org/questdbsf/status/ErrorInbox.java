@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.questdbsf.config.Policy;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * other sender.
  */
 public final class ErrorInbox {
-  private static final Logger LOG = ShownLog.of(ErrorInbox.class);
+  private static final Logger LOG = EscapingLogger.of(ErrorInbox.class);
   private static final long CLOSE_MILLIS = 100;
   private static final PerContext<ThreadPoolExecutor> DISPATCHERS =
       PerContext.of(ErrorInbox::dispatchers);

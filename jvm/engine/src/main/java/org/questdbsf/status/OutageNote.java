@@ -10,8 +10,8 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.questdbsf.error.Shown;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
@@ -20,7 +20,7 @@ import org.slf4j.Logger;
  * wait. It has the format of a slot's {@code .outage}. Not thread-safe.
  */
 public final class OutageNote implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(OutageNote.class);
+  private static final Logger LOG = EscapingLogger.of(OutageNote.class);
 
   private Path file; // null if there is no note
 
@@ -48,7 +48,7 @@ public final class OutageNote implements AutoCloseable {
     all.put("pid", Long.toString(ProcessHandle.current().pid()));
     String text =
         all.entrySet().stream()
-            .map(one -> one.getKey() + "=" + Shown.message(one.getValue()).replace("\\", "\\\\"))
+            .map(one -> one.getKey() + "=" + Escaping.message(one.getValue()).replace("\\", "\\\\"))
             .collect(Collectors.joining("\n", "", "\n"));
     try {
       if (file == null) {

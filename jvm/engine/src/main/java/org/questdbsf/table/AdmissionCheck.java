@@ -75,7 +75,7 @@ public interface AdmissionCheck {
   }
 
   /** How frames meet a table that has passed the check; null to send them as they are. */
-  default TableFit fit(Endpoint endpoint, String table) {
+  default SchemaMatch fit(Endpoint endpoint, String table) {
     return null;
   }
 

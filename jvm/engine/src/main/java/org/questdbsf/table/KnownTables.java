@@ -3,7 +3,7 @@ package org.questdbsf.table;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableCache;
@@ -21,7 +21,7 @@ import org.slf4j.Logger;
  * what is sent, so an entry that is stale or absent never changes a value. Any thread.
  */
 public final class KnownTables {
-  private static final Logger LOG = ShownLog.of(KnownTables.class);
+  private static final Logger LOG = EscapingLogger.of(KnownTables.class);
 
   private static final long ANSWER_MILLIS = 1000;
 
@@ -116,7 +116,7 @@ public final class KnownTables {
       return types;
     } catch (SqlFailure e) {
       if (sql.context().warnOnce().isFirst(KnownTables.class, endpoint + " " + table.name())) {
-        LOG.warn("{}", RecordedFit.unread(table, e));
+        LOG.warn("{}", RecordedCast.unread(table, e));
       }
       if (e.isPermanent()) {
         recorded.put(Names.fold(table.name()), new Recorded(table, Map.of()));

@@ -3,7 +3,7 @@ package org.questdbsf.table;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.net.Endpoint;
 
-/** Judges a table before it is created, so that no write creates a table that it then refuses. */
+/** Checks a table before it is created, so that no write creates a table that it then refuses. */
 public final class NewTable {
   private NewTable() {}
 

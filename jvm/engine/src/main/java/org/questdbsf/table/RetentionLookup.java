@@ -1,7 +1,7 @@
 package org.questdbsf.table;
 
 import java.util.regex.Pattern;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 
 /** Asks a server for what a table's {@link RetentionFloor} depends on. */
 record RetentionLookup(SqlOverHttp sql, Endpoint endpoint, TableDescription table) {
-  private static final Logger LOG = ShownLog.of(RetentionLookup.class);
+  private static final Logger LOG = EscapingLogger.of(RetentionLookup.class);
   private static final long NANOS_IN_MICRO = 1000;
 
   /** The start of {@code build()} on the open-source server, which has no storage policies. */

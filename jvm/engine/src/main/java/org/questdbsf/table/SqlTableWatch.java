@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableDescription;
@@ -31,7 +31,7 @@ import org.slf4j.Logger;
  * frames ({@code OkAudit}), and the identity that the {@link TableCache} finds. Loop's thread only.
  */
 final class SqlTableWatch implements TableWatch {
-  private static final Logger LOG = ShownLog.of(TableCheck.class);
+  private static final Logger LOG = EscapingLogger.of(TableCheck.class);
 
   /** Fewer may only mean that the server has just stopped. */
   private static final int UNANSWERED_TO_WARN = 3;

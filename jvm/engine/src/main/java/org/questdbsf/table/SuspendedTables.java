@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.slf4j.Logger;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
  * once. The newest lookup applies to all senders. Thread-safe.
  */
 public final class SuspendedTables {
-  private static final Logger LOG = ShownLog.of(SuspendedTables.class);
+  private static final Logger LOG = EscapingLogger.of(SuspendedTables.class);
 
   /** The last status and when it was observed. */
   private record Status(boolean suspended, long observedAt) {}

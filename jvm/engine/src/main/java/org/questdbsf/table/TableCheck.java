@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectionLimit;
@@ -41,7 +41,7 @@ import org.slf4j.Logger;
  * creates. A table that SQL cannot read is an error: rows sent to it are lost.
  */
 public final class TableCheck implements AdmissionCheck {
-  private static final Logger LOG = ShownLog.of(TableCheck.class);
+  private static final Logger LOG = EscapingLogger.of(TableCheck.class);
 
   /** An address may come to lead to another server, so a new WebSocket replaces older SQL. */
   private static final long SQL_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -62,7 +62,7 @@ public final class TableCheck implements AdmissionCheck {
   // Loop thread only.
   private final SqlTableWatch watch;
   private final DedupKeyRepair repair;
-  private final Map<String, TableFit> fits = new HashMap<>();
+  private final Map<String, SchemaMatch> fits = new HashMap<>();
   private final Map<String, Long> checkedInRun = new HashMap<>();
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
@@ -127,16 +127,16 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
-  public TableFit fit(Endpoint endpoint, String table) {
+  public SchemaMatch fit(Endpoint endpoint, String table) {
     String key = key(table);
     Required wanted = required.get(key);
     if (wanted == null) {
       return null;
     }
     TableDescription facts = watch.snapshot(endpoint, table);
-    TableFit fit = fits.get(key);
+    SchemaMatch fit = fits.get(key);
     if (fit == null || !fit.isOf(wanted.spec, facts)) {
-      fit = new TableFit(wanted.spec, facts);
+      fit = new SchemaMatch(wanted.spec, facts);
       fits.put(key, fit);
     }
     return fit;

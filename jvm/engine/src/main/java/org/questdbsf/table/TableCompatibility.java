@@ -51,7 +51,7 @@ public final class TableCompatibility {
 
   /**
    * Checks what the spec asks of the table itself. A plain sender asks nothing: its frames are
-   * judged one by one, so that a wrong table does not stop the others.
+   * checked one by one, so that a wrong table does not stop the others.
    */
   static void verify(Endpoint endpoint, TableSpec spec, TableDescription facts)
       throws AdmissionDenied {
@@ -71,7 +71,7 @@ public final class TableCompatibility {
    */
   public static void verifyRows(Endpoint endpoint, TableSpec spec, TableDescription facts)
       throws AdmissionDenied {
-    refuse(endpoint, spec.table(), new TableFit(spec, facts).problems());
+    refuse(endpoint, spec.table(), new SchemaMatch(spec, facts).problems());
   }
 
   private static void refuse(Endpoint endpoint, String table, List<String> problems)

@@ -14,10 +14,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
-import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
@@ -36,7 +36,7 @@ import org.slf4j.Logger;
  * route.
  */
 final class TableDdl {
-  private static final Logger LOG = ShownLog.of(TableDdl.class);
+  private static final Logger LOG = EscapingLogger.of(TableDdl.class);
 
   /**
    * The maximum encoded statement size. Servers allow 64 KB headers by default, some proxies 16 KB.

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableCache;
@@ -28,7 +28,7 @@ import org.slf4j.Logger;
  * unlike TRUNCATE it can be undone. Blocking and interruptible; one thread at a time.
  */
 public final class TableOverwrite {
-  private static final Logger LOG = ShownLog.of(TableOverwrite.class);
+  private static final Logger LOG = EscapingLogger.of(TableOverwrite.class);
   private static final int DROP_ATTEMPTS = 10;
   private static final long DROP_PAUSE_MILLIS = 1500;
 
@@ -39,7 +39,7 @@ public final class TableOverwrite {
 
   private final SqlOverHttp sql;
   private final String staging;
-  private final long patienceMillis;
+  private final long timeoutMillis;
   private final List<String> notes = new ArrayList<>();
   private Endpoint host;
   private TableDescription original;
@@ -51,12 +51,12 @@ public final class TableOverwrite {
    * Touches no server yet.
    *
    * @param staging see {@link #stagingName}
-   * @param patienceMillis how long the server may apply nothing, or not answer; 0 for no limit
+   * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
    */
-  public TableOverwrite(SqlOverHttp sql, String staging, long patienceMillis) {
+  public TableOverwrite(SqlOverHttp sql, String staging, long timeoutMillis) {
     this.sql = sql;
     this.staging = staging;
-    this.patienceMillis = patienceMillis;
+    this.timeoutMillis = timeoutMillis;
   }
 
   /** The staging table of the write with this id. */
@@ -193,7 +193,7 @@ public final class TableOverwrite {
       throw notReplaced(code(e), e.describe(), e);
     }
     StagingTables names = new StagingTables(table, staging);
-    TableSwap swap = new TableSwap(sql, host, names, patienceMillis);
+    TableSwap swap = new TableSwap(sql, host, names, timeoutMillis);
     Party fresh = new Party(staging, staged.id());
     keepStaging = true; // from here on it may be all that there is under a known name
     try {
@@ -409,7 +409,7 @@ public final class TableOverwrite {
 
   /** Waits for what a table's log holds now. Returns false if it is suspended, or is stuck. */
   private boolean awaitApplied(String table) throws SqlFailure, InterruptedException {
-    return WalProgress.await(sql, host, table, patienceMillis) == WalProgress.APPLIED;
+    return WalProgress.await(sql, host, table, timeoutMillis) == WalProgress.APPLIED;
   }
 
   private Optional<TableDescription> find(String table) throws SqlFailure, InterruptedException {

@@ -6,9 +6,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
-import org.questdbsf.fit.ValueKind;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.qwp.QwpType;
 
@@ -40,7 +40,7 @@ public record TableSpec(
     boolean requireDedup,
     List<String> updateKeys,
     OnMissingTable onMissing,
-    FitRules rules,
+    ConversionRules rules,
     boolean mustExist,
     String ttl,
     Map<String, RecordedType> sparkTypes) {
@@ -62,7 +62,7 @@ public record TableSpec(
 
     /** A column whose values are known to suit its type. */
     public Column(String name, QwpType type, String sqlType) {
-      this(name, type, sqlType, Origin.JUDGED);
+      this(name, type, sqlType, Origin.CHECKED);
     }
 
     /** A column of which only the wire type is known; digits, bits or dimensions vary by frame. */
@@ -95,10 +95,10 @@ public record TableSpec(
 
   /** How a column was filled, which decides what its nulls and smallest numbers mean. */
   public enum Origin {
-    /** Each value was judged for the column's type, and a null was given as such. */
-    JUDGED,
+    /** Each value was checked for the column's type, and a null was given as such. */
+    CHECKED,
     /** The type was a guess, so it may hold a null BOOLEAN, or the smallest INT or LONG. */
-    UNJUDGED,
+    UNCHECKED,
     /** Rows set it one by one, and a null means that a row did not. */
     SPARSE
   }
@@ -131,7 +131,7 @@ public record TableSpec(
   public static TableSpec leftToServer(String table, List<Column> columns, QwpType designatedType) {
     return builder(table)
         .onMissing(OnMissingTable.BY_SERVER)
-        .rules(FitRules.PLAIN)
+        .rules(ConversionRules.PLAIN)
         .build()
         .with(columns, designatedType);
   }
@@ -154,7 +154,7 @@ public record TableSpec(
   }
 
   /** Returns a copy with other rules. */
-  public TableSpec with(FitRules other) {
+  public TableSpec with(ConversionRules other) {
     return new TableSpec(
         table,
         columns,
@@ -172,7 +172,7 @@ public record TableSpec(
 
   /** Whether the rows are a plain sender's: each may have other columns, and may lack its time. */
   boolean isPlain() {
-    return onMissing == OnMissingTable.BY_SERVER || rules.unit().equals(FitRules.OF_COLUMN);
+    return onMissing == OnMissingTable.BY_SERVER || rules.unit().equals(ConversionRules.OF_COLUMN);
   }
 
   /** Whether the check is mandatory because a requested guarantee depends on it. */
@@ -199,7 +199,7 @@ public record TableSpec(
     private List<String> updateKeys = List.of();
     private OnMissingTable onMissing = OnMissingTable.FAIL;
 
-    private FitRules rules = FitRules.STRICT;
+    private ConversionRules rules = ConversionRules.STRICT;
     private Map<String, RecordedType> sparkTypes;
 
     private Builder(String table) {
@@ -266,7 +266,7 @@ public record TableSpec(
       return this;
     }
 
-    public Builder rules(FitRules rules) {
+    public Builder rules(ConversionRules rules) {
       this.rules = rules;
       return this;
     }
@@ -277,7 +277,7 @@ public record TableSpec(
     }
 
     private static String sqlName(QwpType type) {
-      return Column.of("", type, Origin.JUDGED).sqlType();
+      return Column.of("", type, Origin.CHECKED).sqlType();
     }
 
     /**

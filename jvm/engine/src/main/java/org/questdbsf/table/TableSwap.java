@@ -39,14 +39,14 @@ final class TableSwap {
   /**
    * Touches no server yet.
    *
-   * @param patienceMillis how long the server may not answer; 0 for no limit of the caller's
+   * @param timeoutMillis how long the server may not answer; 0 for no limit of the caller's
    */
-  TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names, long patienceMillis) {
+  TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names, long timeoutMillis) {
     this.sql = sql;
     this.host = host;
     this.names = names;
     this.clock = sql.context().clock();
-    long millis = patienceMillis > 0 ? Math.min(patienceMillis, OUTAGE_MILLIS) : OUTAGE_MILLIS;
+    long millis = timeoutMillis > 0 ? Math.min(timeoutMillis, OUTAGE_MILLIS) : OUTAGE_MILLIS;
     this.outageNanos = TimeUnit.MILLISECONDS.toNanos(millis);
     this.answeredAt = clock.nanoTime();
   }

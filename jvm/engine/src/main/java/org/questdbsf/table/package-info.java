@@ -4,17 +4,18 @@
  * <p>Read in this order: {@link org.questdbsf.table.AdmissionCheck} (called by the send loop) and
  * {@link org.questdbsf.table.AdmissionDenied}, {@link org.questdbsf.table.TableSpec} (the
  * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableCompatibility} and {@link
- * org.questdbsf.table.TableFit} (how rows meet the table); {@link org.questdbsf.table.KnownTables}
- * and {@link org.questdbsf.table.RetentionFloor} with {@code RetentionLookup} (the results); {@code
- * TableDdl}; {@code TypeRecorder} and {@link org.questdbsf.table.RecordedFit} for columns with a
- * recorded Spark type; then {@link org.questdbsf.table.TableWatch} with {@code SqlTableWatch} and
- * {@code DedupKeyRepair} for tables that are dropped while rows are in flight, {@link
- * org.questdbsf.table.SuspendedTables}, and {@link org.questdbsf.table.TableOverwrite} with {@code
- * StagingTables} and {@code TableSwap} for a write that replaces all rows.
+ * org.questdbsf.table.SchemaMatch} (how rows meet the table); {@link
+ * org.questdbsf.table.KnownTables} and {@link org.questdbsf.table.RetentionFloor} with {@code
+ * RetentionLookup} (the results); {@code TableDdl}; {@code TypeRecorder} and {@link
+ * org.questdbsf.table.RecordedCast} for columns with a recorded Spark type; then {@link
+ * org.questdbsf.table.TableWatch} with {@code SqlTableWatch} and {@code DedupKeyRepair} for tables
+ * that are dropped while rows are in flight, {@link org.questdbsf.table.SuspendedTables}, and
+ * {@link org.questdbsf.table.TableOverwrite} with {@code StagingTables} and {@code TableSwap} for a
+ * write that replaces all rows.
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code
- * qwp.encode}, {@code qwp.frame}, {@code fit}, {@code error}, {@code runtime}. Must not depend on:
- * settings, slots, a loop.
+ * qwp.encode}, {@code qwp.frame}, {@code convert}, {@code error}, {@code runtime}. Must not depend
+ * on: settings, slots, a loop.
  */
 @org.questdbsf.Internal
 package org.questdbsf.table;

@@ -14,12 +14,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.questdbsf.config.Addresses;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.FitRules;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.QwpType;
@@ -209,7 +210,8 @@ public record SlotTarget(
       map.put(prefix + "spark_types", String.join(",", types));
     }
     // A key of its own, because earlier releases read exactly three fields for each column.
-    map.put(prefix + "origins", list(spec.columns().stream().map(c -> c.origin().name()).toList()));
+    map.put(
+        prefix + "origins", list(spec.columns().stream().map(c -> stored(c.origin())).toList()));
     spec.rules().toMap().forEach((key, value) -> map.put(prefix + RULES + key, value));
   }
 
@@ -223,9 +225,9 @@ public record SlotTarget(
       if (fields.length != 3) {
         throw new IllegalArgumentException(prefix + "columns has the invalid entry '" + part + "'");
       }
-      TableSpec.Origin origin = plain ? TableSpec.Origin.SPARSE : TableSpec.Origin.JUDGED;
+      TableSpec.Origin origin = plain ? TableSpec.Origin.SPARSE : TableSpec.Origin.CHECKED;
       if (columns.size() < origins.size()) {
-        origin = TableSpec.Origin.valueOf(origins.get(columns.size()));
+        origin = origin(origins.get(columns.size()));
       }
       columns.add(
           new TableSpec.Column(
@@ -263,11 +265,12 @@ public record SlotTarget(
   }
 
   /** Slots of earlier releases record no rules. */
-  private static FitRules readRules(String prefix, Map<String, String> map, boolean plain) {
-    Map<String, String> rules = new HashMap<>((plain ? FitRules.PLAIN : FitRules.STRICT).toMap());
-    rules.put(FitRules.GIVEN_AS_NULL, "");
+  private static ConversionRules readRules(String prefix, Map<String, String> map, boolean plain) {
+    Map<String, String> rules =
+        new HashMap<>((plain ? ConversionRules.PLAIN : ConversionRules.STRICT).toMap());
+    rules.put(ConversionRules.GIVEN_AS_NULL, "");
     rules.replaceAll((key, value) -> map.getOrDefault(prefix + key, value));
-    return FitRules.fromMap(rules);
+    return ConversionRules.fromMap(rules);
   }
 
   private static String list(List<String> names) {
@@ -288,5 +291,21 @@ public record SlotTarget(
 
   private static String decode(String text) {
     return URLDecoder.decode(text, StandardCharsets.UTF_8);
+  }
+
+  /** The word for an origin in the file, which is part of the slot format. */
+  private static String stored(TableSpec.Origin origin) {
+    return switch (origin) {
+      case CHECKED -> "JUDGED";
+      case UNCHECKED -> "UNJUDGED";
+      case SPARSE -> "SPARSE";
+    };
+  }
+
+  private static TableSpec.Origin origin(String word) {
+    return Stream.of(TableSpec.Origin.values())
+        .filter(origin -> stored(origin).equals(word))
+        .findAny()
+        .orElseThrow(() -> new IllegalArgumentException("unknown origin " + word));
   }
 }

@@ -3,8 +3,8 @@ package org.questdbsf.target;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
  * batch cap of a server, so that the next owner writes no frame that is too large.
  */
 public final class SlotTargetFile {
-  private static final Logger LOG = ShownLog.of(SlotTargetFile.class);
+  private static final Logger LOG = EscapingLogger.of(SlotTargetFile.class);
 
   private final Slot slot;
   private final boolean readable;

@@ -75,7 +75,7 @@ class OkAuditTest {
       named.add(
           new TableTxn((String) namesAndTransactions[i], (Integer) namesAndTransactions[i + 1]));
     }
-    return audit.judge(sequence, named, now);
+    return audit.validate(sequence, named, now);
   }
 
   @Test
@@ -349,7 +349,7 @@ class OkAuditTest {
         now += millis * MILLI;
         List<TableTxn> tables = new ArrayList<>();
         named.forEach((name, transaction) -> tables.add(new TableTxn(name, transaction)));
-        Verdict verdict = audit.judge(sequence, tables, now);
+        Verdict verdict = audit.validate(sequence, tables, now);
         if (lost) {
           assertFalse(verdict == Verdict.PROVEN, "seed " + seed + ": lost and proven");
         } else if (!replaced) {

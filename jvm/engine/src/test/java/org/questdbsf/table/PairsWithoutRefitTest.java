@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.questdbsf.fit.ColumnType;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.qwp.QwpType;
 
 /** Compares the pairs of types that need no refit with a real server's recorded behaviour. */

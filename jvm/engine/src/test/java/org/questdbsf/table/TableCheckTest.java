@@ -17,11 +17,11 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
-import org.questdbsf.fit.ValueKind;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
@@ -150,7 +150,7 @@ class TableCheckTest extends WithTestServer {
     assertFalse(message.contains("'size'") || message.contains("'fresh'"), message);
     assertFalse(message.contains("'note'"), message);
     TableSpec.Builder mistyped = TableSpec.builder("types").column("prize", QwpType.LONG);
-    FitRules closed = FitRules.fromMap(Map.of("refuses_new_columns", "true"));
+    ConversionRules closed = ConversionRules.fromMap(Map.of("refuses_new_columns", "true"));
     assertNames(refusal(ErrorCode.TABLE_MISMATCH, mistyped.rules(closed).build()), "'prize'");
     assertNames(
         refusal(

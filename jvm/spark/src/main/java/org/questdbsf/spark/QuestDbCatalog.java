@@ -22,7 +22,6 @@ import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
-import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
@@ -31,7 +30,9 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CachedTables;
 import org.questdbsf.spark.catalog.Caller;
 import org.questdbsf.spark.catalog.CatalogOptions;
+import org.questdbsf.spark.catalog.CatalogTable;
 import org.questdbsf.spark.catalog.ColumnChanges;
+import org.questdbsf.spark.catalog.PendingTable;
 import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
@@ -94,7 +95,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
       throws TableAlreadyExistsException, NoSuchNamespaceException {
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
-    return load(table, raised(() -> require(server, table.name())));
+    return load(table, raised(() -> CatalogTable.require(server, table.name())));
   }
 
   @Override
@@ -137,14 +138,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
         table,
         schema,
         definition,
-        replaced == null ? null : raised(() -> changeable(replaced)));
+        replaced == null ? null : raised(() -> CatalogTable.changeable(replaced)));
   }
 
   /** Returns when the server has applied the changes, so that the next statement sees them. */
   @Override
   public Table alterTable(Identifier table, TableChange... changes) throws NoSuchTableException {
     TableDescription found = existing(table);
-    raised(() -> changeable(found));
+    raised(() -> CatalogTable.changeable(found));
     StructType seen = load(table, found).schema();
     try {
       ColumnChanges.apply(options, found, seen, changes);
@@ -153,14 +154,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     } finally { // some changes may have run
       cached.refresh(SparkSession.active(), found.name(), null);
     }
-    return load(table, raised(() -> require(server, found.name())));
+    return load(table, raised(() -> CatalogTable.require(server, found.name())));
   }
 
   @Override
   public boolean dropTable(Identifier table) {
     Optional<TableDescription> found = find(table);
     if (found.isPresent()) {
-      execute("DROP TABLE %s", raised(() -> changeable(found.get())).name());
+      execute("DROP TABLE %s", raised(() -> CatalogTable.changeable(found.get())).name());
       cached.uncache(SparkSession.active(), found.get().name(), null);
       RecordedTypes.forget(server, found.get());
     }
@@ -177,7 +178,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   public void renameTable(Identifier from, Identifier to)
       throws NoSuchTableException, TableAlreadyExistsException {
     TableDescription found = existing(from);
-    raised(() -> changeable(found));
+    raised(() -> CatalogTable.changeable(found));
     String[] namespace = to.namespace();
     // Spark leaves the catalog's name in the new name.
     int start = namespace.length > 0 && namespace[0].equalsIgnoreCase(name) ? 1 : 0;
@@ -208,22 +209,6 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private TableDescription existing(Identifier table) throws NoSuchTableException {
     return find(table).orElseThrow(() -> new NoSuchTableException(table));
-  }
-
-  /** Describes a table that this catalog has just created or altered. */
-  static TableDescription require(ServerTables server, String table) {
-    String gone = "table '" + table + "' was dropped meanwhile; run the statement again.";
-    return server.describe(table).orElseThrow(() -> new SfException(ErrorCode.TABLE_MISSING, gone));
-  }
-
-  /** Refuses a view of any kind. */
-  static TableDescription changeable(TableDescription table) {
-    if (table.kind() != TableDescription.Kind.TABLE) {
-      throw OptionRules.unsupported(
-          "Cannot change '%s': it is a view, which the catalog only reads. Do it in QuestDB."
-              .formatted(table.name()));
-    }
-    return table;
   }
 
   /**

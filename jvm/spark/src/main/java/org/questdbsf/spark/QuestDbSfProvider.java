@@ -13,6 +13,7 @@ import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.optimizer.PushdownRule;
 import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.write.SfTable;
 
 /** The data source behind {@code format("questdb-sf")}. Spark creates one for each use. */
 @Stable

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.questdbsf.spark.write.SfTable;
 
 /** Checks the allowed dependencies of the sink's packages, and prints each rule. */
 class PackagesTest {
@@ -19,16 +20,17 @@ class PackagesTest {
   private static final String PACKAGES =
       """
       options
-      read      options
-      optimizer read
-      letters   options
-      plan      letters options
-      encode    options plan
+      read       options
+      optimizer  read
+      deadletter options
+      plan       deadletter options
+      encode     options plan
       report
-      lane      encode letters options plan report
-      driver    letters options plan report
-      catalog   options plan
-      top       catalog driver encode lane letters optimizer options plan read report
+      lane       deadletter encode options plan report
+      driver     deadletter options plan report
+      write      deadletter driver encode lane options plan read report
+      catalog    driver optimizer options plan read report write
+      top        catalog driver lane optimizer options read report write
       """;
 
   private static final JavaClasses SINK =

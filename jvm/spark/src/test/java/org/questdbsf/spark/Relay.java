@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** A TCP proxy that tests can stop and restart, and whose connections they can cut. */
-final class Relay implements AutoCloseable {
+public final class Relay implements AutoCloseable {
   private final int target;
   private final int port;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
@@ -23,7 +23,7 @@ final class Relay implements AutoCloseable {
   private volatile CompletableFuture<Void> accepting;
 
   /** A relay that is down. */
-  Relay(int target) {
+  public Relay(int target) {
     this.target = target;
     this.port = freePort();
   }
@@ -48,11 +48,11 @@ final class Relay implements AutoCloseable {
     return socket;
   }
 
-  int port() {
+  public int port() {
     return port;
   }
 
-  Relay up() {
+  public Relay up() {
     try {
       listening = bind(port);
     } catch (IOException e) {
@@ -64,7 +64,7 @@ final class Relay implements AutoCloseable {
   }
 
   /** Refuses connections from now on and cuts those that are open. */
-  void down() {
+  public void down() {
     try {
       listening.close();
     } catch (IOException e) {
@@ -75,7 +75,7 @@ final class Relay implements AutoCloseable {
   }
 
   /** Resets all connections. */
-  void cut() {
+  public void cut() {
     for (Socket socket : open) {
       try {
         socket.setSoLinger(true, 0);

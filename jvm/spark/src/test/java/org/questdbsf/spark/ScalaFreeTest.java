@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.spark.write.SfTable;
 
 /** No class may refer to the Scala library, so that one jar works on Scala 2.12 and 2.13. */
 class ScalaFreeTest {

@@ -120,12 +120,12 @@ public final class TestSpark implements AfterEachCallback {
   }
 
   /** The rows of a table, late duplicates included. Wait for the acknowledgements first. */
-  static long count(String table) {
+  public static long count(String table) {
     SERVER.awaitApplied(table);
     return number("select count() from " + table);
   }
 
-  static long number(String sql) {
+  public static long number(String sql) {
     return (Long) SERVER.query(sql).get(0)[0];
   }
 

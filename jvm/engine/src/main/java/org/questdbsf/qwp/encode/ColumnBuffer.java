@@ -212,25 +212,30 @@ public final class ColumnBuffer {
     }
   }
 
-  /** From now on, keeps the nulls of a BOOLEAN column for a later refit. Call it before any row. */
-  public void keepUnjudged() {
+  /**
+   * From now on, keeps the nulls of a BOOLEAN column for a later conversion. Call it before any
+   * row.
+   */
+  public void keepUnchecked() {
     if (fixed instanceof BooleanStore booleans) {
       booleans.keepNulls();
     }
   }
 
   /**
-   * Sets the bits of a value of at most eight bytes without judging it. The column then marks its
-   * nulls, so that a later refit can tell them from the smallest number.
+   * Sets the bits of a value of at most eight bytes without checking it. The column then marks its
+   * nulls, so that a later conversion can tell them from the smallest number.
    */
-  public void putUnjudged(long bits) {
+  public void putUnchecked(long bits) {
     if (bits == Long.MIN_VALUE || bits == Integer.MIN_VALUE) {
       fixed.markNulls();
     }
     putFixed(bits);
   }
 
-  /** Keeps a decimal column in frames in which it has only nulls, for a later refit to judge. */
+  /**
+   * Keeps a decimal column in frames in which it has only nulls, for a later conversion to check.
+   */
   public void expectScale(int scale) {
     decimals().expect(scale);
   }

@@ -70,7 +70,7 @@ public final class PackedColumns {
       min = range.min() / factor;
       max = range.max() / factor;
       reserved = reserved(column.type(), Double.NEGATIVE_INFINITY, Long.MIN_VALUE);
-      // The lowest INT also matters to a LONG column: see ColumnBuffer.putUnjudged.
+      // The lowest INT also matters to a LONG column: see ColumnBuffer.putUnchecked.
       alsoReserved = reserved(column.type(), Double.POSITIVE_INFINITY, Integer.MIN_VALUE);
     }
 

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.files.DiskStorage;
 import org.questdbsf.slot.files.DiskStorage.SegmentFile;
@@ -35,7 +35,7 @@ import org.slf4j.Logger;
  * that an interrupted caller closes no file.
  */
 public final class Slot implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(Slot.class);
+  private static final Logger LOG = EscapingLogger.of(Slot.class);
   private static final long CLOSE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final String name;

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.WarnOnce;
 import org.questdbsf.slot.files.MetadataFile;
 import org.questdbsf.slot.files.SlotManifest;
@@ -43,7 +43,7 @@ import org.slf4j.Logger;
  * </pre>
  */
 public final class SlotDirectory {
-  private static final Logger LOG = ShownLog.of(SlotDirectory.class);
+  private static final Logger LOG = EscapingLogger.of(SlotDirectory.class);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}");
   private static final String UNREPLAYABLE = ".unreplayable-";
 

@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.io.LockHolder;
@@ -29,7 +29,7 @@ import org.slf4j.Logger;
  * .pid} file for operators. A refused slot keeps none of our files.
  */
 public final class SlotLock implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(SlotLock.class);
+  private static final Logger LOG = EscapingLogger.of(SlotLock.class);
   public static final String FILE = ".lock";
   static final String SIBLINGS = ".slot-locks";
   private static final int MAX_PID_BYTES = 64;

@@ -3,7 +3,7 @@ package org.questdbsf.slot.log;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.slf4j.Logger;
@@ -13,7 +13,7 @@ import org.slf4j.Logger;
  * delete or keep them. Use from one thread that may do disk work.
  */
 public final class RingEnd {
-  private static final Logger LOG = ShownLog.of(RingEnd.class);
+  private static final Logger LOG = EscapingLogger.of(RingEnd.class);
 
   private final RingState state;
   private final List<Segment> segments = new ArrayList<>();

@@ -3,7 +3,7 @@ package org.questdbsf.slot.log;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.io.DiskFullException;
 import org.questdbsf.slot.log.RingSettings.Durability;
@@ -15,7 +15,7 @@ import org.slf4j.Logger;
  * Keeper thread only.
  */
 final class RingMaintenance implements SegmentKeeper.Task {
-  private static final Logger LOG = ShownLog.of(RingMaintenance.class);
+  private static final Logger LOG = EscapingLogger.of(RingMaintenance.class);
   private static final long FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
   private static final long MARKS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.RingState.Shortage;
@@ -41,7 +41,7 @@ public final class SegmentRing implements AutoCloseable {
   /** Delay before the first warning about a stalled producer, and the interval between warnings. */
   private static final long WARN_MILLIS = 5000;
 
-  private static final Logger LOG = ShownLog.of(SegmentRing.class);
+  private static final Logger LOG = EscapingLogger.of(SegmentRing.class);
 
   private final RingState state;
   private final SegmentKeeper.Registration registration;

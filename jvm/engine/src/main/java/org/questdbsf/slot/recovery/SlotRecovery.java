@@ -24,9 +24,9 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
 import org.questdbsf.slot.log.SegmentRing;
-import org.questdbsf.slot.recovery.SlotJudge.Decision;
-import org.questdbsf.slot.recovery.SlotJudge.Evidence;
-import org.questdbsf.slot.recovery.SlotJudge.ScannedFile;
+import org.questdbsf.slot.recovery.SlotValidator.Decision;
+import org.questdbsf.slot.recovery.SlotValidator.Evidence;
+import org.questdbsf.slot.recovery.SlotValidator.ScannedFile;
 
 /**
  * Recovers the segments of a locked slot in numbered passes (docs/internals/slot-format.md,
@@ -80,7 +80,7 @@ public final class SlotRecovery {
     SlotRecovery recovery = new SlotRecovery(directory, slot, io);
     recovery.list();
     recovery.readEvidence();
-    recovery.judge(recovery.scan(abandoned));
+    recovery.validate(recovery.scan(abandoned));
     recovery.chooseFiles(format);
     return recovery;
   }
@@ -122,10 +122,10 @@ public final class SlotRecovery {
   }
 
   /** Pass 4: decides what to keep, or refuses the slot. */
-  private void judge(List<ScannedFile> found) {
+  private void validate(List<ScannedFile> found) {
     try {
-      decision = new SlotJudge(evidence).judge(found);
-    } catch (SlotJudge.Refusal e) {
+      decision = new SlotValidator(evidence).validate(found);
+    } catch (SlotValidator.Refusal e) {
       throw e.newer() ? newer(e.getMessage()) : refused(e.getMessage(), e);
     }
     Decision d = decision;

@@ -1,6 +1,6 @@
 /**
  * Recovers the segments of a slot: {@code SlotRecovery} runs the passes, {@code SegmentScanner}
- * reads a segment with ordinary reads, {@code SlotJudge} weighs the evidence, and {@link
+ * reads a segment with ordinary reads, {@code SlotValidator} weighs the evidence, and {@link
  * org.questdbsf.slot.recovery.RecoveryReport} reports what was found. Nothing is changed before the
  * slot is put to use. When in doubt, recovery refuses the slot.
  *

@@ -11,6 +11,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.execution.CacheManager;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.write.SparkMethod;
 
 /**
  * Keeps Spark's cache true under all names of a table. Spark caches by the name as it was written,

@@ -10,9 +10,9 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.connector.catalog.TableChange;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
@@ -26,7 +26,7 @@ import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.plan.TypesToRecord;
 
-/** Runs ALTER TABLE. All changes are judged before the first one runs. */
+/** Runs ALTER TABLE. All changes are checked before the first one runs. */
 public final class ColumnChanges {
   /**
    * What an INT can become; no other change of type keeps every value. A server turns a FLOAT's
@@ -171,7 +171,7 @@ public final class ColumnChanges {
   }
 
   private ColumnType sinkType(String name, DataType type) {
-    SchemaCheck.Fit fit =
+    SchemaCheck.ColumnMatch fit =
         SchemaCheck.columns(options, new StructType().add(name, type), null).get(0);
     if (fit.target() == null) {
       throw new SfException(

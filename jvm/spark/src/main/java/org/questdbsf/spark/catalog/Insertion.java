@@ -12,11 +12,11 @@ import org.apache.spark.sql.types.Metadata;
 import org.apache.spark.sql.types.MetadataBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
-import org.questdbsf.fit.ValueKind;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -26,10 +26,11 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.write.RunningWrite;
 
 /**
  * Prepares a write to a table of the catalog. Spark's casts on INSERT cut 1.5 to 1 and round longs
- * to doubles, so the catalog takes the rows uncast, and the sink judges each value. Matching the
+ * to doubles, so the catalog takes the rows uncast, and the sink checks each value. Matching the
  * columns, which Spark would do with the casts, is then done here.
  *
  * @param table the table on the server
@@ -68,7 +69,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
             .formatted(table.name(), String.join(", ", columns.fieldNames())));
   }
 
-  /** Keeps the names. A bare NULL gets its column's type, so that the sink judges it too. */
+  /** Keeps the names. A bare NULL gets its column's type, so that the sink checks it too. */
   public StructType byName(StructType rows) {
     List<String> names = folded(columns);
     return new StructType(
@@ -178,7 +179,7 @@ public record Insertion(CatalogOptions catalog, TableDescription table, StructTy
     }
     if ("TIMESTAMP_NS".equals(type)
         && SparkType.of(field.dataType()).valueKind() == ValueKind.INTEGER
-        && SenderSettings.rules(options).unitOf(field.name()).equals(FitRules.UNSET)) {
+        && SenderSettings.rules(options).unitOf(field.name()).equals(ConversionRules.UNSET)) {
       return appended(options, SfOption.TIMESTAMP_UNITS, '"' + field.name() + "\" ns");
     }
     return options;

@@ -39,7 +39,7 @@ public final class Replacement {
     this.replaced = replaced;
     this.staging = TableOverwrite.stagingName(replaced.name(), UUID.randomUUID().toString());
     this.overwrite =
-        new TableOverwrite(new SqlOverHttp(connection), staging, ServerTables.PATIENCE_MILLIS);
+        new TableOverwrite(new SqlOverHttp(connection), staging, ServerTables.TIMEOUT_MILLIS);
   }
 
   /** Creates the staging table, and returns its name. */

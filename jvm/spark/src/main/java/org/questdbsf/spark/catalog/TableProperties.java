@@ -8,8 +8,8 @@ import java.util.Set;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Shown;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.options.OptionRules;
@@ -49,7 +49,7 @@ public final class TableProperties {
         throw new SfException(
             ErrorCode.CONFIG_UNKNOWN_KEY,
             "a QuestDB table has no property '%s'; use %s. Other options belong to the catalog or to a write."
-                .formatted(Shown.value(key), String.join(", ", KEYS)));
+                .formatted(Escaping.value(key), String.join(", ", KEYS)));
       }
     }
     for (Transform transform : partitioning) {
@@ -72,7 +72,7 @@ public final class TableProperties {
     if (other != null && !other.strip().equalsIgnoreCase(value)) {
       throw OptionRules.conflict(
           "PARTITIONED BY means %s=%s, but the property is %s; keep one."
-              .formatted(key, value, Shown.value(other)));
+              .formatted(key, value, Escaping.value(other)));
     }
   }
 

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -26,7 +26,7 @@ import org.slf4j.Logger;
  * time columns of the rows are read once before the write. An instance serves one statement.
  */
 final class TimeChoice {
-  private static final Logger LOG = ShownLog.of(TimeChoice.class);
+  private static final Logger LOG = EscapingLogger.of(TimeChoice.class);
 
   /** Each partition costs files for each column, and a write in no order opens all partitions. */
   private static final long FEW_PARTITIONS = 64;

@@ -17,7 +17,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.fit.ValueKind;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.SfOption;
@@ -53,7 +53,7 @@ record TimeColumn(StructField field, String source, Instant latest) {
     Map<String, String> paths = new LinkedHashMap<>();
     flat.renamed().forEach((path, name) -> paths.put(name, path));
     List<TimeColumn> found = new ArrayList<>();
-    for (SchemaCheck.Fit fit : SchemaCheck.columns(flat.options(), flat.schema(), null)) {
+    for (SchemaCheck.ColumnMatch fit : SchemaCheck.columns(flat.options(), flat.schema(), null)) {
       StructField field = fit.column();
       QwpType stored = fit.target() == null ? null : fit.target().type();
       boolean isTime = SparkType.of(field.dataType()).valueKind() == ValueKind.TIME;

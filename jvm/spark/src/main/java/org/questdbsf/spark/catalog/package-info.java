@@ -1,9 +1,9 @@
 /**
- * What the catalog does on the driver: its options, the statements that create and alter tables,
- * and how the columns of an INSERT meet those of a table. {@code TableDefinition} completes a
- * CREATE with a {@code TimeChoice}, and {@code CachedTables} keeps Spark's cache true. {@code
- * Redaction} makes Spark hide secrets. {@link org.questdbsf.spark.QuestDbCatalog} joins it to
- * Spark, to reading and to the sink.
+ * What {@link org.questdbsf.spark.QuestDbCatalog} does on the driver. A {@code CatalogTable} is an
+ * existing table that Spark reads or writes, and a {@code PendingTable} is one that a statement
+ * creates or replaces. {@code TableDefinition} completes a CREATE with a {@code TimeChoice}, and
+ * {@code Insertion} matches the columns of an INSERT with those of the table. {@code CachedTables}
+ * keeps Spark's cache up to date, and {@code Redaction} makes Spark hide secrets.
  */
 @org.questdbsf.Internal
 package org.questdbsf.spark.catalog;

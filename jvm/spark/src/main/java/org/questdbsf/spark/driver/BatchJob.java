@@ -17,8 +17,8 @@ import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfEvent;
@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * thread that runs the job.
  */
 public final class BatchJob {
-  private static final Logger LOG = ShownLog.of(BatchJob.class);
+  private static final Logger LOG = EscapingLogger.of(BatchJob.class);
 
   /** Local properties that Spark sets on the thread of a {@code foreachBatch}. */
   private static final String STREAM_ID = "sql.streaming.queryId";

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import org.questdbsf.error.Shown;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.options.CommitOn;
@@ -39,7 +39,7 @@ import org.slf4j.Logger;
  * committed tasks: counters, health, and the {@link Backlog} of its lanes. Thread-safe.
  */
 public final class DriverLedger {
-  private static final Logger LOG = ShownLog.of(DriverLedger.class);
+  private static final Logger LOG = EscapingLogger.of(DriverLedger.class);
 
   private static final List<SfMetric> ANSWERS =
       List.of(
@@ -205,7 +205,7 @@ public final class DriverLedger {
         .formatted(
             orphans.since(),
             orphans.rows(),
-            Shown.message(orphans.bySlot().keySet().iterator().next()),
+            Escaping.message(orphans.bySlot().keySet().iterator().next()),
             others == 0 ? "" : " and " + others + " more",
             adopts
                 ? "An executor with the same disk sends them once it has had a task of this query;"

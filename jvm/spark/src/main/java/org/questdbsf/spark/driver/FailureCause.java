@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.questdbsf.error.Shown;
+import org.questdbsf.error.Escaping;
 
 /** Extracts the cause of a failure from a stack trace, as one line. */
 final class FailureCause {
@@ -31,7 +31,7 @@ final class FailureCause {
             .filter(line -> !line.equals(DRIVER_TRACE))
             .map(line -> line.startsWith(CAUSED_BY) ? line.substring(CAUSED_BY.length()) : line)
             .toList();
-    return causes.isEmpty() ? "" : Shown.message(causes.get(causes.size() - 1));
+    return causes.isEmpty() ? "" : Escaping.message(causes.get(causes.size() - 1));
   }
 
   /**

@@ -13,12 +13,12 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
-import org.questdbsf.spark.driver.ServerProbe.Away;
+import org.questdbsf.spark.driver.ServerProbe.Unreachable;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;
@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  * commit_on=store} every micro-batch passes.
  */
 public final class OutageGate implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(OutageGate.class);
+  private static final Logger LOG = EscapingLogger.of(OutageGate.class);
   private static final long LOG_NANOS = SECONDS.toNanos(30);
   private static final long NOTE_NANOS = SECONDS.toNanos(10);
   private static final long ASK_EXECUTOR_NANOS = SECONDS.toNanos(10);
@@ -110,9 +110,9 @@ public final class OutageGate implements AutoCloseable {
     }
 
     @Override
-    public void attempted(Away away) {
-      lost = away != null;
-      if (away == null) {
+    public void attempted(Unreachable unreachable) {
+      lost = unreachable != null;
+      if (unreachable == null) {
         since = null;
         attempts = 0;
         run.ledger().serverAnswered();
@@ -122,7 +122,9 @@ public final class OutageGate implements AutoCloseable {
       attempts++;
       if (needsWatch() && (remoteTasksRun() || hasRoute) && !routeless) {
         var kind = SenderState.Kind.RECONNECTING;
-        run.ledger().driverFails(new Health(kind, since, away.cause(), away.host(), attempts));
+        run.ledger()
+            .driverFails(
+                new Health(kind, since, unreachable.cause(), unreachable.host(), attempts));
       }
     }
   }
@@ -194,14 +196,14 @@ public final class OutageGate implements AutoCloseable {
     long nextNote = began;
     long nextAsk = began;
     for (int attempts = 1; ; attempts++) {
-      Away away = probe.attempt();
-      if (away == null) {
+      Unreachable unreachable = probe.attempt();
+      if (unreachable == null) {
         routeless = false;
         return;
       }
       if (!context.isLocal() && clock.nanoTime() - nextAsk >= 0) {
-        away = askExecutor(away);
-        if (away == null) {
+        unreachable = askExecutor(unreachable);
+        if (unreachable == null) {
           routeless = true;
           return;
         }
@@ -209,7 +211,11 @@ public final class OutageGate implements AutoCloseable {
       }
       var state =
           new SenderState(
-              SenderState.Kind.RECONNECTING, since, away.cause(), away.host(), attempts);
+              SenderState.Kind.RECONNECTING,
+              since,
+              unreachable.cause(),
+              unreachable.host(),
+              attempts);
       long now = clock.nanoTime();
       if (now - nextNote >= 0) {
         nextNote = now + NOTE_NANOS;
@@ -222,10 +228,10 @@ public final class OutageGate implements AutoCloseable {
             "Query {} has waited {} s for QuestDB, on the driver: {}. Try: questdb-sf check {}",
             streamId,
             NANOSECONDS.toSeconds(now - began),
-            away.cause(),
-            away.host());
+            unreachable.cause(),
+            unreachable.host());
       }
-      run.ledger().driverWaits(Health.of(state, away.cause()));
+      run.ledger().driverWaits(Health.of(state, unreachable.cause()));
       Thread.sleep(Math.min(backoff.nextSleepMillis(), millisLeft(now - began, state)));
       if (status.stopped()) { // foreachBatch may write on a thread that stop() does not interrupt
         throw new InterruptedException();
@@ -246,7 +252,7 @@ public final class OutageGate implements AutoCloseable {
   }
 
   /** Returns what an executor finds. If the job fails, the micro-batch must find out for itself. */
-  private Away askExecutor(Away fromDriver) throws InterruptedException {
+  private Unreachable askExecutor(Unreachable fromDriver) throws InterruptedException {
     String description = context.getLocalProperty(DESCRIPTION);
     context.setJobDescription("Waiting for QuestDB: " + fromDriver.cause());
     try {

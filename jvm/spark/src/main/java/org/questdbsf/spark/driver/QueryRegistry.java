@@ -19,7 +19,7 @@ import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
@@ -42,7 +42,7 @@ import org.slf4j.Logger;
  * events. Routes reports that executors send between commits to the right ledger. Thread-safe.
  */
 public final class QueryRegistry implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(QueryRegistry.class);
+  private static final Logger LOG = EscapingLogger.of(QueryRegistry.class);
   private static final PerContext<QueryRegistry> SHARED =
       PerContext.with(engine -> new QueryRegistry(engine.clock(), QueryRegistry::applicationId));
 

@@ -6,7 +6,7 @@ import java.util.UUID;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryProgress;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
  * Spark that differs, the message stays Spark's own. Thread-safe.
  */
 final class QueryStatus {
-  private static final Logger LOG = ShownLog.of(QueryStatus.class);
+  private static final Logger LOG = EscapingLogger.of(QueryStatus.class);
 
   private final StreamingQuery execution; // null if it was not found
   private String replaced; // Spark's message; null while it is shown

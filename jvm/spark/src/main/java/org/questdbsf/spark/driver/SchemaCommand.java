@@ -24,7 +24,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.SchemaCheck;
 
 /**
- * {@code questdb-sf check --schema}: runs {@link org.questdbsf.check.CheckCommand} and shows the
+ * {@code questdb-sf check --schema}: runs {@link org.questdbsf.command.CheckCommand} and shows the
  * type of each DataFrame column, using the code that a query runs at its start. Needs Spark's
  * classes but no session.
  *
@@ -109,7 +109,7 @@ public final class SchemaCommand {
       report.error("schema", e.detail(), "");
       return;
     }
-    List<SchemaCheck.Fit> fits = start.columns(live);
+    List<SchemaCheck.ColumnMatch> fits = start.columns(live);
     PlanPreview preview = null;
     String refusal = null;
     try {
@@ -124,7 +124,7 @@ public final class SchemaCommand {
           "is not set; a batch write uses " + time + ", the table's designated timestamp",
           "for a stream, set timestamp=" + time);
     }
-    for (SchemaCheck.Fit fit : fits) {
+    for (SchemaCheck.ColumnMatch fit : fits) {
       column(fit, time, live);
     }
     if (preview != null) {
@@ -137,12 +137,12 @@ public final class SchemaCommand {
     }
   }
 
-  private static boolean isShown(String refusal, List<SchemaCheck.Fit> fits) {
+  private static boolean isShown(String refusal, List<SchemaCheck.ColumnMatch> fits) {
     return fits.stream()
         .anyMatch(fit -> fit.fault() != null && fit.fault().detail().equals(refusal));
   }
 
-  private void column(SchemaCheck.Fit fit, String time, TableDescription live) {
+  private void column(SchemaCheck.ColumnMatch fit, String time, TableDescription live) {
     String name = fit.column().name();
     String source = fit.column().dataType().sql();
     if (fit.fault() != null) {

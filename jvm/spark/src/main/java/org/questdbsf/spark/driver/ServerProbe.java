@@ -16,21 +16,22 @@ import org.questdbsf.spark.plan.LaneSettings;
 /**
  * One round of connection attempts as a lane makes it, on the driver or as a task. Sends no row.
  */
-record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.Away> {
+record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.Unreachable> {
   /**
    * Why a lane would wait.
    *
    * @param host the last server tried
    */
-  record Away(String host, String cause) implements Serializable {}
+  record Unreachable(String host, String cause) implements Serializable {}
 
   /** Returns null if a lane would not wait: it would connect, or be refused for good. */
-  Away attempt() throws InterruptedException {
+  Unreachable attempt() throws InterruptedException {
     return attempt(ConnectionEvents.IGNORED, QwpConnection::close);
   }
 
   /** As {@link #attempt()}, and hands over the connection if there is one. */
-  Away attempt(ConnectionEvents events, Consumer<QwpConnection> owner) throws InterruptedException {
+  Unreachable attempt(ConnectionEvents events, Consumer<QwpConnection> owner)
+      throws InterruptedException {
     ConnectSettings settings = lanes.config().connectSettings();
     HostRound round = new HostRound();
     List<Endpoint> hosts = settings.endpoints();
@@ -39,11 +40,11 @@ record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.
     if (connection.isPresent() || round.only(Kind.AUTH) || round.only(Kind.DURABLE_NOT_GRANTED)) {
       return null;
     }
-    return new Away(hosts.get(hosts.size() - 1).toString(), round.describe());
+    return new Unreachable(hosts.get(hosts.size() - 1).toString(), round.describe());
   }
 
   @Override
-  public Away call(Integer ignored) throws InterruptedException {
+  public Unreachable call(Integer ignored) throws InterruptedException {
     try {
       lanes.requireSecrets();
     } catch (SfException e) {

@@ -43,7 +43,7 @@ final class ServerWatch implements ConnectionEvents {
     void lost();
 
     /** Receives the result of each attempt: null if a server has answered. */
-    void attempted(ServerProbe.Away away);
+    void attempted(ServerProbe.Unreachable unreachable);
   }
 
   private final List<Stream> streams = new CopyOnWriteArrayList<>();
@@ -102,9 +102,9 @@ final class ServerWatch implements ConnectionEvents {
   /** Connects, and waits until the connection closes. Returns false if there was none. */
   private boolean hold(ServerProbe probe) throws InterruptedException {
     AtomicReference<QwpConnection> opened = new AtomicReference<>();
-    ServerProbe.Away away = probe.attempt(this, opened::set);
+    ServerProbe.Unreachable unreachable = probe.attempt(this, opened::set);
     try (QwpConnection connection = opened.get()) {
-      streams.forEach(stream -> stream.attempted(away));
+      streams.forEach(stream -> stream.attempted(unreachable));
       if (connection == null) {
         return false;
       }

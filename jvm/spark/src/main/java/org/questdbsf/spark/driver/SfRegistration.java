@@ -3,7 +3,7 @@ package org.questdbsf.spark.driver;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import org.questdbsf.Stable;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.report.SfEvent;
 import org.slf4j.Logger;
 
@@ -13,7 +13,7 @@ import org.slf4j.Logger;
  */
 @Stable
 public final class SfRegistration implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(SfRegistration.class);
+  private static final Logger LOG = EscapingLogger.of(SfRegistration.class);
 
   /** Receives the outcome of an event, in addition to this registration's own counters. */
   interface OutcomeCounter {

@@ -12,10 +12,10 @@ import org.apache.spark.SparkConf;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.Join;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.sender.BuildInfo;
-import org.questdbsf.spark.letters.DeadLetterCheck;
+import org.questdbsf.spark.deadletter.DeadLetterCheck;
 import org.questdbsf.spark.options.CommitOn;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.Refusals;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 
 /** Refuses unsupported uses of Spark, each with a message that says what to do. */
 public final class SparkRules {
-  private static final Logger LOG = ShownLog.of(SparkRules.class);
+  private static final Logger LOG = EscapingLogger.of(SparkRules.class);
 
   /** Short enough for rows to be visible within 100 ms, long enough for few transactions. */
   private static final String REAL_TIME_LINGER_MILLIS = "100";

@@ -12,10 +12,10 @@ import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.ClearCredentials;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
-import org.questdbsf.fit.FitRules;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
@@ -23,9 +23,9 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.deadletter.DeadLetterCheck;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.driver.SparkRules.Running;
-import org.questdbsf.spark.letters.DeadLetterCheck;
-import org.questdbsf.spark.letters.DeadLetterDir;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.Refusals;
 import org.questdbsf.spark.options.SfOption;
@@ -40,7 +40,7 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.NewTable;
-import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.RecordedCast;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableCompatibility;
@@ -56,7 +56,7 @@ import org.slf4j.Logger;
  * #preview} takes the same steps, but creates nothing. An instance serves one call.
  */
 public final class StartCheck {
-  private static final Logger LOG = ShownLog.of(StartCheck.class);
+  private static final Logger LOG = EscapingLogger.of(StartCheck.class);
 
   private final FlatSchema flat;
   private final StructType schema;
@@ -135,7 +135,7 @@ public final class StartCheck {
   }
 
   /** How each column fits a table, also after a check has failed. */
-  List<SchemaCheck.Fit> columns(TableDescription table) {
+  List<SchemaCheck.ColumnMatch> columns(TableDescription table) {
     return SchemaCheck.columns(ImpliedOptions.of(options, schema, table, false), schema, table);
   }
 
@@ -213,7 +213,7 @@ public final class StartCheck {
       plan = recorded.fit(plan, options, live, types);
       recorded = recorded.having(live);
     } catch (SqlFailure e) {
-      warnings.add(RecordedFit.unread(live, e));
+      warnings.add(RecordedCast.unread(live, e));
     }
   }
 
@@ -247,10 +247,10 @@ public final class StartCheck {
           "timestamp is not set, so rows get the server's time and a rerun adds them again. Set"
               + " timestamp to a column, or server_timestamp=on to confirm this.");
     }
-    FitRules rules = SenderSettings.rules(options);
+    ConversionRules rules = SenderSettings.rules(options);
     List<String> unitless =
         plan.numbersAsTimes().stream()
-            .filter(name -> rules.unitOf(name).equals(FitRules.UNSET))
+            .filter(name -> rules.unitOf(name).equals(ConversionRules.UNSET))
             .toList();
     if (!unitless.isEmpty()) {
       warnings.add(

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.Table;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.ServerLimits;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
  * what the start checks planned, and the ledger of the executors' reports. Thread-safe.
  */
 public final class WriteRun {
-  private static final Logger LOG = ShownLog.of(WriteRun.class);
+  private static final Logger LOG = EscapingLogger.of(WriteRun.class);
 
   /**
    * How the micro-batches of a stream find their run.

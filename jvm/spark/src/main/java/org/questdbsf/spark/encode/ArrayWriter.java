@@ -3,7 +3,7 @@ package org.questdbsf.spark.encode;
 import java.util.Arrays;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
 import org.apache.spark.sql.catalyst.util.ArrayData;
-import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -13,7 +13,7 @@ import org.questdbsf.spark.plan.SparkType;
  * Writes nested arrays of numbers, which must be rectangular. QuestDB reads a NaN element as null.
  */
 final class ArrayWriter implements FieldWriter {
-  private final ColumnFit fit;
+  private final ColumnConverter fit;
 
   private final SparkType leaf;
   private final int dimensions;
@@ -23,7 +23,7 @@ final class ArrayWriter implements FieldWriter {
   private double[] elements = new double[0];
   private int count;
 
-  ArrayWriter(ColumnPlan column, ColumnFit fit) {
+  ArrayWriter(ColumnPlan column, ColumnConverter fit) {
     this.fit = fit;
     this.dimensions = SparkType.dimensions(column.source());
     this.leaf = SparkType.of(SparkType.leaf(column.source()));

@@ -5,9 +5,9 @@ import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.sql.types.DecimalType;
 import org.apache.spark.unsafe.Platform;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnFit;
-import org.questdbsf.fit.ValueKind;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.PackedColumns;
@@ -17,7 +17,7 @@ import org.questdbsf.spark.plan.SparkType;
 
 /**
  * Creates the {@link FieldWriter} that reads a column's values from Spark for its {@link
- * ColumnFit}.
+ * ColumnConverter}.
  */
 public final class FieldWriters {
   private static final int MAX_LONG_DIGITS = 18;
@@ -31,7 +31,7 @@ public final class FieldWriters {
   }
 
   /** The writer of a column; the pair of types was checked by {@code ColumnTypes}. */
-  static FieldWriter of(ColumnPlan column, ColumnFit fit, SfOptions options) {
+  static FieldWriter of(ColumnPlan column, ColumnConverter fit, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (kind.fitsJson() && column.target().type() == QwpType.VARCHAR) {
       return new JsonText(column.source());
@@ -40,11 +40,11 @@ public final class FieldWriters {
       TimeWriters.InstantReader reader = TimeWriters.cast(kind, column.cast());
       return (row, i, out) -> fit.putTime(reader.read(row, i), out);
     }
-    if (column.isUnjudged()) {
+    if (column.isUnchecked()) {
       return switch (kind) {
         case BOOLEAN -> (row, i, out) -> out.putBoolean(row.getBoolean(i));
-        case INT -> (row, i, out) -> out.putUnjudged(row.getInt(i));
-        default -> (row, i, out) -> out.putUnjudged(row.getLong(i));
+        case INT -> (row, i, out) -> out.putUnchecked(row.getInt(i));
+        default -> (row, i, out) -> out.putUnchecked(row.getLong(i));
       };
     }
     return switch (kind) {
@@ -82,7 +82,7 @@ public final class FieldWriters {
         : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
   }
 
-  private static FieldWriter decimal(DecimalType source, ColumnFit fit) {
+  private static FieldWriter decimal(DecimalType source, ColumnConverter fit) {
     int precision = source.precision();
     int scale = source.scale();
     return (row, i, out) -> {
@@ -95,7 +95,7 @@ public final class FieldWriters {
   }
 
   public static SfException invalid(String message) {
-    return ColumnFit.invalid(message);
+    return ColumnConverter.invalid(message);
   }
 
   /**
@@ -114,10 +114,10 @@ public final class FieldWriters {
 
   /** Reads the bytes of a {@link UTF8String} in place, copying only those that are off the heap. */
   private static final class TextWriter implements FieldWriter {
-    private final ColumnFit fit;
+    private final ColumnConverter fit;
     private byte[] scratch = new byte[0];
 
-    TextWriter(ColumnFit fit) {
+    TextWriter(ColumnConverter fit) {
       this.fit = fit;
     }
 

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.InternalRow;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnFit;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.PackedColumns;
@@ -30,7 +30,7 @@ public final class RowEncoder {
   private final SfOptions options;
   private final int[] ordinals;
   private final FieldWriter[] writers;
-  private final ColumnFit[] judgesNull; // null where a null needs no judgement
+  private final ColumnConverter[] nullChecks; // null where a null needs no check
   private final LongReader designated;
 
   public RowEncoder(RowPlan plan, SfOptions options) {
@@ -39,21 +39,21 @@ public final class RowEncoder {
     List<ColumnPlan> columns = plan.columns();
     this.ordinals = new int[columns.size()];
     this.writers = new FieldWriter[columns.size()];
-    this.judgesNull = new ColumnFit[columns.size()];
-    FitRules rules = SenderSettings.rules(options);
+    this.nullChecks = new ColumnConverter[columns.size()];
+    ConversionRules rules = SenderSettings.rules(options);
     for (int i = 0; i < ordinals.length; i++) {
       ColumnPlan column = columns.get(i);
       ordinals[i] = column.ordinal();
-      ColumnFit fit = new ColumnFit(column.name(), column.target(), rules);
+      ColumnConverter fit = new ColumnConverter(column.name(), column.target(), rules);
       writers[i] = FieldWriters.of(column, fit, options);
-      judgesNull[i] = column.target().hasNull() || column.isUnjudged() ? null : fit;
+      nullChecks[i] = column.target().hasNull() || column.isUnchecked() ? null : fit;
     }
     ColumnPlan time = plan.designated();
     this.designated =
         time == null
             ? null
             : TimeWriters.designated(
-                time, new ColumnFit(time.name(), time.target(), rules), options);
+                time, new ColumnConverter(time.name(), time.target(), rules), options);
   }
 
   public RowPlan plan() {
@@ -88,8 +88,8 @@ public final class RowEncoder {
     for (int i = 0; i < columns.length; i++) {
       ColumnPlan column = plan.columns().get(i);
       columns[i] = block.column(column.name(), column.target().type());
-      if (column.isUnjudged()) {
-        columns[i].keepUnjudged();
+      if (column.isUnchecked()) {
+        columns[i].keepUnchecked();
       } else if (column.choice() == RowPlan.Choice.GUESSED
           && ColumnType.digits(column.target().type()) > 0) {
         columns[i].expectScale(column.target().scale());
@@ -127,7 +127,7 @@ public final class RowEncoder {
 
   /**
    * Fills and ends the leading rows of a run. Stops before a row that may be refused, changed or
-   * too large; {@link #fill} must judge that one. Only for a plan with one table.
+   * too large; {@link #fill} must check that one. Only for a plan with one table.
    *
    * @param maxRowBytes a size up to which a row is known to fit a frame
    * @return the number of rows ended
@@ -209,8 +209,8 @@ public final class RowEncoder {
     int ordinal = ordinals[column];
     if (!row.isNullAt(ordinal)) {
       writers[column].write(row, ordinal, to.columns[column]);
-    } else if (judgesNull[column] != null) {
-      judgesNull[column].putNull();
+    } else if (nullChecks[column] != null) {
+      nullChecks[column].putNull();
     }
   }
 

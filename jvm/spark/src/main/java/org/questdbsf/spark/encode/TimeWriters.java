@@ -8,7 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
-import org.questdbsf.fit.ColumnFit;
+import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
 import org.questdbsf.spark.encode.FieldWriters.LongReader;
@@ -16,7 +16,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SparkType;
-import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.RecordedCast;
 
 /**
  * Reads times. Spark's Timestamp is microseconds since 1970 UTC and is written unchanged.
@@ -31,7 +31,7 @@ final class TimeWriters {
 
   private TimeWriters() {}
 
-  static FieldWriter of(SparkType kind, ColumnFit fit, SfOptions options) {
+  static FieldWriter of(SparkType kind, ColumnConverter fit, SfOptions options) {
     if (kind == SparkType.TIME) {
       return (row, i, out) -> fit.putInteger(microsOfDay(row.getLong(i)), out);
     }
@@ -45,7 +45,7 @@ final class TimeWriters {
   }
 
   /** Reads the designated timestamp in the unit of its column. */
-  static LongReader designated(ColumnPlan column, ColumnFit fit, SfOptions options) {
+  static LongReader designated(ColumnPlan column, ColumnConverter fit, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (kind.isNanos() || column.cast() != null) {
       InstantReader reader =
@@ -108,7 +108,7 @@ final class TimeWriters {
   }
 
   /** Reads the times to store in a column whose recorded Spark type differs from theirs. */
-  static InstantReader cast(SparkType kind, RecordedFit to) {
+  static InstantReader cast(SparkType kind, RecordedCast to) {
     InstantReader given = asInUtc(kind);
     return switch (kind) {
       case DATE, TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS ->
@@ -124,7 +124,7 @@ final class TimeWriters {
     }
     return switch (kind) {
       case DATE -> (row, i) -> Instant.ofEpochMilli(row.getInt(i) * MILLIS_IN_DAY);
-      case STRING -> (row, i) -> ColumnFit.instantOfText(row.getUTF8String(i).getBytes());
+      case STRING -> (row, i) -> ColumnConverter.instantOfText(row.getUTF8String(i).getBytes());
       default -> (row, i) -> Instant.EPOCH.plus(row.getLong(i), ChronoUnit.MICROS);
     };
   }

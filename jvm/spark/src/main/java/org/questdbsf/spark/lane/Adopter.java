@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.orphan.DrainerPool;
 import org.questdbsf.orphan.DrainerPool.DrainListener;
@@ -41,7 +41,7 @@ import org.slf4j.Logger;
  * a pool reports them to the driver. Thread-safe.
  */
 final class Adopter implements DrainListener, AutoCloseable {
-  private static final Logger LOG = ShownLog.of(Adopter.class);
+  private static final Logger LOG = EscapingLogger.of(Adopter.class);
   private static final int MAX_REMEMBERED = 256;
 
   private final EngineContext engine;

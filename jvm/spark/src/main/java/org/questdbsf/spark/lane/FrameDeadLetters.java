@@ -12,7 +12,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.spark.letters.DeadLetterFile;
+import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 

@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
@@ -18,7 +18,7 @@ import org.slf4j.Logger;
  * gets its own thread, so no lane waits for another.
  */
 final class Housekeeper implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(Housekeeper.class);
+  private static final Logger LOG = EscapingLogger.of(Housekeeper.class);
   private static final long RETRY_MILLIS = 500;
 
   private final ScheduledThreadPoolExecutor timer =

@@ -3,8 +3,8 @@ package org.questdbsf.spark.lane;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.sender.Sender;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * and the state may be read by any thread.
  */
 public final class Lane {
-  private static final Logger LOG = ShownLog.of(Lane.class);
+  private static final Logger LOG = EscapingLogger.of(Lane.class);
 
   /** Errors that only an operator can fix. */
   private static final Set<ErrorCode> REFUSED =

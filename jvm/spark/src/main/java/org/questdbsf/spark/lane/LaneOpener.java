@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.deliver.OutageClock;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
@@ -40,7 +40,7 @@ import org.slf4j.Logger;
 
 /** Opens lanes of one pool: a ring in memory, or the first slot that is free and empty. */
 final class LaneOpener {
-  private static final Logger LOG = ShownLog.of(LaneOpener.class);
+  private static final Logger LOG = EscapingLogger.of(LaneOpener.class);
 
   /** The budget is polled, because a borrowed lane frees none of it when it becomes idle. */
   private static final long POLL_MILLIS = 100;
@@ -113,7 +113,7 @@ final class LaneOpener {
     this.deadLetters = shared.deadLetters();
   }
 
-  /** Records a run that borrows lanes: a new lane must not judge its tables as an earlier one. */
+  /** Records a run that borrows lanes: a new lane must not check its tables as an earlier one. */
   synchronized void usedBy(long run) {
     if (run > newestRun) {
       runBegan = engine.clock().nanoTime();

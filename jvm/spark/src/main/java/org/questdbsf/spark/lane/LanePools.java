@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * #shared}. Thread-safe.
  */
 public final class LanePools implements AutoCloseable {
-  private static final Logger LOG = ShownLog.of(LanePools.class);
+  private static final Logger LOG = EscapingLogger.of(LanePools.class);
   private static final PerContext<LanePools> SHARED = PerContext.with(LanePools::new);
   private static final long EVICT_MILLIS = 1000;
   private static final long PUBLISH_MILLIS = 3000;

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
@@ -21,18 +21,18 @@ import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.table.KnownTables;
+import org.questdbsf.table.SchemaMatch;
 import org.questdbsf.table.TableCheck;
-import org.questdbsf.table.TableFit;
 import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**
  * The blocks of one lane, one for each table, with the column types that the table was last seen to
- * have. Rows are then refused in their task, and their frames need no refit. Used by the lane's
- * borrower.
+ * have. Rows are then refused in their task, and their frames need no conversion. Used by the
+ * lane's borrower.
  */
 final class LaneTables {
-  private static final Logger LOG = ShownLog.of(LaneTables.class);
+  private static final Logger LOG = EscapingLogger.of(LaneTables.class);
 
   /** A table that refuses a row is looked up again, at most this often. */
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -120,7 +120,7 @@ final class LaneTables {
     }
   }
 
-  /** Frames do not say which Spark type a time had, so no refit can make up for a cast. */
+  /** Frames do not say which Spark type a time had, so no conversion can make up for a cast. */
   private static void warnOfUncastRows(String table, RowPlan used, RowPlan right) {
     List<String> columns =
         right.inOrder().stream().filter(c -> c.cast() != null).map(ColumnPlan::name).toList();
@@ -142,7 +142,7 @@ final class LaneTables {
     RowPlan plan = task.plan().fittedTo(seen.facts());
     TableSpec spec =
         SenderSettings.table(task.options(), plan, table, TableSpec.OnMissingTable.FAIL);
-    return new TableFit(spec, seen.facts()).problems();
+    return new SchemaMatch(spec, seen.facts()).problems();
   }
 
   private KnownTables.Entry see(String table, LaneSettings task, boolean recheck)
@@ -174,7 +174,7 @@ final class LaneTables {
     columns.addAll(declared.getOrDefault(name, Set.of()));
     for (ColumnPlan column : plan.columns()) {
       TableSpec.Origin origin =
-          column.isUnjudged() ? TableSpec.Origin.UNJUDGED : TableSpec.Origin.JUDGED;
+          column.isUnchecked() ? TableSpec.Origin.UNCHECKED : TableSpec.Origin.CHECKED;
       columns.add(
           new TableSpec.Column(
               column.name(), column.target().type(), column.target().ddl(), origin));

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkEnv;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.ExecutorId;
@@ -32,7 +32,7 @@ import org.slf4j.Logger;
  * one. Thread-safe.
  */
 public final class Reporter {
-  private static final Logger LOG = ShownLog.of(Reporter.class);
+  private static final Logger LOG = EscapingLogger.of(Reporter.class);
 
   /** How long the counters of a run without a pool are kept. */
   private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);

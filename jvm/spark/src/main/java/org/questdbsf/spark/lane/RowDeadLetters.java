@@ -10,17 +10,17 @@ import java.util.Optional;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.ValueKind;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
+import org.questdbsf.spark.deadletter.DeadLetterFile;
+import org.questdbsf.spark.deadletter.RowHash;
 import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
-import org.questdbsf.spark.letters.DeadLetterDir;
-import org.questdbsf.spark.letters.DeadLetterFile;
-import org.questdbsf.spark.letters.RowHash;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -33,7 +33,7 @@ import org.questdbsf.spark.report.TaskRef;
 /**
  * Writes a task's unencodable rows as self-contained JSON lines: time, table, column, code, reason,
  * query, batch, partition, row number, the columns holding the designated timestamp and the table
- * name, what a replay needs to judge the values, and the row. The file gets its final name when the
+ * name, what a replay needs to check the values, and the row. The file gets its final name when the
  * task commits. Not thread-safe.
  */
 public final class RowDeadLetters {

@@ -6,7 +6,7 @@ import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.execution.metric.SQLMetric;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.TaskReport;
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 
 /** A task's metrics in Spark's SQL tab. */
 public final class TaskMetrics {
-  private static final Logger LOG = ShownLog.of(TaskMetrics.class);
+  private static final Logger LOG = EscapingLogger.of(TaskMetrics.class);
 
   /** The prefix of a custom metric's type; the class name follows. */
   private static final String CUSTOM = "v2Custom_";

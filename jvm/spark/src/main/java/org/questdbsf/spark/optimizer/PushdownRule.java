@@ -30,7 +30,7 @@ import org.apache.spark.sql.execution.datasources.v2.DataSourceV2ScanRelation;
 import org.apache.spark.sql.execution.datasources.v2.V2ScanRelationPushDown;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.DataTypes;
-import org.questdbsf.error.ShownLog;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.read.DateTrunc;
@@ -45,7 +45,7 @@ import org.slf4j.Logger;
  * can overflow, and offer the keys of a join only if their side has a filter.
  */
 public final class PushdownRule extends Rule<LogicalPlan> {
-  private static final Logger LOG = ShownLog.of(PushdownRule.class);
+  private static final Logger LOG = EscapingLogger.of(PushdownRule.class);
   private static final int MAX_STEPS = 100;
 
   /** The extensions that have the rule. Sessions that are made from one another share them. */

@@ -2,8 +2,8 @@ package org.questdbsf.spark.options;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
 
 /**
  * Reads the options that give a value for each of some columns: {@code dev UUID, g GEOHASH(6c)}.
@@ -31,7 +31,7 @@ public final class ColumnLists {
     Map<String, String> units = entries(text, "timestamp_units", "a unit, as in \"created ms\"");
     units.forEach(
         (column, unit) -> {
-          if (!FitRules.UNITS.contains(unit)) {
+          if (!ConversionRules.UNITS.contains(unit)) {
             throw OptionRules.invalid(
                 "timestamp_units, column '%s': '%s' is not a unit; use s, ms, us or ns."
                     .formatted(column, unit));

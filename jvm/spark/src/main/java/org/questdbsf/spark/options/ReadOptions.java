@@ -10,8 +10,8 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Shown;
 
 /**
  * The parsed options of one read. Options that only writes use are ignored, so that one set of
@@ -78,7 +78,7 @@ public final class ReadOptions {
     if (path != null && !path.equalsIgnoreCase(table)) {
       throw OptionRules.conflict(
           "load() names table '%s', but the options name %s; keep one."
-              .formatted(Shown.value(path), options.target()));
+              .formatted(Escaping.value(path), options.target()));
     }
   }
 

@@ -21,9 +21,9 @@ import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Shown;
-import org.questdbsf.error.ShownLog;
 import org.questdbsf.slot.dir.SlotInfo;
 import org.slf4j.Logger;
 
@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  */
 public final class SfOptions implements Serializable {
   private static final long serialVersionUID = 1L;
-  private static final Logger LOG = ShownLog.of(SfOptions.class);
+  private static final Logger LOG = EscapingLogger.of(SfOptions.class);
 
   /** Keys that Spark adds to a sink's options, in lower case. */
   private static final Set<String> SPARK_KEYS =
@@ -208,7 +208,7 @@ public final class SfOptions implements Serializable {
     } else if (!path.equalsIgnoreCase(text(SfOption.TABLE).orElse(null))) {
       throw OptionRules.conflict(
           "save() or start() names table '%s', but the options name %s; keep one."
-              .formatted(Shown.value(path), target()));
+              .formatted(Escaping.value(path), target()));
     }
   }
 

@@ -9,7 +9,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
-import org.questdbsf.spark.letters.DeadLetterDir;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.RetentionFloor;

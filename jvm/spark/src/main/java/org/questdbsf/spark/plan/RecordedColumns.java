@@ -12,7 +12,7 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.RecordedCast;
 
 /**
  * Fits a plan to the recorded Spark types of its table's columns.
@@ -69,7 +69,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
             checkZone(options, table, name, type);
           }
           boolean plain = type == null || isStoredAsUsual(column, options, type);
-          return column.with(plain ? null : new RecordedFit(type, session));
+          return column.with(plain ? null : new RecordedCast(type, session));
         });
   }
 

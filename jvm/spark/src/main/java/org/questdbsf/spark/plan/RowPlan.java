@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.spark.sql.types.DataType;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.ValueKind;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.RecordedCast;
 
 /**
  * How the rows of one query are written: built once by {@link SchemaCheck} on the driver, used by
@@ -118,18 +118,23 @@ public record RowPlan(
    * @param cast converts the values to the column's recorded Spark type; null if they need none
    */
   public record ColumnPlan(
-      int ordinal, String name, DataType source, ColumnType target, Choice choice, RecordedFit cast)
+      int ordinal,
+      String name,
+      DataType source,
+      ColumnType target,
+      Choice choice,
+      RecordedCast cast)
       implements Serializable {
     ColumnPlan(int ordinal, String name, DataType source, ColumnType target, Choice choice) {
       this(ordinal, name, source, target, choice, null);
     }
 
-    ColumnPlan with(RecordedFit other) {
+    ColumnPlan with(RecordedCast other) {
       return new ColumnPlan(ordinal, name, source, target, choice, other);
     }
 
-    /** Whether values that only another type could store must be kept for a refit. */
-    public boolean isUnjudged() {
+    /** Whether values that only another type could store must be kept for a conversion. */
+    public boolean isUnchecked() {
       SparkType kind = SparkType.of(source);
       return choice == Choice.GUESSED
           && (kind == SparkType.BOOLEAN || kind == SparkType.INT || kind == SparkType.LONG);

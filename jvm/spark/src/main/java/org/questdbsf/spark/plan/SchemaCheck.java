@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.EditDistance;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
@@ -67,18 +67,19 @@ public final class SchemaCheck {
    * @param target its type in QuestDB, or null if it is not written
    * @param fault why it cannot be written, or null
    */
-  public record Fit(StructField column, ColumnType target, SfException fault) {}
+  public record ColumnMatch(StructField column, ColumnType target, SfException fault) {}
 
   /**
    * Checks each column separately, for display. Unlike planning, continues after a mismatch.
    *
    * @throws SfException if the options are invalid
    */
-  public static List<Fit> columns(SfOptions options, StructType schema, TableDescription live) {
+  public static List<ColumnMatch> columns(
+      SfOptions options, StructType schema, TableDescription live) {
     return new SchemaCheck(options, schema, live).fits();
   }
 
-  private List<Fit> fits() {
+  private List<ColumnMatch> fits() {
     int table = ordinalOf(SfOption.TABLE_COLUMN);
     int timestamp = ordinalOf(SfOption.TIMESTAMP);
     return IntStream.range(0, fields.length)
@@ -87,16 +88,16 @@ public final class SchemaCheck {
         .toList();
   }
 
-  private Fit column(int ordinal, boolean designated) {
+  private ColumnMatch column(int ordinal, boolean designated) {
     StructField field = fields[ordinal];
     try {
       ColumnType target =
           designated
               ? types.designated(ordinal, field).target()
               : types.of(ordinal, field).orElse(null);
-      return new Fit(field, target, null);
+      return new ColumnMatch(field, target, null);
     } catch (SfException e) {
-      return new Fit(field, null, e);
+      return new ColumnMatch(field, null, e);
     }
   }
 
@@ -137,11 +138,11 @@ public final class SchemaCheck {
    * on its own it is refused only if it may go into a CREATE statement.
    */
   private void checkColumns(StructField designated, boolean mayCreate) {
-    List<Fit> fits = fits();
+    List<ColumnMatch> fits = fits();
     int maxBytes = FlatSchema.maxNameBytes(options);
     List<String> names = new ArrayList<>();
     boolean refused = false;
-    for (Fit fit : fits) {
+    for (ColumnMatch fit : fits) {
       String name = fit.column().name();
       Optional<String> fault = Names.columnFault(name, maxBytes);
       refused |= fit.fault() != null;
@@ -163,16 +164,16 @@ public final class SchemaCheck {
               "column names are not valid; rename them, or set column_names=clean: %s."
                   .formatted(String.join("; ", names))));
     }
-    List<Fit> misfits = fits.stream().filter(fit -> fit.fault() != null).toList();
+    List<ColumnMatch> misfits = fits.stream().filter(fit -> fit.fault() != null).toList();
     misfits.forEach(fit -> refusals.add(fit.fault()));
     refusals.throwIfAny(structAdvice(misfits, designated));
   }
 
   /** Names the options that refused structs need, and those of a windowed aggregation. */
-  private String structAdvice(List<Fit> misfits, StructField designated) {
+  private String structAdvice(List<ColumnMatch> misfits, StructField designated) {
     String flatten = "";
     String window = "";
-    for (Fit fit : misfits) {
+    for (ColumnMatch fit : misfits) {
       if (fit.column().dataType() instanceof StructType struct && struct.fields().length > 0) {
         flatten = " To write the fields of a struct as columns, set unsupported=flatten.";
         boolean isWindow = List.of(struct.fieldNames()).equals(List.of("start", "end"));

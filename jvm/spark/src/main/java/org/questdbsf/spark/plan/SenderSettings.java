@@ -8,8 +8,8 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.config.Setting;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.FitRules;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.options.ColumnLists;
@@ -157,13 +157,13 @@ public final class SenderSettings {
   }
 
   /** What the options allow for values that need a decision. */
-  public static FitRules rules(SfOptions options) {
+  public static ConversionRules rules(SfOptions options) {
     Map<String, String> units = new HashMap<>();
     units(options).forEach((column, unit) -> units.put(Names.fold(column), unit));
-    return new FitRules(
+    return new ConversionRules(
         options.isSet(SfOption.TIMESTAMP_UNIT)
             ? options.get(SfOption.TIMESTAMP_UNIT)
-            : FitRules.UNSET,
+            : ConversionRules.UNSET,
         units,
         options.is(SfOption.SENTINEL_VALUES, "null"),
         NULLS.keySet().stream()

@@ -24,7 +24,7 @@ import org.apache.spark.sql.types.TimestampNTZType;
 import org.apache.spark.sql.types.TimestampType;
 import org.apache.spark.sql.types.UserDefinedType;
 import org.apache.spark.sql.types.YearMonthIntervalType;
-import org.questdbsf.fit.ValueKind;
+import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.QwpType;
 
 /** Classifies Spark types. The engine's {@link ValueKind} says which columns take them. */

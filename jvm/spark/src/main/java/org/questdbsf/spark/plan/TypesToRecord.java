@@ -12,7 +12,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
-import org.questdbsf.table.RecordedFit;
+import org.questdbsf.table.RecordedCast;
 import org.questdbsf.table.TableSpec;
 
 /** Finds the columns whose Spark types a read cannot tell from their types in QuestDB. */
@@ -45,7 +45,7 @@ public final class TypesToRecord {
           column.equals(plan.designated()) ? TableSpec.DESIGNATED : Names.fold(column.name());
       // A column that is made again keeps the type for which its rows are converted.
       Optional.ofNullable(column.cast())
-          .map(RecordedFit::type)
+          .map(RecordedCast::type)
           .or(() -> of(column.source(), options))
           .ifPresent(type -> types.put(key, type));
     }

@@ -3,8 +3,8 @@
  *
  * <p>Reading order: {@link org.questdbsf.spark.plan.FlatSchema} (structs and names) and {@code
  * ImpliedOptions}; {@link org.questdbsf.spark.plan.SchemaCheck} with {@code ColumnTypes}, {@link
- * org.questdbsf.spark.plan.SparkType} and {@link org.questdbsf.fit.ColumnType}; its result {@link
- * org.questdbsf.spark.plan.RowPlan}, with a {@code ColumnPlan} per column; {@link
+ * org.questdbsf.spark.plan.SparkType} and {@link org.questdbsf.convert.ColumnType}; its result
+ * {@link org.questdbsf.spark.plan.RowPlan}, with a {@code ColumnPlan} per column; {@link
  * org.questdbsf.spark.plan.SenderSettings} (the sink's options as the engine's); {@link
  * org.questdbsf.spark.plan.LaneSettings}, which holds all of it; {@code TaskSlots} (how many tasks
  * run at once on an executor).

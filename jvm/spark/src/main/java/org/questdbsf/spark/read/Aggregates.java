@@ -24,7 +24,7 @@ import org.apache.spark.sql.connector.expressions.aggregate.Max;
 import org.apache.spark.sql.connector.expressions.aggregate.Min;
 import org.apache.spark.sql.connector.expressions.aggregate.Sum;
 import org.apache.spark.sql.types.DataTypes;
-import org.questdbsf.fit.ColumnType;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.Select;

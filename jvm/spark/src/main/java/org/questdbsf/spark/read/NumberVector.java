@@ -3,9 +3,9 @@ package org.questdbsf.spark.read;
 import java.math.BigDecimal;
 import java.util.function.Function;
 import org.apache.spark.sql.types.Decimal;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.result.ResultColumn;
 

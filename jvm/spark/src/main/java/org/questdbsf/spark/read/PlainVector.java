@@ -6,7 +6,7 @@ import java.util.Arrays;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.Decimal;
 import org.apache.spark.unsafe.types.UTF8String;
-import org.questdbsf.fit.ColumnType;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 

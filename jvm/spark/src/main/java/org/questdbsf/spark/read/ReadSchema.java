@@ -19,10 +19,10 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.ShownLog;
-import org.questdbsf.fit.ColumnType;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
@@ -43,7 +43,7 @@ import org.slf4j.Logger;
  * column_types}, {@code nanos}, the type that is recorded in the database, and the default.
  */
 final class ReadSchema {
-  private static final Logger LOG = ShownLog.of(ReadSchema.class);
+  private static final Logger LOG = EscapingLogger.of(ReadSchema.class);
   private static final int MAX_WARNINGS = 1_000;
   private static final PerContext<Set<String>> WARNED = PerContext.of(ConcurrentHashMap::newKeySet);
 

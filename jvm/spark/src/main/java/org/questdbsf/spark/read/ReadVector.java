@@ -6,7 +6,7 @@ import org.apache.spark.sql.vectorized.ColumnVector;
 import org.apache.spark.sql.vectorized.ColumnarArray;
 import org.apache.spark.sql.vectorized.ColumnarMap;
 import org.apache.spark.unsafe.types.UTF8String;
-import org.questdbsf.fit.ColumnType;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.qwp.result.ResultColumn;
 
 /** Shows a column of the current batch to Spark. A subclass has the getters of its types. */

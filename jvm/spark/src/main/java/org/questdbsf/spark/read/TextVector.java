@@ -2,9 +2,9 @@ package org.questdbsf.spark.read;
 
 import java.nio.charset.StandardCharsets;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
-import org.questdbsf.fit.ColumnType;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.result.ResultColumn;

@@ -3,7 +3,7 @@ package org.questdbsf.spark.report;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.Locale;
-import org.questdbsf.error.Shown;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.status.SenderState;
 
 /**
@@ -42,6 +42,6 @@ public record Health(SenderState.Kind kind, Instant since, String cause, String 
     if (attempts > 0) {
       text.append(", ").append(attempts).append(attempts == 1 ? " attempt" : " attempts");
     }
-    return cause == null ? text.toString() : text + ": " + Shown.message(cause);
+    return cause == null ? text.toString() : text + ": " + Escaping.message(cause);
   }
 }

@@ -5,8 +5,8 @@ import java.io.Serializable;
 import java.time.Instant;
 import org.questdbsf.Stable;
 import org.questdbsf.config.Policy;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.error.Shown;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.runtime.EngineContext;
@@ -147,7 +147,7 @@ public record SfErrorEvent(
       text.append(", host ").append(server());
     }
     text.append(", policy ").append(policy()).append(": ").append(message());
-    return Shown.message(text + (deadLetter() == null ? "" : " [kept in " + deadLetter() + "]"));
+    return Escaping.message(text + (deadLetter() == null ? "" : " [kept in " + deadLetter() + "]"));
   }
 
   ObjectNode json() {

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.fit.ColumnFit;
-import org.questdbsf.fit.ColumnType;
-import org.questdbsf.fit.FitRules;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.decode.DecodedColumn;
 import org.questdbsf.spark.Errors;
@@ -134,7 +134,7 @@ class TimeWritersTest {
 
   private static long ofNanos(BigInteger nanos) {
     BigInteger[] parts = nanos.divideAndRemainder(BigInteger.valueOf(1_000_000_000));
-    return new ColumnFit("t", ColumnType.of(QwpType.TIMESTAMP_NANOS), FitRules.STRICT)
+    return new ColumnConverter("t", ColumnType.of(QwpType.TIMESTAMP_NANOS), ConversionRules.STRICT)
         .time(Instant.ofEpochSecond(parts[0].longValue(), parts[1].longValue()));
   }
 }

@@ -1,0 +1,288 @@
+package org.questdbsf.convert;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.Varint;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.SymbolDictionary;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.StoredColumn;
+import org.questdbsf.qwp.frame.StoredFrame;
+
+/**
+ * A stored frame, converted for a table: the messages to send in its place, and the rows that were
+ * refused. The frame itself is not changed, so a conversion can be repeated after any failure.
+ * Valid while the frame is.
+ */
+public final class ConvertedFrame {
+  /**
+   * How one column of the frame is treated.
+   *
+   * @param fit converts its values; null to copy them
+   * @param nullFault why a row must have a value, or null
+   * @param nullIsAbsent whether a null only means that the row did not set the column
+   * @param becomesDesignated whether an ordinary column is sent as the designated timestamp
+   */
+  public record Step(
+      ColumnConverter fit, String nullFault, boolean nullIsAbsent, boolean becomesDesignated) {
+    public static final Step COPY = new Step(null, null, false, false);
+  }
+
+  /**
+   * Why a row was refused.
+   *
+   * @param column its name, empty for the designated timestamp; null if the whole frame is refused
+   */
+  public record Fault(int row, String column, SfException error) {}
+
+  /** An empty dictionary section takes two bytes. */
+  private static final int BODY_AT = MessageHeader.SIZE + 2;
+
+  private final StoredFrame frame;
+  private final TableBlock block;
+  private final int[] sourceRows;
+  private final BitSet refused = new BitSet();
+  private final Map<String, Fault> faults = new LinkedHashMap<>();
+
+  private ConvertedFrame(StoredFrame frame) {
+    this.frame = frame;
+    this.block = newBlock();
+    this.sourceRows = new int[frame.rows()];
+  }
+
+  /** Converts each column by its step. */
+  public static ConvertedFrame of(StoredFrame frame, List<Step> steps) {
+    ConvertedFrame converted = new ConvertedFrame(frame);
+    converted.convert(steps);
+    return converted;
+  }
+
+  /** Refuses all rows. */
+  public static ConvertedFrame refusing(StoredFrame frame, SfException error) {
+    ConvertedFrame converted = new ConvertedFrame(frame);
+    converted.refuse(0, null, error);
+    converted.refused.set(0, frame.rows());
+    return converted;
+  }
+
+  /** Neither converts nor refuses a row; only {@link #original} is of use. */
+  public static ConvertedFrame unconverted(StoredFrame frame) {
+    return new ConvertedFrame(frame);
+  }
+
+  private TableBlock newBlock() {
+    return new TableBlock(frame.table(), new SymbolDictionary(), Integer.MAX_VALUE);
+  }
+
+  private void convert(List<Step> steps) {
+    List<Cells> columns = new ArrayList<>();
+    for (int i = 0; i < steps.size(); i++) {
+      columns.add(new Cells(frame.columns().get(i), steps.get(i), block));
+    }
+    for (int row = 0; row < frame.rows(); row++) {
+      if (convert(row, columns)) {
+        sourceRows[block.rows()] = row;
+        block.endRow();
+      }
+    }
+  }
+
+  private boolean convert(int row, List<Cells> columns) {
+    for (Cells cells : columns) {
+      try {
+        cells.put(row, true);
+      } catch (SfException e) {
+        block.cancelRow();
+        refuse(row, cells.in.name(), e);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void refuse(int row, String column, SfException error) {
+    refused.set(row);
+    faults.putIfAbsent(column, new Fault(row, column, error));
+  }
+
+  /** The refused rows, by their index in the frame. */
+  public BitSet refused() {
+    return (BitSet) refused.clone();
+  }
+
+  /** The first fault of each column, in the order of their rows. */
+  public List<Fault> faults() {
+    return List.copyOf(faults.values());
+  }
+
+  /**
+   * Encodes the rows that fit, with the frame's own dictionary section, on which later frames may
+   * rely. If they have outgrown the limit, several messages carry them and only the last commits. A
+   * row that is too large by itself is refused.
+   */
+  public List<byte[]> messages(int maxBytes) {
+    byte[] dictionary = frame.dictionarySection();
+    if (MessageHeader.SIZE + dictionary.length + block.encodedBytes() <= maxBytes) {
+      return List.of(message(dictionary, 0, block.rows()));
+    }
+    byte[] noSymbols = new byte[Varint.size(frame.symbolEnd()) + 1];
+    Varint.put(noSymbols, 0, frame.symbolEnd());
+    List<byte[]> messages = new ArrayList<>(List.of(message(dictionary, 0, 0)));
+    split(noSymbols, 0, block.rows(), maxBytes, messages);
+    for (int i = 1; i < messages.size() - 1; i++) {
+      MessageHeader.defer(messages.get(i));
+    }
+    return messages;
+  }
+
+  private void split(byte[] dictionary, int from, int to, int maxBytes, List<byte[]> messages) {
+    long bytes = MessageHeader.SIZE + dictionary.length + block.encodedBytes(from, to);
+    if (bytes <= maxBytes) {
+      messages.add(message(dictionary, from, to));
+    } else if (to - from > 1) {
+      split(dictionary, from, (from + to) / 2, maxBytes, messages);
+      split(dictionary, (from + to) / 2, to, maxBytes, messages);
+    } else if (to > from) {
+      String fault = "it takes %s bytes in the table's types, and the server's cap is %s";
+      refuse(
+          sourceRows[from],
+          null,
+          new SfException(ErrorCode.FRAME_TOO_LARGE, fault.formatted(bytes, maxBytes)));
+    }
+  }
+
+  private byte[] message(byte[] dictionary, int from, int to) {
+    MessageEncoder encoder = new MessageEncoder();
+    if (to > from) {
+      encoder.encode(block, from, to, block.dictionary(), 0, 0);
+    } else {
+      encoder.encodeDictionary(block.dictionary(), 0, 0);
+    }
+    int payload = dictionary.length + encoder.length() - BODY_AT;
+    return ByteBuffer.allocate(MessageHeader.SIZE + payload)
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .put(encoder.array(), 0, MessageHeader.SIZE - Integer.BYTES)
+        .putInt(payload)
+        .put(dictionary)
+        .put(encoder.array(), BODY_AT, encoder.length() - BODY_AT)
+        .array();
+  }
+
+  /** Encodes some of the frame's rows as they were given, in a message with its own symbols. */
+  public byte[] original(BitSet rows) {
+    TableBlock kept = newBlock();
+    List<Cells> columns = frame.columns().stream().map(c -> new Cells(c, Step.COPY, kept)).toList();
+    for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
+      for (Cells cells : columns) {
+        cells.put(row, false);
+      }
+      kept.endRow();
+    }
+    MessageEncoder encoder = new MessageEncoder();
+    encoder.encode(kept, 0, kept.rows(), kept.dictionary(), 0, kept.dictionary().size());
+    return Arrays.copyOf(encoder.array(), encoder.length());
+  }
+
+  /** Moves the values of one column into a block. */
+  private final class Cells {
+    private final StoredColumn in;
+    private final Step step;
+    private final ColumnBuffer out;
+
+    Cells(StoredColumn in, Step step, TableBlock to) {
+      this.in = in;
+      this.step = step;
+      QwpType type = step.fit == null ? in.type() : step.fit.target().type();
+      if (step.fit != null && type == QwpType.SYMBOL) {
+        type = QwpType.VARCHAR; // the connection's dictionary belongs to the producer
+      }
+      this.out =
+          in.name().isEmpty() || step.becomesDesignated
+              ? to.designated(type)
+              : to.column(in.name(), type);
+      if (step.fit == null) {
+        out.keepUnchecked();
+      }
+    }
+
+    void put(int row, boolean keepsSymbolIds) {
+      if (!in.isNull(row)) {
+        if (step.fit == null) {
+          copy(row, keepsSymbolIds);
+        } else {
+          convert(row, step.fit);
+        }
+      } else if (step.nullFault != null) {
+        throw new SfException(ErrorCode.TABLE_MISMATCH, step.nullFault);
+      } else if (step.fit != null && !step.nullIsAbsent) {
+        step.fit.putNull();
+      }
+    }
+
+    private void copy(int row, boolean keepsSymbolIds) {
+      switch (in.type()) {
+        case SYMBOL -> {
+          if (keepsSymbolIds) {
+            out.putSymbolId((int) in.integer(row));
+          } else {
+            byte[] text = text(row);
+            out.putUtf8(text, 0, text.length);
+          }
+        }
+        case VARCHAR -> {
+          byte[] text = text(row);
+          out.putUtf8(text, 0, text.length);
+        }
+        case BINARY -> {
+          byte[] bytes = in.span(row);
+          out.putBytes(bytes, 0, bytes.length);
+        }
+        case UUID -> out.putUuid(in.limb(row, 1), in.limb(row, 0));
+        case LONG256 ->
+            out.putLong256(in.limb(row, 0), in.limb(row, 1), in.limb(row, 2), in.limb(row, 3));
+        case GEOHASH -> out.putGeohash(in.integer(row), in.parameter());
+        case DECIMAL64, DECIMAL128, DECIMAL256 -> out.putDecimal(in.decimal(row));
+        case DOUBLE_ARRAY -> out.putDoubleArray(in.elements(row), in.shape(row));
+        default -> out.putUnchecked(in.integer(row));
+      }
+    }
+
+    private void convert(int row, ColumnConverter fit) {
+      switch (ValueKind.of(in.type())) {
+        case BOOLEAN -> fit.putBoolean(in.integer(row) != 0, out);
+        case INTEGER -> fit.putInteger(in.integer(row), out);
+        case FLOAT -> fit.putFloat(Float.intBitsToFloat((int) in.integer(row)), out);
+        case DOUBLE -> fit.putDouble(Double.longBitsToDouble(in.integer(row)), out);
+        case DECIMAL -> fit.putDecimal(in.decimal(row), out);
+        case TEXT -> {
+          byte[] text = text(row);
+          fit.putText(text, 0, text.length, out);
+        }
+        case CHAR -> fit.putText(String.valueOf((char) in.integer(row)), out);
+        case BINARY -> fit.putBinary(in.span(row), out);
+        case TIME -> fit.putTime(in.integer(row), in.type(), out);
+        case UUID -> fit.putUuid(in.limb(row, 1), in.limb(row, 0), out);
+        case LONG256 ->
+            fit.putLong256(in.limb(row, 0), in.limb(row, 1), in.limb(row, 2), in.limb(row, 3), out);
+        case IPV4 -> fit.putIpv4(in.integer(row), out);
+        case GEOHASH -> fit.putGeohash(in.integer(row), in.parameter(), out);
+        case ARRAY -> fit.putArray(in.elements(row), in.shape(row), out);
+      }
+    }
+
+    private byte[] text(int row) {
+      return in.type() == QwpType.SYMBOL ? frame.symbol((int) in.integer(row)) : in.span(row);
+    }
+  }
+}

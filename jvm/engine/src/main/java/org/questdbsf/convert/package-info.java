@@ -1,0 +1,14 @@
+/**
+ * Decides how a value meets a column, for every way in: it is stored exactly, or refused.
+ *
+ * <p>Read in this order: {@link org.questdbsf.convert.ColumnType}; {@link
+ * org.questdbsf.convert.ValueKind}, the table of pairs; {@link
+ * org.questdbsf.convert.ConversionRules}, what the user allows; {@link
+ * org.questdbsf.convert.ColumnConverter}, which checks each value, with {@code TextValues} and
+ * {@code TimeValues}; {@link org.questdbsf.convert.NestedLists} for arrays that come as lists;
+ * {@link org.questdbsf.convert.ConvertedFrame}, which does the same to an encoded frame.
+ *
+ * <p>No disk, no network, no threads. May depend on: {@code error}, {@code qwp} and its packages.
+ */
+@org.questdbsf.Internal
+package org.questdbsf.convert;

@@ -1,0 +1,206 @@
+package org.questdbsf.deadletter;
+
+import static java.util.stream.Collectors.joining;
+import static org.questdbsf.convert.ColumnConverter.invalid;
+
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.NestedLists;
+import org.questdbsf.convert.ValueKind;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.JsonString;
+import org.questdbsf.net.sql.JsonReader.Digits;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.table.RecordedCast;
+
+/**
+ * Gives a value of a dead letter to a column's fit as what it was before it became JSON. The kind
+ * that the line records is a hint: older lines have none, and an operator may have edited the
+ * value. Without one, the value and the column decide.
+ *
+ * @param cast null unless the column has a recorded Spark type
+ */
+record JsonValues(ColumnConverter fit, ColumnBuffer out, ZoneId zone, RecordedCast cast) {
+  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+  private static final Pattern WHOLE = Pattern.compile("-?\\d+");
+  private static final Pattern BASE64_OF_16_OR_32 = Pattern.compile(".{22}==|.{43}=");
+  private static final String NOT_UTF8 = "not_utf8_base64";
+
+  /** More digits than any column holds; a larger exponent would be expanded into text. */
+  private static final int MAX_SCALE = 400;
+
+  /** Writes a value that is not null. */
+  void put(Object value, String kind) {
+    if (value instanceof Map<?, ?> map && map.get(NOT_UTF8) instanceof String bytes) {
+      byte[] text = base64(bytes);
+      fit.putText(text, 0, text.length, out);
+    } else if ("JSON".equals(kind) || value instanceof Map) {
+      fit.putText(json(value), out);
+    } else if (value instanceof Boolean flag) {
+      fit.putBoolean(flag, out);
+    } else if (value instanceof Digits number) {
+      putNumber(number.text(), kind == null ? "" : kind);
+    } else if (value instanceof String text) {
+      putString(text, kind == null ? kindOf(text) : kind);
+    } else if (kind == null && column() == ValueKind.TEXT) {
+      fit.putText(json(value), out);
+    } else {
+      int dimensions = column() == ValueKind.ARRAY ? fit.target().precision() : 1;
+      NestedLists.put((List<?>) elements(value), dimensions, fit, out);
+    }
+  }
+
+  private ValueKind column() {
+    return ValueKind.of(fit.target().type());
+  }
+
+  private void putNumber(String text, String kind) {
+    Number number = exact(text);
+    boolean floating = column() == ValueKind.FLOAT || column() == ValueKind.DOUBLE;
+    if (kind.equals("FLOAT") && Float.toString(Float.parseFloat(text)).equals(text)) {
+      fit.putFloat(Float.parseFloat(text), out);
+    } else if (kind.equals("DOUBLE") && Double.toString(Double.parseDouble(text)).equals(text)) {
+      fit.putDouble(Double.parseDouble(text), out);
+    } else if (kind.equals("DECIMAL")) {
+      fit.putDecimal(new BigDecimal(text), out);
+    } else if (kind.equals("NANOS_OF_DAY")) { // stored as microseconds
+      fit.putDecimal(new BigDecimal(text).movePointLeft(3).stripTrailingZeros(), out);
+    } else if (number instanceof Long whole) {
+      putInteger(whole);
+    } else if (floating) {
+      fit.putText(text, out); // fits if the column prints the same number
+    } else {
+      fit.putDecimal((BigDecimal) number, out);
+    }
+  }
+
+  private void putInteger(long value) {
+    try {
+      fit.putInteger(value, out);
+    } catch (SfException e) {
+      throw column() == ValueKind.TIME ? invalid(e.fault() + "; see --timestamp-unit") : e;
+    }
+  }
+
+  private static Number exact(String text) {
+    try {
+      BigDecimal number = new BigDecimal(text);
+      if (WHOLE.matcher(text).matches() && number.unscaledValue().bitLength() < Long.SIZE) {
+        return number.longValue();
+      }
+      if (Math.abs((long) number.scale()) <= MAX_SCALE) {
+        return number;
+      }
+    } catch (NumberFormatException e) {
+      // The exponent overflows an int, which is beyond MAX_SCALE too.
+    }
+    throw invalid("value " + Escaping.value(text) + " is out of the range of every type");
+  }
+
+  private String kindOf(String text) {
+    return switch (column()) {
+      case BINARY -> "BINARY";
+      case UUID, LONG256 -> BASE64_OF_16_OR_32.matcher(text).matches() ? "BINARY" : "TEXT";
+      case TIME -> "TIME";
+      case INTEGER, FLOAT, DOUBLE, DECIMAL -> "DOUBLE";
+      default -> "TEXT";
+    };
+  }
+
+  private void putString(String text, String kind) {
+    Instant time = kind.equals("TIME") ? time(text) : null;
+    if (time != null) {
+      fit.putTime(time, out);
+    } else if (cast != null) {
+      fit.putTime(
+          cast.ofInstant(ColumnConverter.instantOfText(text.getBytes(StandardCharsets.UTF_8))),
+          out);
+    } else if (kind.equals("BINARY")) {
+      fit.putBinary(base64(text), out);
+    } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE")) && NOT_FINITE.contains(text)) {
+      fit.putDouble(Double.parseDouble(text), out);
+    } else {
+      fit.putText(text, out);
+    }
+  }
+
+  /** Reads the three forms in which the sink writes times; null for any other text. */
+  private Instant time(String text) {
+    try {
+      if (text.endsWith("Z")) {
+        return cast == null ? Instant.parse(text) : cast.ofInstant(Instant.parse(text));
+      }
+      if (cast != null && cast.isLocal()) {
+        return cast.ofWallClock(LocalDateTime.parse(text.contains("T") ? text : text + "T00:00"));
+      }
+      return text.contains("T")
+          ? inZone(LocalDateTime.parse(text))
+          : LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant();
+    } catch (DateTimeException e) {
+      return null;
+    }
+  }
+
+  private Instant inZone(LocalDateTime wallClock) {
+    if (zone.getRules().getValidOffsets(wallClock).isEmpty()) {
+      throw invalid("time %s does not exist in %s; correct it".formatted(wallClock, zone));
+    }
+    return wallClock.atZone(zone).toInstant();
+  }
+
+  private static byte[] base64(String text) {
+    try {
+      return Base64.getDecoder().decode(text);
+    } catch (IllegalArgumentException e) {
+      throw invalid("value '" + Escaping.value(text) + "' is not base64");
+    }
+  }
+
+  /** A fraction counts as the double that prints as the same number, if there is one. */
+  private static Object elements(Object value) {
+    if (value instanceof List<?> list) {
+      return list.stream().map(JsonValues::elements).toList();
+    }
+    if (value instanceof Digits digits) {
+      Number number = exact(digits.text());
+      double nearest = Double.parseDouble(digits.text());
+      boolean same =
+          number instanceof BigDecimal decimal
+              && Double.isFinite(nearest)
+              && BigDecimal.valueOf(nearest).compareTo(decimal) == 0;
+      return same ? (Number) nearest : number;
+    }
+    return value instanceof String text && NOT_FINITE.contains(text) ? Double.valueOf(text) : value;
+  }
+
+  private static String json(Object value) {
+    if (value instanceof Map<?, ?> map) {
+      if (map.containsKey(NOT_UTF8)) {
+        throw invalid("a nested text is not UTF-8; correct it");
+      }
+      return map.entrySet().stream()
+          .map(entry -> json(entry.getKey()) + ":" + json(entry.getValue()))
+          .collect(joining(",", "{", "}"));
+    }
+    if (value instanceof List<?> list) {
+      return list.stream().map(JsonValues::json).collect(joining(",", "[", "]"));
+    }
+    if (value instanceof Digits number) {
+      return number.text();
+    }
+    return value instanceof String text ? JsonString.quote(text) : String.valueOf(value);
+  }
+}

@@ -1,0 +1,94 @@
+package org.questdbsf.deadletter;
+
+import static org.questdbsf.convert.ColumnConverter.invalid;
+
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.net.sql.JsonReader;
+import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
+
+/**
+ * One row of a dead-letter file.
+ *
+ * @param index its place in the batch
+ * @param timestamp the field that holds the designated timestamp, or null
+ * @param recordsOptions whether the line has the options of its write; the oldest lines do not
+ * @param fields the values that go to the table, by name
+ * @param types the kind of each field; empty in older lines
+ * @param zone of times without an offset
+ * @param session the time zone of the write's session; null if the write ignored recorded types
+ */
+record Letter(
+    int index,
+    String table,
+    String timestamp,
+    boolean recordsOptions,
+    Map<String, Object> fields,
+    Map<String, String> types,
+    ConversionRules rules,
+    ZoneId zone,
+    ZoneId session) {
+
+  /**
+   * Reads a line of {@code ReplayCommand}'s input.
+   *
+   * @throws org.questdbsf.error.SfException if the line is malformed, or names no table
+   */
+  static Letter parse(int index, String text) {
+    try {
+      List<?> pair = (List<?>) JsonReader.readExactly(text);
+      return of(index, (Map<?, ?>) pair.get(0), (Map<?, ?>) pair.get(1));
+    } catch (MalformedJsonException | IllegalArgumentException | DateTimeException e) {
+      // A position would count the flags too.
+      String fault = e.getMessage().replaceFirst(" at character \\d+$", "");
+      throw invalid("the line is not a valid dead letter (" + fault + "); correct it");
+    }
+  }
+
+  private static Letter of(int index, Map<?, ?> flags, Map<?, ?> line) {
+    if (!(flags.get("table") instanceof String table)) {
+      throw invalid("the line names no table; name it with --table NAME");
+    }
+    Map<String, String> types = texts(line.get("types"));
+    Map<String, Object> fields = new LinkedHashMap<>();
+    ((Map<?, ?>) line.get("row")).forEach((name, value) -> fields.put((String) name, value));
+    fields.remove(option("table_column", flags, line));
+    fields.keySet().removeIf(name -> "SKIPPED".equals(types.get(name)));
+    ConversionRules rules = ConversionRules.fromMap(texts(line.get("rules"))).withoutOptions();
+    if (flags.get("timestamp_unit") instanceof String unit) {
+      rules = rules.amendedBy(ConversionRules.fromMap(Map.of("unit", unit)));
+    }
+    return new Letter(
+        index,
+        table,
+        option("timestamp", flags, line),
+        line.containsKey("timestamp"),
+        fields,
+        types,
+        rules,
+        ZoneId.of(line.get("ntz_zone") instanceof String zone ? zone : "Z"),
+        line.get("session_zone") instanceof String session ? ZoneId.of(session) : null);
+  }
+
+  private static String option(String key, Map<?, ?> flags, Map<?, ?> line) {
+    return (line.containsKey(key) ? line : flags).get(key) instanceof String text ? text : null;
+  }
+
+  private static Map<String, String> texts(Object object) {
+    Map<String, String> texts = new HashMap<>();
+    if (object instanceof Map<?, ?> map) {
+      map.forEach(
+          (key, value) -> {
+            if (value instanceof String text) {
+              texts.put((String) key, text);
+            }
+          });
+    }
+    return texts;
+  }
+}

@@ -1,0 +1,124 @@
+package org.questdbsf.deadletter;
+
+import static org.questdbsf.convert.ColumnConverter.invalid;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.table.RecordedCast;
+
+/** A table as the server has it now. Writes the fields of letters in the types of its columns. */
+final class LiveTable {
+  private static final String NAME_THE_COLUMN =
+      ". If it is the designated timestamp or names the table,"
+          + " say so with --timestamp COLUMN or --table-column COLUMN";
+
+  private record FitKey(String field, String column, ConversionRules rules) {}
+
+  private final TableDescription facts;
+  private final Map<String, RecordedType> recorded;
+  private final String designated;
+  private final Map<String, String> columnsByFoldedName = new HashMap<>();
+  private final Map<FitKey, ColumnConverter> fits = new HashMap<>();
+
+  LiveTable(TableDescription facts, Map<String, RecordedType> recorded) {
+    this.recorded = recorded;
+    this.facts = facts;
+    this.designated = facts.designated().orElse(null);
+    facts.columns().keySet().forEach(name -> columnsByFoldedName.put(Names.fold(name), name));
+  }
+
+  String name() {
+    return facts.name();
+  }
+
+  /** Whether a letter brings its designated timestamp. A frame has one for all rows or for none. */
+  boolean hasTime(Letter letter) {
+    return designated != null
+        && letter.fields().keySet().stream().anyMatch(f -> designated.equals(column(f, letter)));
+  }
+
+  private String column(String field, Letter letter) {
+    return field.equalsIgnoreCase(letter.timestamp())
+        ? designated
+        : columnsByFoldedName.get(Names.fold(field));
+  }
+
+  /**
+   * Sets the open row of a block.
+   *
+   * @throws SfException if the table cannot store the row as it is; the caller cancels it
+   */
+  void put(Letter letter, TableBlock block) {
+    Set<String> given = new HashSet<>();
+    for (String field : letter.fields().keySet()) {
+      String column = column(field, letter);
+      if (column == null) {
+        String hint = letter.recordsOptions() ? "" : NAME_THE_COLUMN;
+        throw invalid("column %s is not in the table; add it%s".formatted(field, hint));
+      }
+      if (!given.add(column)) {
+        throw invalid("the row has two values for column " + column + "; remove one");
+      }
+      try {
+        put(letter, field, column, block);
+      } catch (SfException e) {
+        throw SfException.at(e.code(), "column " + field, e.fault());
+      }
+    }
+    for (String key : facts.dedupKeys()) {
+      if (!given.contains(key)) {
+        throw invalid(
+            "the row lacks the table's DEDUP key %s, and could replace other rows; add it to the row"
+                .formatted(key));
+      }
+    }
+    if (!given.contains(designated) && (letter.timestamp() != null || !letter.recordsOptions())) {
+      throw invalid("the row lacks the designated timestamp; add " + designated + " to the row");
+    }
+  }
+
+  private void put(Letter letter, String field, String column, TableBlock block) {
+    ColumnConverter fit =
+        fits.computeIfAbsent(new FitKey(field, column, letter.rules()), this::fit);
+    Object value = letter.fields().get(field);
+    boolean isTime = column.equals(designated);
+    if (value == null && !isTime) {
+      fit.putNull();
+      return;
+    }
+    if (value == null) {
+      throw invalid("the designated timestamp is null; set a time");
+    }
+    // As text, symbols need no dictionary, so a frame's size depends on its own rows alone.
+    QwpType type = fit.target().type() == QwpType.SYMBOL ? QwpType.VARCHAR : fit.target().type();
+    ColumnBuffer out = isTime ? block.designated(type) : block.column(column, type);
+    RecordedCast cast =
+        letter.session() == null || !recorded.containsKey(column)
+            ? null
+            : new RecordedCast(recorded.get(column), letter.session());
+    new JsonValues(fit, out, letter.zone(), cast).put(value, letter.types().get(field));
+  }
+
+  private ColumnConverter fit(FitKey key) {
+    String type = facts.columns().get(key.column());
+    ColumnType target =
+        ColumnType.find(type).orElseThrow(() -> invalid("rows cannot carry the type " + type));
+    ConversionRules rules = key.rules();
+    if (key.column().equals(designated)) { // no rule may make it null
+      rules = ConversionRules.STRICT.withUnit(rules.unitOf(key.field()));
+    }
+    return new ColumnConverter(key.field(), target, rules);
+  }
+}

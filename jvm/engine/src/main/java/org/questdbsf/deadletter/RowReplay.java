@@ -1,0 +1,225 @@
+package org.questdbsf.deadletter;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.ConnectString;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.reject.Category;
+import org.questdbsf.sender.Sender;
+import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableSpec;
+
+/**
+ * Sends letters one frame at a time, and waits for each. The sender halts at any refusal, so a
+ * frame arrives whole or not at all. A frame that is refused for its rows is halved until the rows
+ * at fault are alone. Not thread-safe.
+ */
+public final class RowReplay implements AutoCloseable {
+  private static final long TIMEOUT_MILLIS = 60_000;
+  private static final Set<Category> ABOUT_ROWS =
+      Set.of(Category.SCHEMA_MISMATCH, Category.PARSE_ERROR);
+
+  /** Letters that can share a frame. */
+  private record Group(String table, boolean hasTime) {}
+
+  private final SenderConfig config;
+  private final SqlOverHttp sql;
+  private final Map<String, LiveTable> tables = new HashMap<>();
+  private final Map<String, SfException> unusable = new HashMap<>();
+  private Sender sender;
+  private TableCheck admission;
+  private String outage; // once set, nothing more is sent
+  private String[] reasons;
+
+  public RowReplay(String connectString) {
+    Map<ConnectKey, String> keys = new EnumMap<>(ConnectString.parse(connectString));
+    // The files are the store, and what is refused stays in them.
+    keys.keySet().removeIf(key -> key.key().startsWith("sf_") || key.key().startsWith("on_"));
+    keys.remove(ConnectKey.DRAIN_ORPHANS);
+    keys.put(ConnectKey.ON_SERVER_ERROR, "halt");
+    keys.put(ConnectKey.INITIAL_CONNECT_RETRY, "off");
+    keys.put(ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, "0");
+    this.config = SenderConfig.of(keys);
+    this.sql = new SqlOverHttp(config.connectSettings());
+  }
+
+  /** Returns for each line why it was not sent, or null if the server has acknowledged it. */
+  public String[] send(List<String> lines) throws InterruptedException {
+    reasons = new String[lines.size()];
+    Map<Group, List<Letter>> groups = new LinkedHashMap<>();
+    for (int i = 0; i < lines.size(); i++) {
+      try {
+        Letter letter = Letter.parse(i, lines.get(i));
+        LiveTable table = table(letter.table());
+        Group group = new Group(table.name(), table.hasTime(letter));
+        groups.computeIfAbsent(group, key -> new ArrayList<>()).add(letter);
+      } catch (SfException e) {
+        reasons[i] = e.detail();
+      }
+    }
+    for (var group : groups.entrySet()) {
+      send(group.getKey().table(), group.getValue());
+    }
+    return reasons;
+  }
+
+  private LiveTable table(String name) throws InterruptedException {
+    String key = Names.fold(name);
+    if (!tables.containsKey(key) && !unusable.containsKey(key)) {
+      try {
+        tables.put(key, lookUp(name));
+      } catch (SfException e) {
+        unusable.put(key, e);
+      }
+    }
+    if (unusable.containsKey(key)) {
+      throw unusable.get(key);
+    }
+    return tables.get(key);
+  }
+
+  private LiveTable lookUp(String name) throws InterruptedException {
+    SfException error =
+        new SfException(
+            ErrorCode.TABLE_MISSING,
+            "table "
+                + name
+                + " cannot be looked up; give the user access to /exec, or set sql_path");
+    for (Endpoint endpoint : config.endpoints()) {
+      TableCheck check = new TableCheck(sql);
+      check.require(TableSpec.builder(name).build());
+      try {
+        check.admit(endpoint);
+      } catch (AdmissionDenied denied) {
+        error = denied.error();
+        if (error.code() == ErrorCode.TABLE_MISSING) {
+          throw new SfException(error.code(), "table " + name + " does not exist; create it");
+        }
+        continue;
+      }
+      if (check.facts(name).isPresent()) {
+        TableDescription facts = check.facts(name).get();
+        try {
+          return new LiveTable(facts, RecordedTypes.visible(sql, endpoint, facts));
+        } catch (SqlFailure e) {
+          String why = "the types of table %s cannot be read: %s".formatted(name, e.describe());
+          error = new SfException(ErrorCode.CONNECT_FAILED, why, e);
+        }
+      }
+    }
+    throw error;
+  }
+
+  private void send(String name, List<Letter> letters) throws InterruptedException {
+    if (outage != null) {
+      refuse(letters, outage);
+      return;
+    }
+    List<Letter> fitting = new ArrayList<>();
+    TableBlock block;
+    try {
+      LiveTable table = table(name);
+      block = open().newBlock(name);
+      for (Letter letter : letters) {
+        if (add(letter, table, block)) {
+          fitting.add(letter);
+        }
+      }
+    } catch (SfException e) {
+      refuse(letters, e.detail());
+      return;
+    }
+    if (fitting.size() > sender.frameRows()
+        || fitting.size() > 1 && sender.frameBytes(block) > sender.frameBytes()) {
+      sendHalves(name, fitting);
+    } else if (!fitting.isEmpty()) {
+      publish(block, fitting);
+    }
+  }
+
+  private Sender open() throws InterruptedException {
+    if (sender == null) {
+      admission = new TableCheck(sql);
+      try {
+        sender = Sender.builder(config).admission(admission).build();
+      } catch (SfException e) {
+        outage = e.detail();
+        throw e;
+      }
+    }
+    return sender;
+  }
+
+  private boolean add(Letter letter, LiveTable table, TableBlock block)
+      throws InterruptedException {
+    try {
+      table.put(letter, block);
+      sender.checkRow(block);
+      block.endRow();
+      return true;
+    } catch (SfException e) {
+      block.cancelRowAndItsColumns();
+      reasons[letter.index()] = e.detail();
+      return false;
+    }
+  }
+
+  private void sendHalves(String name, List<Letter> letters) throws InterruptedException {
+    send(name, letters.subList(0, letters.size() / 2));
+    send(name, letters.subList(letters.size() / 2, letters.size()));
+  }
+
+  private void publish(TableBlock block, List<Letter> letters) throws InterruptedException {
+    admission.require(TableSpec.builder(block.table()).build());
+    try {
+      if (!sender.awaitAcked(sender.publish(block), TIMEOUT_MILLIS)) {
+        outage = Escaping.message("no answer from the server: " + sender.state().cause());
+        refuse(letters, outage + "; it may have stored this row");
+        close();
+      }
+    } catch (SfException e) {
+      boolean aboutRows =
+          e.code() == ErrorCode.TABLE_MISMATCH
+              || sender
+                  .terminalError()
+                  .filter(end -> ABOUT_ROWS.contains(end.category()))
+                  .isPresent();
+      close();
+      tables.remove(Names.fold(block.table())); // it may have changed
+      if (aboutRows && letters.size() > 1) {
+        sendHalves(block.table(), letters);
+      } else {
+        refuse(letters, e.detail());
+      }
+    }
+  }
+
+  private void refuse(List<Letter> letters, String why) {
+    letters.forEach(letter -> reasons[letter.index()] = why);
+  }
+
+  @Override
+  public void close() {
+    if (sender != null) {
+      sender.discard();
+      sender = null;
+    }
+  }
+}

@@ -1,0 +1,14 @@
+/**
+ * Sends the rows of dead letters again, for {@code questdb-sf dlq replay}.
+ *
+ * <p>In reading order: {@link org.questdbsf.command.ReplayCommand} is the program that the Python
+ * package starts; {@link org.questdbsf.deadletter.Letter} is one line of its input; {@link
+ * org.questdbsf.deadletter.RowReplay} sends letters in frames and knows the outcome of each; {@link
+ * org.questdbsf.deadletter.LiveTable} matches their fields with a table's columns and keys; {@link
+ * org.questdbsf.deadletter.JsonValues} gives each value to {@link
+ * org.questdbsf.convert.ColumnConverter}.
+ *
+ * <p>May depend on: the packages below it ({@code PackagesTest} has the list).
+ */
+@org.questdbsf.Internal
+package org.questdbsf.deadletter;

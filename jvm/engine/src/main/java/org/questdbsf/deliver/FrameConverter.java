@@ -1,0 +1,160 @@
+package org.questdbsf.deliver;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.questdbsf.config.Policy;
+import org.questdbsf.convert.ConvertedFrame;
+import org.questdbsf.deliver.SendLoopContext.Frames;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.qwp.frame.FramePeek;
+import org.questdbsf.qwp.frame.StoredFrame;
+import org.questdbsf.reject.Category;
+import org.questdbsf.reject.Refusal.Retryability;
+import org.questdbsf.reject.SenderError;
+import org.questdbsf.status.TerminalFailure;
+import org.questdbsf.table.SchemaMatch;
+
+/**
+ * Fits each frame to its table just before it is sent. The ring keeps the frame as it was, and the
+ * watermark passes it only when its replacement is acknowledged, so a kill repeats the conversion.
+ * Rows that cannot fit become a dead letter first, or halt the loop. Loop's thread only.
+ */
+final class FrameConverter {
+  private static final int FAULTS_REPORTED = 5;
+  private static final long DEAD_LETTER_PAUSE_MILLIS = 1000;
+
+  /**
+   * What takes a frame's place.
+   *
+   * @param halts whether it has rows that can be neither sent nor dropped
+   */
+  record Replacement(
+      long fsn, String table, ConvertedFrame converted, List<byte[]> messages, boolean halts) {
+    /** Whether all earlier frames must be acknowledged first. */
+    boolean goesAlone() {
+      return halts || messages.size() > 1;
+    }
+  }
+
+  /** Column names and types, as encoded, that a table takes without a look at the values. */
+  private record Taken(SchemaMatch fit, byte[] schema) {}
+
+  private final SendLoopContext context;
+  private final FramePeek peek = new FramePeek();
+  private final Map<String, Taken> taken = new HashMap<>();
+
+  /** The rows already dropped from each unacknowledged frame, which may be sent again. */
+  private final NavigableMap<Long, BitSet> dropped = new TreeMap<>();
+
+  FrameConverter(SendLoopContext context) {
+    this.context = context;
+  }
+
+  /** Returns null if the frame is to be sent as it is. The bytes must outlive the result. */
+  Replacement convert(long fsn, byte[] bytes, int offset, int length, AdmittedConnection admitted) {
+    peek.read(bytes, offset, length);
+    String table = peek.table();
+    SchemaMatch fit = table == null ? null : context.admission().fit(admitted.endpoint(), table);
+    if (fit == null || peek.rows() == 0 || isTaken(taken.get(table), fit, bytes, offset + length)) {
+      return null;
+    }
+    StoredFrame frame =
+        StoredFrame.of(bytes, offset, length, context.symbols().shipping()::utf8).orElse(null);
+    if (frame == null) {
+      return null; // another client's frame: the server checks it
+    }
+    if (fit.takesAnyLike(frame)) {
+      taken.put(table, new Taken(fit, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
+      return null;
+    }
+    ConvertedFrame converted = fit.convert(frame).orElse(null);
+    if (converted == null) {
+      return null;
+    }
+    int cap = admitted.connection().maxBatchBytes();
+    List<byte[]> messages =
+        converted.messages(cap == 0 ? Math.max(length, context.sizeLimit().limit()) : cap);
+    return new Replacement(
+        fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(fit));
+  }
+
+  private boolean isTaken(Taken last, SchemaMatch fit, byte[] bytes, int end) {
+    if (last == null || !last.fit.equals(fit)) {
+      return false;
+    }
+    int to = Math.min(end, peek.schemaAt() + last.schema.length);
+    return Arrays.equals(bytes, peek.schemaAt(), to, last.schema, 0, last.schema.length);
+  }
+
+  private boolean drops(SchemaMatch fit) {
+    return (fit.rules().dropsRows() && context.deadLetters() != null)
+        || context.errorPolicy().of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT)
+            == Policy.DROP;
+  }
+
+  /**
+   * Settles the refused rows. Call it before the messages are sent.
+   *
+   * @throws TerminalFailure if they may not be dropped
+   * @throws Disconnect if their dead letter cannot be written yet
+   */
+  void settleRefused(Replacement replacement, String host) throws TerminalFailure, Disconnect {
+    BitSet rows = replacement.converted.refused();
+    if (replacement.halts) {
+      String text =
+          describe(replacement, FAULTS_REPORTED)
+              + ". Nothing of this frame was sent. Change the table, or keep such rows as dead"
+              + " letters with on_schema_error=drop";
+      throw new TerminalFailure(
+          ErrorCode.TABLE_MISMATCH, error(replacement, Policy.HALT, rows, text, host), null);
+    }
+    dropped.headMap(context.head()).clear();
+    rows.andNot(dropped.getOrDefault(replacement.fsn, new BitSet()));
+    if (rows.isEmpty()) {
+      return;
+    }
+    SenderError error =
+        error(replacement, Policy.DROP, rows, describe(replacement, FAULTS_REPORTED), host);
+    String keptIn = context.deadLetters() == null ? null : store(replacement, rows, error);
+    dropped.computeIfAbsent(replacement.fsn, fsn -> new BitSet()).or(rows);
+    context.counters().rowsDropped.add(rows.cardinality());
+    context.inbox().offer(error.withDeadLetter(keptIn));
+  }
+
+  private String store(Replacement replacement, BitSet rows, SenderError error) throws Disconnect {
+    byte[] letter = replacement.converted.original(rows);
+    try {
+      SenderError whole = error.withMessage(describe(replacement, Integer.MAX_VALUE));
+      return context.deadLetters().store(context.name(), replacement.fsn, letter, whole);
+    } catch (IOException | RuntimeException e) { // third-party file systems throw both
+      String why = error.message() + "; not dropped, because the dead letter write failed: " + e;
+      context.progress().refusing(why, error.endpoint());
+      throw new Disconnect(Disconnect.Kind.FRAME, why, DEAD_LETTER_PAUSE_MILLIS);
+    }
+  }
+
+  private SenderError error(Replacement of, Policy policy, BitSet rows, String text, String host) {
+    Frames frames = new Frames(of.fsn, of.fsn, of.table, rows.cardinality());
+    return context.error(Category.SCHEMA_MISMATCH, policy, frames, text, host);
+  }
+
+  private static String describe(Replacement replacement, int most) {
+    ConvertedFrame converted = replacement.converted;
+    return "table '%s' cannot take %s of the rows of frame %s: %s"
+        .formatted(
+            replacement.table,
+            converted.refused().cardinality(),
+            replacement.fsn,
+            converted.faults().stream()
+                .limit(most)
+                .map(fault -> "row " + (fault.row() + 1) + ", " + SchemaMatch.describe(fault))
+                .collect(Collectors.joining("; ")));
+  }
+}

@@ -1,0 +1,140 @@
+package org.questdbsf.sender;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ConvertedFrame;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.MessageEncoder;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.StoredFrame;
+import org.questdbsf.table.KnownTables;
+import org.questdbsf.table.SchemaMatch;
+import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableSpec.Origin;
+
+/**
+ * Refuses a plain sender's rows before the log has them, if their table is known not to take them.
+ * It runs the conversion that the send loop would run. Producer's thread only.
+ */
+final class RowValidator {
+  /** What was decided for a block, until it gets a column or its table changes. */
+  private record Verdict(
+      TableBlock block,
+      KnownTables.Entry table,
+      int columns,
+      SchemaMatch fit,
+      boolean typesFit,
+      List<ColumnBuffer> needValues) {}
+
+  /** Ended rows [from, to) of a block, and the folded names of the columns given as null. */
+  record Rows(TableBlock block, int from, int to, Origin origin, Set<String> nulls) {}
+
+  private final KnownTables tables;
+  private final boolean refusesValues;
+  private final Map<String, Verdict> verdicts = new HashMap<>();
+  private final MessageEncoder encoder = new MessageEncoder();
+
+  /**
+   * @param refusesValues false to leave a value that does not fit to the send loop, which keeps its
+   *     row as a dead letter; rows with the wrong columns are still refused
+   */
+  RowValidator(KnownTables tables, boolean refusesValues) {
+    this.tables = tables;
+    this.refusesValues = refusesValues;
+  }
+
+  /**
+   * Checks rows.
+   *
+   * @param firstNumber the number of the block's first row in error messages; negative for none
+   * @throws SfException VALUE_INVALID or TABLE_MISMATCH
+   */
+  void check(Rows rows, long firstNumber) throws InterruptedException {
+    String table = rows.block.table();
+    if (fault(rows, tables.lookUp(table, Long.MAX_VALUE)) == null) {
+      return;
+    }
+    // The table may have been corrected since it was last seen.
+    ConvertedFrame.Fault fault = fault(rows, tables.lookUp(table, 0));
+    if (fault != null) {
+      long number = firstNumber + rows.from + fault.row();
+      String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
+      String place = fault.column() == null ? " cannot take the rows: " : row;
+      String message = "table '%s'%s%s".formatted(table, place, SchemaMatch.describe(fault));
+      throw isOfValue(fault)
+          ? new ValueMismatchException(message)
+          : new SfException(fault.error().code(), message);
+    }
+  }
+
+  private static boolean isOfValue(ConvertedFrame.Fault fault) {
+    return fault.error().code() == ErrorCode.VALUE_INVALID;
+  }
+
+  private ConvertedFrame.Fault fault(Rows rows, KnownTables.Entry table) {
+    if (table == null) {
+      return null;
+    }
+    Verdict verdict = verdict(rows.block, rows.origin, nullKeys(rows.nulls, table), table);
+    boolean fits = verdict.typesFit;
+    for (int i = 0; fits && i < verdict.needValues.size(); i++) {
+      fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
+    }
+    if (fits) {
+      return null;
+    }
+    TableBlock block = rows.block;
+    encoder.encode(block, rows.from, rows.to, block.dictionary(), 0, 0);
+    return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
+        .flatMap(frame -> verdict.fit.convert(frame, column -> rows.origin))
+        .flatMap(
+            converted ->
+                converted.faults().stream()
+                    .filter(one -> refusesValues || !isOfValue(one))
+                    .findFirst())
+        .orElse(null);
+  }
+
+  /** Only the nulls of keys change a verdict, so a table has few verdicts. */
+  private static Set<String> nullKeys(Set<String> nulls, KnownTables.Entry table) {
+    if (nulls.isEmpty() || table.facts() == null) {
+      return Set.of();
+    }
+    Set<String> keys = new TreeSet<>();
+    table.facts().dedupKeys().forEach(key -> keys.add(Names.fold(key)));
+    keys.retainAll(nulls);
+    return keys;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
+  private Verdict verdict(
+      TableBlock block, Origin origin, Set<String> nullKeys, KnownTables.Entry table) {
+    String name = nullKeys.isEmpty() ? block.table() : block.table() + "/" + nullKeys;
+    Verdict verdict = verdicts.get(name);
+    if (verdict == null
+        || verdict.block != block
+        || verdict.table != table
+        || verdict.columns != block.columnChanges()) {
+      TableSpec spec = TableSpec.leftToServer(block.table(), List.of(), null);
+      SchemaMatch fit =
+          new SchemaMatch(spec.with(ConversionRules.PLAIN.withNullsIn(nullKeys)), table.facts());
+      verdict =
+          new Verdict(
+              block,
+              table,
+              block.columnChanges(),
+              fit,
+              fit.takesColumnsOf(block),
+              fit.needingValues(block, origin));
+      verdicts.put(name, verdict);
+    }
+    return verdict;
+  }
+}

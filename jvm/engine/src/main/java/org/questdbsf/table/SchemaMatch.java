@@ -1,0 +1,330 @@
+package org.questdbsf.table;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.questdbsf.convert.ColumnConverter;
+import org.questdbsf.convert.ColumnType;
+import org.questdbsf.convert.ConversionRules;
+import org.questdbsf.convert.ConvertedFrame;
+import org.questdbsf.convert.ConvertedFrame.Step;
+import org.questdbsf.convert.ValueKind;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
+import org.questdbsf.qwp.encode.ColumnBuffer;
+import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.qwp.frame.StoredColumn;
+import org.questdbsf.qwp.frame.StoredFrame;
+import org.questdbsf.table.TableSpec.Column;
+import org.questdbsf.table.TableSpec.Origin;
+
+/**
+ * How rows meet one table in one state: whether it can take them at all, and which columns must be
+ * converted. The start of a write, a producer and the send loop all ask this class. Immutable.
+ */
+public final class SchemaMatch {
+  private final TableSpec spec;
+  private final TableDescription facts;
+  private final Map<String, String> types = new HashMap<>();
+  private final Set<String> keys = new HashSet<>();
+  private final Map<String, List<Column>> declared;
+  private final String designated;
+
+  /**
+   * Compares a table with the rows that a spec describes.
+   *
+   * @param facts null if the table does not exist, or SQL cannot tell
+   */
+  public SchemaMatch(TableSpec spec, TableDescription facts) {
+    this.spec = spec;
+    this.facts = facts;
+    this.declared =
+        spec.columns().stream().collect(Collectors.groupingBy(c -> Names.fold(c.name())));
+    this.designated = facts == null ? "" : facts.designated().orElse("");
+    if (facts != null) {
+      facts.columns().forEach((name, type) -> types.put(Names.fold(name), type));
+      facts.dedupKeys().forEach(key -> keys.add(Names.fold(key)));
+      keys.remove(Names.fold(designated));
+      keys.removeIf(key -> spec.rules().givenAsNull().contains(key) && storesNull(key));
+    }
+  }
+
+  /** In the other types a null key would become zero, and replace the row that has that key. */
+  private boolean storesNull(String column) {
+    return target(column).filter(type -> type.hasNull() || type.type() == QwpType.CHAR).isPresent();
+  }
+
+  /** Whether this was made from exactly these objects. */
+  @SuppressWarnings("ReferenceEquality") // asked for each frame, so it must be cheap
+  public boolean isOf(TableSpec otherSpec, TableDescription otherFacts) {
+    return spec == otherSpec && facts == otherFacts;
+  }
+
+  public ConversionRules rules() {
+    return spec.rules();
+  }
+
+  /** Why the table takes none of the rows that the spec describes; empty if it may take some. */
+  public List<String> problems() {
+    List<String> problems =
+        problems(spec.columns().stream().map(Column::name).toList(), spec.designatedType() != null);
+    for (Column column : spec.columns()) {
+      String type = types.get(Names.fold(column.name()));
+      if (type != null && !ColumnType.find(type).filter(column::mayFit).isPresent()) {
+        problems.add(
+            "column '%s' is %s and the rows carry %s; change one of them (%s, a cast, or ALTER TABLE)"
+                .formatted(
+                    column.name(),
+                    type,
+                    column.sqlType(),
+                    spec.isPlain() ? "types" : "column_types"));
+      }
+    }
+    return problems;
+  }
+
+  /** Why the table takes no row with these columns, whatever their values. */
+  private List<String> problems(List<String> names, boolean hasTime) {
+    List<String> problems = new ArrayList<>();
+    if (facts == null) {
+      names.stream()
+          .filter(TableCompatibility.DEFAULT_TIMESTAMP::equalsIgnoreCase)
+          .forEach(name -> problems.add(TableCompatibility.secondTimestamp(name)));
+      return problems;
+    }
+    problems.addAll(TableCompatibility.unwritable(facts));
+    if (!problems.isEmpty()) {
+      return problems;
+    }
+    Set<String> lacking = new TreeSet<>(keys);
+    List<String> added = new ArrayList<>();
+    for (String name : names) {
+      String type = types.get(Names.fold(name));
+      lacking.remove(Names.fold(name));
+      if (isDesignated(name)) {
+        problems.add(
+            "column '%s' is its designated timestamp but an ordinary column in the rows; make it the timestamp"
+                .formatted(name));
+      } else if (type == null) {
+        added.add("'" + name + "'");
+      } else if (ColumnType.find(type).isEmpty()) {
+        problems.add(
+            "column '%s' is %s, which rows cannot carry; leave it out".formatted(name, type));
+      }
+    }
+    for (String key : lacking) {
+      // A frame leaves out a column of some types if all its values are null.
+      if (declared.getOrDefault(key, List.of()).stream().noneMatch(this::isOmittedIfNull)) {
+        problems.add(lacksKey(key));
+      }
+    }
+    if (!hasTime && !facts.dedupKeys().isEmpty()) {
+      problems.add(lacksTime());
+    }
+    if (!added.isEmpty() && spec.rules().refusesNewColumns()) {
+      problems.add(
+          "it has no column %s, and new_columns=error; correct the name, or ALTER TABLE … ADD COLUMN"
+              .formatted(String.join(", ", added)));
+    }
+    return problems;
+  }
+
+  private boolean isOmittedIfNull(Column column) {
+    ValueKind kind = ValueKind.of(column.type());
+    return !spec.isPlain() && (kind == ValueKind.DECIMAL || kind == ValueKind.GEOHASH);
+  }
+
+  private String lacksKey(String key) {
+    if (spec.rules().givenAsNull().contains(Names.fold(key))) {
+      return "'%s' is a DEDUP key of the table, and %s has no null; give it a value"
+          .formatted(key, types.get(Names.fold(key)));
+    }
+    return ("the rows lack '%s', a DEDUP key of the table, so rows that differ only in it would"
+            + " replace each other; give them that column, or change the table's keys")
+        .formatted(key);
+  }
+
+  private String lacksTime() {
+    return ("the rows have no timestamp, and the table has DEDUP keys (%s), so rows that arrive at"
+            + " the same instant would replace each other; give them their time")
+        .formatted(String.join(", ", facts.dedupKeys()));
+  }
+
+  /** Whether every frame with these column names and types fits as it is, whatever its values. */
+  public boolean takesAnyLike(StoredFrame frame) {
+    return problems(frame).isEmpty() && frame.columns().stream().allMatch(this::takesAnyLike);
+  }
+
+  private boolean takesAnyLike(StoredColumn column) {
+    Origin origin = origin(column);
+    if (column.name().isEmpty()) {
+      boolean mayBeNull = spec.isPlain();
+      return holds("", ColumnType.of(column.type())) && !(mayBeNull && needsValue("", origin));
+    }
+    if (isUnchecked(column.type(), origin)
+        || needsValue(column.name(), origin)
+        || isDesignated(column.name())) {
+      return false;
+    }
+    List<Column> like = like(column);
+    return target(column.name()).isEmpty()
+        || !like.isEmpty()
+            && like.stream().allMatch(c -> c.values().filter(v -> holds(c.name(), v)).isPresent());
+  }
+
+  /** Converts a frame of the spec's producer; empty if it fits as it is. */
+  public Optional<ConvertedFrame> convert(StoredFrame frame) {
+    return convert(frame, this::origin);
+  }
+
+  /** As {@link #convert(StoredFrame)}, for rows that are not published yet. */
+  public Optional<ConvertedFrame> convert(
+      StoredFrame frame, Function<StoredColumn, Origin> origins) {
+    List<String> problems = problems(frame);
+    if (!problems.isEmpty()) {
+      SfException error = new SfException(ErrorCode.TABLE_MISMATCH, String.join("; ", problems));
+      return Optional.of(ConvertedFrame.refusing(frame, error));
+    }
+    List<Step> steps =
+        frame.columns().stream().map(c -> step(c, origins.apply(c), frame.rows())).toList();
+    boolean asItIs =
+        steps.stream().allMatch(step -> step.fit() == null && step.nullFault() == null);
+    return asItIs ? Optional.empty() : Optional.of(ConvertedFrame.of(frame, steps));
+  }
+
+  /** Whether the types of a block's columns need no conversion; see also {@link #needingValues}. */
+  public boolean takesColumnsOf(TableBlock block) {
+    QwpType time = block.designatedType();
+    return problems(block.columns().stream().map(ColumnBuffer::name).toList(), time != null)
+            .isEmpty()
+        && (time == null || holds("", ColumnType.of(time)))
+        && block.columns().stream()
+            .allMatch(
+                c ->
+                    target(c.name()).isEmpty()
+                        || Column.of(c.name(), c.type(), Origin.CHECKED)
+                            .values()
+                            .filter(v -> holds(c.name(), v))
+                            .isPresent());
+  }
+
+  /** The columns of a block in which a null refuses its row. */
+  public List<ColumnBuffer> needingValues(TableBlock block, Origin origin) {
+    QwpType time = block.designatedType();
+    return Stream.concat(block.columns().stream(), Stream.ofNullable(time).map(block::designated))
+        .filter(column -> needsValue(column.name(), origin))
+        .toList();
+  }
+
+  private List<String> problems(StoredFrame frame) {
+    List<String> names =
+        frame.columns().stream().map(StoredColumn::name).filter(name -> !name.isEmpty()).toList();
+    if (names.size() < frame.columns().size()) {
+      return problems(names, true);
+    }
+    // Rows without a timestamp may have the table's own column for it.
+    List<String> others = names.stream().filter(name -> !isDesignated(name)).toList();
+    return problems(others, others.size() < names.size());
+  }
+
+  private boolean isDesignated(String column) {
+    return !column.isEmpty() && Names.fold(column).equals(Names.fold(designated));
+  }
+
+  private Step step(StoredColumn column, Origin origin, int rows) {
+    String name = column.name();
+    if (isDesignated(name)) {
+      ColumnConverter time = new ColumnConverter(name, target("").orElseThrow(), spec.rules());
+      return new Step(time, "the designated timestamp is null", false, true);
+    }
+    String nullFault = null;
+    if (needsValue(name, origin) && IntStream.range(0, rows).anyMatch(column::isNull)) {
+      nullFault = name.isEmpty() ? lacksTime() : lacksKey(name);
+    }
+    ColumnType source = typeOf(column);
+    boolean checked =
+        !isUnchecked(column.type(), origin)
+            || !column.hasBitmap()
+            || IntStream.range(0, rows).noneMatch(row -> isReserved(column, row));
+    ColumnConverter fit =
+        checked && holds(name, source)
+            ? null
+            : new ColumnConverter(name, target(name).orElse(source), spec.rules());
+    return new Step(fit, nullFault, origin == Origin.SPARSE, false);
+  }
+
+  /** Whether a cell is one that the column's own type cannot store. */
+  private static boolean isReserved(StoredColumn column, int row) {
+    if (column.type() == QwpType.BOOLEAN || column.isNull(row)) {
+      return column.type() == QwpType.BOOLEAN && column.isNull(row);
+    }
+    return column.integer(row)
+        == (column.type() == QwpType.INT ? Integer.MIN_VALUE : Long.MIN_VALUE);
+  }
+
+  private static boolean isUnchecked(QwpType type, Origin origin) {
+    return origin == Origin.UNCHECKED
+        && (type == QwpType.BOOLEAN || type == QwpType.INT || type == QwpType.LONG);
+  }
+
+  /** The widest type that a column's values may have. */
+  private static ColumnType typeOf(StoredColumn column) {
+    int digits = ColumnType.digits(column.type());
+    return digits > 0
+        ? new ColumnType(column.type(), digits, column.parameter())
+        : new ColumnType(column.type(), column.parameter(), 0);
+  }
+
+  private boolean needsValue(String column, Origin origin) {
+    return column.isEmpty()
+        ? facts != null && !facts.dedupKeys().isEmpty()
+        : origin == Origin.SPARSE && keys.contains(Names.fold(column));
+  }
+
+  /** A column that the table lacks is added with the type of its values. */
+  private boolean holds(String column, ColumnType source) {
+    return target(column).map(target -> target.holdsAll(source)).orElse(true);
+  }
+
+  private Optional<ColumnType> target(String column) {
+    return Optional.ofNullable(types.get(Names.fold(column.isEmpty() ? designated : column)))
+        .flatMap(ColumnType::find);
+  }
+
+  private List<Column> like(StoredColumn column) {
+    return declared.getOrDefault(Names.fold(column.name()), List.of()).stream()
+        .filter(c -> c.type() == column.type())
+        .toList();
+  }
+
+  /** Dead letters are replayed without a list of columns; other clients add columns to a list. */
+  private Origin origin(StoredColumn column) {
+    return like(column).stream()
+        .map(Column::origin)
+        .max(Comparator.naturalOrder())
+        .orElse(declared.isEmpty() ? Origin.UNCHECKED : Origin.SPARSE);
+  }
+
+  /** Describes why a row was refused, without the table and the row's number. */
+  public static String describe(ConvertedFrame.Fault fault) {
+    if (fault.column() == null) {
+      return fault.error().fault();
+    }
+    String column =
+        fault.column().isEmpty() ? "designated timestamp" : "column '" + fault.column() + "'";
+    return column + ": " + fault.error().fault();
+  }
+}

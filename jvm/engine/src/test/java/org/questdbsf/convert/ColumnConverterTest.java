@@ -1,0 +1,93 @@
+package org.questdbsf.convert;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.QwpType;
+
+/** Times and units. The integration tests compare every other pair with a server's tables. */
+class ColumnConverterTest {
+  private static ColumnConverter fit(String type, ConversionRules rules) {
+    return new ColumnConverter("When", ColumnType.parse(type, "test"), rules);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TIMESTAMP, unset, 1709287200123456, 1709287200123456",
+    "TIMESTAMP, unset, 5, 5",
+    "TIMESTAMP, s, 1709287200, 1709287200000000",
+    "TIMESTAMP, us, 1709287200, 1709287200",
+    "TIMESTAMP_NS, unset, 1709287200123456, 1709287200123456000",
+    "TIMESTAMP_NS, column, 1709287200123456789, 1709287200123456789",
+    "DATE, column, 1709287200123, 1709287200123",
+    "DATE, s, 253402300799, 253402300799000"
+  })
+  void numbersBecomeTimes(String type, String unit, long number, long time) {
+    assertEquals(time, fit(type, ConversionRules.STRICT.withUnit(unit)).timeOfNumber(number));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TIMESTAMP, unset, 1709287200, seconds",
+    "TIMESTAMP, unset, 1709287200123, milliseconds",
+    "TIMESTAMP_NS, column, 1709287200123456, microseconds",
+    "DATE, column, 1709287200, seconds",
+    "DATE, s, 253402300800, 9999",
+    "TIMESTAMP, ms, 1709287200123456, 9999",
+    "TIMESTAMP, ns, 1, precision"
+  })
+  void unitsAreNotGuessed(String type, String unit, long number, String cause) {
+    ColumnConverter fit = fit(type, ConversionRules.STRICT.withUnit(unit));
+    SfException e = assertThrows(SfException.class, () -> fit.timeOfNumber(number));
+    assertEquals(ErrorCode.VALUE_INVALID, e.code());
+    assertTrue(e.getMessage().contains(cause), e.getMessage());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2024-03-01T10:00:00Z, 1709287200000000",
+    "2024-03-01T11:00:00.5+01:00, 1709287200500000",
+    "2024-03-01 05:00:00-0500, 1709287200000000",
+    "2024-03-01 12:00:00+02, 1709287200000000",
+    "2024-03-01T10:00:00,",
+    "2024-03-01,",
+    "2024-02-30T10:00:00Z,",
+    "2024-03-01T10:00:00.0000001Z,"
+  })
+  void textNeedsAnOffset(String text, Long micros) {
+    ColumnConverter fit = fit("TIMESTAMP", ConversionRules.STRICT);
+    byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+    if (micros == null) {
+      assertThrows(SfException.class, () -> fit.timeOfText(utf8, 0, utf8.length));
+    } else {
+      assertEquals(micros, fit.timeOfText(utf8, 0, utf8.length));
+    }
+  }
+
+  @Test
+  void rulesSurviveTheirStoredFormAndKeepTheirUnit() {
+    ConversionRules rules =
+        new ConversionRules(
+            "s",
+            Map.of("when", "ms"),
+            true,
+            Set.of(QwpType.SHORT),
+            Set.of("price"),
+            true,
+            true,
+            true);
+    assertEquals(rules, ConversionRules.fromMap(rules.toMap()));
+    assertEquals(2000, fit("TIMESTAMP", rules).timeOfNumber(2));
+    assertEquals("s", rules.amendedBy(ConversionRules.STRICT.withUnit("ns")).unit());
+    assertEquals("s", ConversionRules.STRICT.amendedBy(rules).unit());
+  }
+}

@@ -1,0 +1,209 @@
+package org.questdbsf.spark.catalog;
+
+import java.util.Map;
+import java.util.Set;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.catalog.Identifier;
+import org.apache.spark.sql.connector.catalog.SupportsDeleteV2;
+import org.apache.spark.sql.connector.catalog.SupportsRead;
+import org.apache.spark.sql.connector.catalog.SupportsWrite;
+import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.connector.expressions.filter.Predicate;
+import org.apache.spark.sql.connector.read.ScanBuilder;
+import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
+import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.connector.write.Write;
+import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.optimizer.PushdownRule;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.read.OwnReads;
+import org.questdbsf.spark.read.ReadTable;
+import org.questdbsf.spark.write.SfTable;
+import org.questdbsf.spark.write.SfWrite;
+import org.questdbsf.spark.write.ShuffledWrite;
+
+/** A table of the catalog, as it was when a statement looked it up. */
+public final class CatalogTable
+    implements SupportsRead,
+        SupportsWrite,
+        SupportsDeleteV2,
+        ReportsSinkMetrics,
+        OwnReads.Reader,
+        CatalogWrite.Target {
+  /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
+  private static final Set<TableCapability> CAPABILITIES =
+      Set.of(
+          TableCapability.BATCH_READ,
+          TableCapability.BATCH_WRITE,
+          TableCapability.STREAMING_WRITE,
+          TableCapability.TRUNCATE,
+          TableCapability.ACCEPT_ANY_SCHEMA);
+
+  private final Identifier spelling; // the name by which Spark knows it
+  private final CachedTables cached;
+  private final CatalogOptions options;
+  private final TableDescription table;
+  private final ReadTable read;
+
+  /** The user's session. A stream's thread has a copy, which does not know the stream. */
+  private final SparkSession session = SparkSession.active();
+
+  private String streamId;
+  private volatile SfTable stream; // the micro-batches find their run by it
+
+  @SuppressWarnings("deprecation")
+  public CatalogTable(
+      CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
+    this.cached = cached;
+    this.spelling = spelling;
+    this.options = options;
+    PushdownRule.install();
+    this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
+    // The read has waited for the log, in which a write may have added a column.
+    boolean current =
+        TableDefinition.visibleColumns(table).keySet().equals(Set.of(read.schema().fieldNames()));
+    this.table = current ? table : require(options.server(), table.name());
+  }
+
+  @Override
+  public String name() {
+    return cached.catalog() + "." + table.name();
+  }
+
+  @Override
+  @SuppressWarnings("deprecation")
+  public StructType schema() {
+    return read.schema();
+  }
+
+  @Override
+  public Transform[] partitioning() {
+    // Spark fails to list the columns of a table that is partitioned by a function.
+    return Caller.listsColumns() ? new Transform[0] : TableProperties.partitioning(table);
+  }
+
+  @Override
+  public Map<String, String> properties() {
+    return TableProperties.of(table);
+  }
+
+  @Override
+  public Set<TableCapability> capabilities() {
+    return CAPABILITIES;
+  }
+
+  @Override
+  public ScanBuilder newScanBuilder(CaseInsensitiveStringMap ofRead) {
+    return SinkException.raised(
+        () ->
+            read.newScanBuilder(
+                new CaseInsensitiveStringMap(options.forRead(table.name(), ofRead))));
+  }
+
+  @Override
+  public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
+    return new CatalogWrite(table.name(), this, info, false);
+  }
+
+  @Override
+  public ReadTable readTable() {
+    return read;
+  }
+
+  @Override
+  public Write planned(Write append, LogicalWriteInfo info) {
+    return ShuffledWrite.ifItReadsItsTable(
+        append, session, info, table.name(), table.designated().orElse(null), read::servers);
+  }
+
+  @Override
+  public synchronized SfWrite open(LogicalWriteInfo info, boolean overwrite, boolean streaming) {
+    changeable(table);
+    if (!streaming) {
+      StructType rows = insertion().matched(info.schema(), session);
+      return new SfWrite(sink(rows, info.options(), false), info.queryId(), rows, overwrite);
+    }
+    StructType rows = insertion().byName(info.schema());
+    if (!info.queryId().equals(streamId)) {
+      stream = sink(rows, info.options(), true);
+      streamId = info.queryId();
+    }
+    return new SfWrite(stream, streamId, rows, overwrite);
+  }
+
+  /** Does for the table's other names what Spark does for this one. */
+  @Override
+  public void committed(boolean streaming) {
+    if (streaming) {
+      cached.uncache(session, table.name(), spelling);
+    } else {
+      cached.refresh(session, table.name(), spelling);
+    }
+  }
+
+  private Insertion insertion() {
+    return new Insertion(options, table, schema());
+  }
+
+  /** The sink for rows whose columns have their final names. */
+  SfTable sink(StructType rows, Map<String, String> ofWrite, boolean streaming) {
+    return new SfTable(session, rows, insertion().options(rows, ofWrite, streaming));
+  }
+
+  /** Refuses DELETE and TRUNCATE TABLE, with a way to do it. */
+  @Override
+  public void deleteWhere(Predicate[] predicates) {
+    throw SinkException.of(
+        OptionRules.unsupported(
+            "Cannot delete rows of table '%s'. Use INSERT OVERWRITE with the rows to keep."
+                .formatted(table.name())));
+  }
+
+  @Override
+  public Map<String, String> metrics() {
+    return stream == null ? Map.of() : stream.metrics();
+  }
+
+  /** Spark finds a cached table by this. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof CatalogTable that
+        && options == that.options
+        && table.equals(that.table);
+  }
+
+  @Override
+  public int hashCode() {
+    return table.hashCode();
+  }
+
+  /** Shown as the sink's description in a query's progress. */
+  @Override
+  public String toString() {
+    return stream == null ? "questdb-sf[table '" + table.name() + "']" : stream.toString();
+  }
+
+  /** Describes a table that the catalog has just created or altered. */
+  public static TableDescription require(ServerTables server, String table) {
+    String gone = "table '" + table + "' was dropped meanwhile; run the statement again.";
+    return server.describe(table).orElseThrow(() -> new SfException(ErrorCode.TABLE_MISSING, gone));
+  }
+
+  /** Refuses a view of any kind. */
+  public static TableDescription changeable(TableDescription table) {
+    if (table.kind() != TableDescription.Kind.TABLE) {
+      throw OptionRules.unsupported(
+          "Cannot change '%s': it is a view, which the catalog only reads. Do it in QuestDB."
+              .formatted(table.name()));
+    }
+    return table;
+  }
+}

@@ -1,0 +1,125 @@
+package org.questdbsf.spark.deadletter;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.spark.SparkConf;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.api.java.function.Function;
+import org.apache.spark.sql.SparkSession;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * Checks {@code dead_letter_dir} on the driver at the start of a write. The first bad row may come
+ * weeks later, and its letter is its only copy.
+ */
+public final class DeadLetterCheck {
+  private DeadLetterCheck() {}
+
+  /**
+   * Resolves and checks the directory. Returns null without the option, or outside Spark.
+   *
+   * @param probes whether to write and remove a file; a preview does not
+   * @throws SfException CONFIG_INVALID_VALUE, CONFIG_CONFLICT, DISK_FAILED
+   */
+  public static DeadLetterDir run(SfOptions options, String queryId, boolean probes) {
+    if (!options.isSet(SfOption.DEAD_LETTER_DIR) || SparkEnv.get() == null) {
+      return null;
+    }
+    SparkSession session = SparkSession.active();
+    DeadLetterDir dir = resolve(session, options.get(SfOption.DEAD_LETTER_DIR), queryId);
+    checkDisk(dir, options, SparkEnv.get().conf());
+    String failure = probes ? probe(session, dir) : "";
+    if (!failure.isEmpty()) {
+      throw new SfException(
+          ErrorCode.DISK_FAILED,
+          "dead_letter_dir %s cannot be written %s. Correct the option, or let Spark's user create, rename and delete files there."
+              .formatted(dir, DeadLetterDir.shown(failure)));
+    }
+    return dir;
+  }
+
+  private static DeadLetterDir resolve(SparkSession session, String given, String queryId) {
+    Origin origin = Origin.of(session, queryId);
+    try {
+      return new DeadLetterDir(given, session.sessionState().newHadoopConf(), origin);
+    } catch (IOException | RuntimeException | LinkageError e) {
+      throw OptionRules.invalid(
+          DeadLetterDir.shown(
+              "dead_letter_dir=%s cannot be opened: %s. Correct the URI, or give Spark the jars and Hadoop settings of its file system."
+                  .formatted(given, e)));
+    }
+  }
+
+  /** Refuses a directory on disks that Spark may remove. */
+  static void checkDisk(DeadLetterDir dir, SfOptions options, SparkConf conf) {
+    Optional<String> why = whyDisksGo(conf);
+    if (dir.isLocal() && why.isPresent() && !isVouchedFor(dir, options)) {
+      throw OptionRules.conflict(
+          ("dead_letter_dir %s with %s is refused: it is on each executor's own disk, which Spark"
+                  + " may remove with the only copy of those rows. Use a shared file system, such"
+                  + " as hdfs:// or s3a://; or, if the directory outlives the executors, set"
+                  + " dead_letter_dir_is_persistent=on.")
+              .formatted(dir, why.get()));
+    }
+  }
+
+  /** What removes executors with their disks; empty if nothing does. */
+  public static Optional<String> whyDisksGo(SparkConf conf) {
+    if (conf.getBoolean("spark.dynamicAllocation.enabled", false)) {
+      return Optional.of("dynamic allocation (spark.dynamicAllocation.enabled)");
+    }
+    String master = conf.get("spark.master", "");
+    return Optional.ofNullable(
+        master.startsWith("k8s") ? "Kubernetes" : master.startsWith("yarn") ? "YARN" : null);
+  }
+
+  private static boolean isVouchedFor(DeadLetterDir dir, SfOptions options) {
+    return options.on(SfOption.DEAD_LETTER_DIR_IS_PERSISTENT)
+        || (options.on(SfOption.SF_DIR_IS_PERSISTENT)
+            && java.nio.file.Path.of(dir.path().toUri().getPath())
+                .startsWith(options.get(SfOption.SF_DIR)));
+  }
+
+  /** Only an executor can try its own disk: the driver may have other mounts and another user. */
+  private static String probe(SparkSession session, DeadLetterDir dir) {
+    Probe probe = new Probe(dir);
+    if (!dir.isLocal() || session.sparkContext().isLocal()) {
+      return probe.call("by the driver");
+    }
+    JavaSparkContext context = new JavaSparkContext(session.sparkContext());
+    return context.parallelize(List.of("by an executor"), 1).map(probe).collect().get(0);
+  }
+
+  /** Takes the steps of a letter with a hidden file. Returns who failed and why, or no text. */
+  private static final class Probe implements Function<String, String> {
+    private static final long serialVersionUID = 1L;
+
+    private final DeadLetterDir dir;
+
+    Probe(DeadLetterDir dir) {
+      this.dir = dir;
+    }
+
+    @Override
+    public String call(String who) {
+      try {
+        FileSystem files = dir.files();
+        String name = ".probe-" + UUID.randomUUID();
+        Path probe = DeadLetterFile.save(files, dir.path(), name, new byte[] {'\n'});
+        files.delete(probe, false);
+        return "";
+      } catch (IOException | RuntimeException | LinkageError e) {
+        return who + ": " + e;
+      }
+    }
+  }
+}

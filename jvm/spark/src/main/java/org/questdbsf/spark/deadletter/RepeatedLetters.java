@@ -1,0 +1,185 @@
+package org.questdbsf.spark.deadletter;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.hadoop.fs.FileStatus;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.sql.SparkSession;
+import org.questdbsf.error.EscapingLogger;
+import org.slf4j.Logger;
+
+/**
+ * Removes the letters that a repeated task or micro-batch has saved again. Runs on the driver, when
+ * all tasks of a write have committed.
+ *
+ * <p>Only its values identify a row: a repetition may split the batch differently, and a batch may
+ * hold equal rows. So for each distinct row, each task keeps the attempt that has it most often,
+ * and the batch keeps the run whose tasks have it most often. That choice keeps all its copies. The
+ * largest count therefore never falls, wherever this stops, and a row that only an earlier run had
+ * stays. {@code dlq replay} counts in the same way, for the copies that remain.
+ */
+public final class RepeatedLetters {
+  private static final Logger LOG = EscapingLogger.of(RepeatedLetters.class);
+
+  private final DeadLetterDir dir;
+  private final Origin origin;
+  private final boolean framesMayFollow;
+
+  /**
+   * Prepares the removal for one write.
+   *
+   * @param framesMayFollow whether committed rows may still be dropped, as with {@code store}
+   */
+  RepeatedLetters(DeadLetterDir dir, boolean framesMayFollow) {
+    this.dir = dir;
+    this.origin = dir.origin();
+    this.framesMayFollow = framesMayFollow;
+  }
+
+  /**
+   * Removes the copies, if there can be any. Never throws, because a copy loses nothing.
+   *
+   * @param dir null if the write has none
+   * @param stored whether the rows were committed to slots
+   * @param epoch −1 for a batch write
+   * @param retried whether a task was not at its first attempt
+   */
+  public static void remove(DeadLetterDir dir, boolean stored, long epoch, boolean retried) {
+    try {
+      if (dir != null && (retried || mayRepeat(dir.origin()))) {
+        new RepeatedLetters(dir, stored).remove(epoch);
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("Repeated dead letters may remain in {}: {}", dir, DeadLetterDir.shown(e));
+    }
+  }
+
+  /** A large directory is slow to list, and Spark repeats only the first micro-batch of a run. */
+  private static boolean mayRepeat(Origin origin) {
+    return SparkEnv.get().conf().getBoolean("spark.speculation", false)
+        || Origin.stream(SparkSession.active(), origin.query())
+            .filter(stream -> stream.lastProgress() == null)
+            .isPresent();
+  }
+
+  void remove(long epoch) throws IOException {
+    List<SavedFile> saved = list(epoch);
+    if (saved.stream().map(SavedFile::run).distinct().count() < 2 && !hasRetries(saved)) {
+      return;
+    }
+    saved.removeIf(file -> !read(file));
+    Map<String, List<SavedFile>> copies = new HashMap<>(); // a file is listed once for each copy
+    for (SavedFile file : saved) {
+      file.hashes().forEach(row -> copies.computeIfAbsent(row, k -> new ArrayList<>()).add(file));
+    }
+    Map<String, Set<SavedFile>> keepers = new HashMap<>();
+    copies.forEach((row, files) -> keepers.put(row, keepers(files)));
+    int removed = 0;
+    for (SavedFile file : saved) {
+      List<String> rows = file.hashes();
+      BitSet kept = new BitSet();
+      for (int i = 0; i < rows.size(); i++) {
+        kept.set(i, keepers.get(rows.get(i)).contains(file));
+      }
+      if (kept.cardinality() < rows.size() && !mustStay(file)) {
+        file.keepOnly(kept);
+        removed += rows.size() - kept.cardinality();
+      }
+    }
+    if (removed > 0) {
+      LOG.info("Removed {} dead letters from {} that a repetition had saved twice.", removed, dir);
+    }
+  }
+
+  /** Lists the batch's files, and deletes the unfinished ones of attempts that have ended. */
+  private List<SavedFile> list(long epoch) throws IOException {
+    FileSystem files = dir.files();
+    List<SavedFile> found = new ArrayList<>();
+    if (dir.isLocal() && !files.exists(dir.path())) {
+      return found; // only the executors have it
+    }
+    String batch = origin.batch(epoch);
+    Pattern names = SavedFile.names(batch);
+    for (FileStatus status : files.listStatus(dir.path(), p -> p.getName().contains(batch))) {
+      SavedFile.of(files, status.getPath(), names).ifPresent(found::add);
+    }
+    for (SavedFile file : found) {
+      if (file.isUnfinished() && !mayGrow(file)) {
+        file.delete();
+      }
+    }
+    // A replayed file has all its letters, also those that remain under the original name.
+    Set<String> all = found.stream().map(SavedFile::name).collect(Collectors.toSet());
+    found.removeIf(file -> file.isUnfinished() || all.contains(file.name() + SavedFile.REPLAYED));
+    return found;
+  }
+
+  private static boolean hasRetries(List<SavedFile> saved) {
+    return groups(saved, file -> file.task() + file.isFrame()).stream()
+        .anyMatch(task -> groups(task, SavedFile::attempt).size() > 1);
+  }
+
+  private static boolean read(SavedFile file) {
+    try {
+      file.read();
+      return true;
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("{} stays, and may repeat other letters: {}", file, DeadLetterDir.shown(e));
+      return false;
+    }
+  }
+
+  /** Chooses the files that keep a row, among those that have it. */
+  private Set<SavedFile> keepers(List<SavedFile> copies) {
+    List<SavedFile> ofTasks = new ArrayList<>();
+    for (List<SavedFile> task : groups(copies, SavedFile::task)) {
+      ofTasks.addAll(best(groups(task, SavedFile::attempt)));
+    }
+    Set<SavedFile> keepers = new HashSet<>(best(groups(ofTasks, SavedFile::run)));
+    if (origin.inForeachBatch()) { // its next write may add an equal row to this run's count
+      ofTasks.stream().filter(this::isOfThisRun).forEach(keepers::add);
+    }
+    return keepers;
+  }
+
+  private List<SavedFile> best(Collection<List<SavedFile>> groups) {
+    return groups.stream()
+        .max(
+            Comparator.<List<SavedFile>>comparingInt(List::size)
+                .thenComparing(group -> group.stream().anyMatch(this::mustStay))
+                .thenComparing(group -> isOfThisRun(group.get(0)))
+                .thenComparing(group -> group.get(0).name()))
+        .orElseThrow();
+  }
+
+  private static Collection<List<SavedFile>> groups(
+      List<SavedFile> files, Function<SavedFile, String> key) {
+    return files.stream().collect(Collectors.groupingBy(key)).values();
+  }
+
+  private boolean mustStay(SavedFile file) {
+    return file.isHandled() || mayGrow(file);
+  }
+
+  /** Whether the file's attempt may still be saving letters. */
+  private boolean mayGrow(SavedFile file) {
+    return isOfThisRun(file)
+        && (!file.write().equals(origin.write()) || (file.isFrame() && framesMayFollow));
+  }
+
+  private boolean isOfThisRun(SavedFile file) {
+    return file.run().equals(origin.run());
+  }
+}

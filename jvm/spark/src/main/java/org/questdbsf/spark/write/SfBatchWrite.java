@@ -1,0 +1,85 @@
+package org.questdbsf.spark.write;
+
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.connector.write.BatchWrite;
+import org.apache.spark.sql.connector.write.DataWriterFactory;
+import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.driver.BatchJob;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.options.SfOption;
+import org.slf4j.Logger;
+
+/** One batch write on the driver. */
+final class SfBatchWrite implements BatchWrite {
+  private static final Logger LOG = EscapingLogger.of(SfBatchWrite.class);
+
+  private final SparkSession session;
+  private final QueryRegistry registry;
+  private final WriteRun run;
+  private final StructType schema;
+  private BatchJob job;
+
+  SfBatchWrite(SparkSession session, QueryRegistry registry, WriteRun run, StructType schema) {
+    this.session = session;
+    this.registry = registry;
+    this.run = run;
+    this.schema = schema;
+  }
+
+  /** Called once, after the jobs that the rows depend on and before the first task. */
+  @Override
+  public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
+    job = BatchJob.begin(session.sparkContext(), registry, run);
+    job.awaitServer(session);
+    if (run.settings().overwrite()) {
+      job.stage();
+    }
+    return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
+  }
+
+  /**
+   * At-least-once needs no coordinator. With one, a slow commit under speculation fails the job.
+   */
+  @Override
+  public boolean useCommitCoordinator() {
+    return false;
+  }
+
+  @Override
+  public void commit(WriterCommitMessage[] messages) {
+    try (var scope = logContext().open()) {
+      SfCommitMessage.removeRepeatedLetters(run.settings(), SfWriterFactory.NO_EPOCH, messages);
+      job.committed(SfCommitMessage.reports(messages));
+    }
+  }
+
+  /** Never throws. The rows of an append stay: it is not rolled back. */
+  @Override
+  public void abort(WriterCommitMessage[] messages) {
+    try (var scope = logContext().open()) {
+      job.aborted(SfCommitMessage.reports(messages));
+    } catch (RuntimeException e) { // rethrowing would hide why the job failed
+      LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
+    }
+  }
+
+  void awaitTasks() {
+    if (job != null) {
+      job.awaitTasks();
+    }
+  }
+
+  private LogContext logContext() {
+    return LogContext.ofQuery(run.queryId(), run.options().text(SfOption.TABLE).orElse(null));
+  }
+
+  @Override
+  public String toString() {
+    return "SfBatchWrite[" + run + "]";
+  }
+}

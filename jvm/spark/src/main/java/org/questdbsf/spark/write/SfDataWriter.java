@@ -1,0 +1,362 @@
+package org.questdbsf.spark.write;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.apache.spark.SparkEnv;
+import org.apache.spark.TaskContext;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.connector.metric.CustomTaskMetric;
+import org.apache.spark.sql.connector.write.DataWriter;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.util.TaskCompletionListener;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.lane.Lane;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.lane.RowDeadLetters;
+import org.questdbsf.spark.lane.TaskLanes;
+import org.questdbsf.spark.lane.TaskMetrics;
+import org.questdbsf.spark.lane.TaskRows;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.FlatSchema;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.SfErrorEvent;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.TaskRef;
+import org.questdbsf.spark.report.TaskReport;
+import org.slf4j.Logger;
+
+/**
+ * Writes the rows of one task. Borrows a lane at the first row and returns it however the task
+ * ends. Rows are encoded in short runs, so the error of a row may come from a later call. Not
+ * thread-safe.
+ */
+final class SfDataWriter implements DataWriter<InternalRow> {
+  private static final Logger LOG = EscapingLogger.of(SfDataWriter.class);
+  private static final String BATCH_ID = "streaming.sql.batchId";
+  private static final long METRICS_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final CustomTaskMetric[] UNCHANGED = {};
+
+  private final LaneSettings settings;
+  private final TaskRef task;
+  private final TaskContext context;
+  private final Clock clock;
+  private final TaskLanes lanes;
+  private final UnaryOperator<InternalRow> flatten;
+  private final StagedRows staged;
+  private final RowDeadLetters deadLetters;
+  private final List<TaskReport.Part> parts = new ArrayList<>();
+  private TaskRows rows;
+  private long bytesBefore;
+  private long seen;
+  private long written;
+  private long rowsInParts;
+  private long metricsDue;
+  private boolean committed;
+  private String firstLetter;
+  private boolean letterAnnounced;
+
+  SfDataWriter(
+      LanePools pools,
+      LaneSettings settings,
+      StructType schema,
+      int partition,
+      long taskId,
+      long epoch) {
+    this.settings = settings;
+    this.task = RowDeadLetters.task(settings, epoch, partition, taskId);
+    this.context = TaskContext.get();
+    if (epoch != SfWriterFactory.NO_EPOCH
+        && context != null
+        && context.getLocalProperty(BATCH_ID) == null) {
+      throw SparkRules.continuous();
+    }
+    this.clock = pools.clock();
+    this.lanes = new TaskLanes(pools, settings);
+    FlatSchema flat = new FlatSchema(settings.options(), schema);
+    this.flatten = flat.rows();
+    this.staged = new StagedRows(flat.schema().fields().length);
+    this.metricsDue = clock.nanoTime();
+    this.deadLetters = deadLetters(flat.schema());
+    if (context != null) { // Spark calls this however the task ends
+      TaskCompletionListener release = ended -> lanes.release(false);
+      context.addTaskCompletionListener(release);
+    }
+  }
+
+  private RowDeadLetters deadLetters(StructType schema) {
+    if (!settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")) {
+      return null;
+    }
+    return new RowDeadLetters(settings, task, schema, clock);
+  }
+
+  @Override
+  public void write(InternalRow given) throws IOException {
+    InternalRow row = flatten.apply(given);
+    if (staged.add(row)) {
+      if (staged.isFull()) {
+        writeRows(null);
+      }
+    } else {
+      writeRows(row);
+    }
+  }
+
+  /** Writes a row without staging it, so that its error comes from this call. */
+  void writeAtOnce(InternalRow row) throws IOException {
+    writeRows(flatten.apply(row));
+  }
+
+  /** Publishes the rows of {@link #writeAtOnce}, although they fill no frame. */
+  void publish() throws InterruptedException {
+    try {
+      if (rows != null) {
+        rows.publishAll();
+      }
+    } catch (SfException e) {
+      throw withContext(e);
+    }
+  }
+
+  /**
+   * Shows a stream's counts and its first dead letter before the task commits.
+   *
+   * @throws SfException the error that has ended the lane
+   */
+  void watch() {
+    if (settings.streaming()) { // batch writes share a pool, and would get each other's counts
+      lanes.count(output());
+      if (firstLetter != null && !letterAnnounced) {
+        letterAnnounced = true;
+        lanes.announce(SfEvent.ofDeadLetters(task.queryId(), firstLetter));
+      }
+    }
+    try {
+      if (rows != null) {
+        rows.checkLane();
+      }
+    } catch (SfException e) {
+      throw withContext(e);
+    }
+  }
+
+  /** Writes the staged rows, and then {@code last} unless it is null. */
+  private void writeRows(InternalRow last) throws IOException {
+    try {
+      for (int i = staged.size() == 0 ? 0 : writeRun(); i < staged.size(); i++) {
+        writeRow(staged.get(i));
+      }
+      if (last != null) {
+        writeRow(last);
+      }
+    } catch (InterruptedException e) {
+      throw SinkException.interrupted(e, "the task was interrupted while waiting");
+    } finally {
+      staged.restart(rows == null ? 0 : rows.runLimit());
+    }
+  }
+
+  /** Returns how many of the staged rows it has written. */
+  private int writeRun() throws InterruptedException {
+    int count = rows.appendRun(staged, seen + 1);
+    seen += count;
+    if (count > 0) {
+      appended(count);
+    }
+    return count;
+  }
+
+  private void writeRow(InternalRow row) throws IOException, InterruptedException {
+    seen++;
+    try {
+      if (rows == null) {
+        rows = new TaskRows(settings, lanes.borrow(), task, clock);
+      }
+      rows.append(row, seen);
+    } catch (SfException e) {
+      if (!isRowError(e)) {
+        throw withContext(e);
+      }
+      if (deadLetters == null) {
+        throw withRowNumber(e);
+      }
+      deadLetters.add(row, seen, RowDeadLetters.forUser(settings, e));
+      if (firstLetter == null) {
+        firstLetter =
+            "%s goes to dead_letter_dir when its batch ends: %s"
+                .formatted(currentRow(), settings.forUser(e).getMessage());
+      }
+      return;
+    }
+    appended(1);
+  }
+
+  private void appended(int count) throws InterruptedException {
+    written += count;
+    try {
+      rows.publishDue();
+      if (rows.wantsNewLane()) {
+        changeLane();
+      }
+    } catch (SfException e) {
+      throw withContext(e);
+    }
+  }
+
+  /** Commits and returns a lane that has too many symbols. The next row borrows another. */
+  private void changeLane() throws InterruptedException {
+    commitRows();
+    bytesBefore += rows.bytes();
+    lanes.release(true);
+    rows = null;
+  }
+
+  private void commitRows() throws InterruptedException {
+    rows.commit();
+    lanes.waited(rows.ackWaitNanos());
+    if (rows.lastFsn() >= 0) {
+      Lane lane = rows.lane();
+      parts.add(
+          new TaskReport.Part(
+              lane.slot(), lane.incarnation(), rows.lastFsn(), written - rowsInParts));
+      rowsInParts = written;
+    }
+  }
+
+  /** Whether a failed append was caused by the current row. */
+  private static boolean isRowError(SfException e) {
+    return switch (e.code()) {
+      case VALUE_INVALID, NAME_INVALID, FRAME_TOO_LARGE -> true;
+      default -> false;
+    };
+  }
+
+  private SfException withRowNumber(SfException error) {
+    SfException e = settings.forUser(error);
+    lanes.reportError(SfErrorEvent.of(e, task, settings.forUser(settings.plan().table()), seen));
+    return new SfException(e.code(), currentRow() + " cannot be written: " + e.detail(), e);
+  }
+
+  private String currentRow() {
+    String batch = task.batch() == SfWriterFactory.NO_EPOCH ? "" : ", batch " + task.batch() + ",";
+    return "row %s of partition %s%s".formatted(seen, task.partition(), batch);
+  }
+
+  private SfException withContext(SfException error) {
+    SfException e = settings.forUser(error);
+    if (rows == null) {
+      return e;
+    }
+    String where = settings.forUser(rows.failedRows()) + rows.lane().failedSlotHint();
+    if (!settings.streaming() && !settings.overwrite() && rows.partlyAcknowledged()) {
+      where += " Some rows of this task are in the table already.";
+    }
+    if (e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
+      // Spark logs the trace and its causes three times for each task, and they add nothing.
+      SfException brief = new SfException(e.code(), sentence(e.detail()) + where);
+      brief.setStackTrace(new StackTraceElement[0]);
+      return brief;
+    }
+    return where.isEmpty() ? e : new SfException(e.code(), sentence(e.detail()) + where, e);
+  }
+
+  /** Adds a final period, which server messages may lack. */
+  private static String sentence(String text) {
+    return text.endsWith(".") ? text : text + ".";
+  }
+
+  @Override
+  public WriterCommitMessage commit() throws IOException {
+    writeRows(null);
+    try {
+      if (rows != null) {
+        commitRows();
+      }
+      if (deadLetters != null) {
+        deadLetters.commit(); // last, because a retry of a failed task writes all rows again
+        deadLetters.event().ifPresent(lanes::enqueue);
+      }
+    } catch (InterruptedException e) {
+      throw SinkException.interrupted(e, "the task was interrupted while waiting");
+    } catch (SfException e) {
+      throw withContext(e);
+    }
+    committed = true;
+    updateSparkMetrics();
+    TaskReport report = lanes.report(output());
+    lanes.release(true);
+    return new SfCommitMessage(report);
+  }
+
+  /** Updates Spark's output metrics and the SQL tab with the final counts. */
+  private void updateSparkMetrics() {
+    if (context != null) {
+      TaskMetrics.show(context, currentMetricsValues());
+      context.taskMetrics().outputMetrics().setRecordsWritten(written);
+      context.taskMetrics().outputMetrics().setBytesWritten(bytes());
+    }
+  }
+
+  private long bytes() {
+    return bytesBefore + (rows == null ? 0 : rows.bytes());
+  }
+
+  private TaskReport.Output output() {
+    long dropped = deadLetters == null ? 0 : deadLetters.rows();
+    return new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped);
+  }
+
+  /** Never throws, so the cause of the abort is not hidden. */
+  @Override
+  public void abort() {
+    quietly(lanes::abortMetrics);
+    if (deadLetters != null) {
+      quietly(deadLetters::abort);
+    }
+    quietly(this::close);
+  }
+
+  private void quietly(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      LOG.warn("{}: cleanup of the aborted task failed: {}", this, e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public void close() {
+    lanes.release(false);
+  }
+
+  /**
+   * Called by Spark before the first row, every 100 rows, and after the last; and by commit. Adding
+   * up the lanes costs as much as many rows, so most calls leave Spark with the values it has.
+   */
+  @Override
+  public CustomTaskMetric[] currentMetricsValues() {
+    long now = clock.nanoTime();
+    if (!committed && now - metricsDue < 0) {
+      return UNCHANGED;
+    }
+    metricsDue = now + METRICS_INTERVAL_NANOS;
+    return lanes.metrics(output());
+  }
+
+  @Override
+  public String toString() {
+    String executor = SparkEnv.get() == null ? "" : ", executor " + SparkEnv.get().executorId();
+    return "SfDataWriter[%s, partition %s%s]"
+        .formatted(settings.options().target(), task.partition(), executor);
+  }
+}

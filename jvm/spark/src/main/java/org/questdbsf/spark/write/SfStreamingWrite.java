@@ -1,0 +1,64 @@
+package org.questdbsf.spark.write;
+
+import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
+import org.apache.spark.sql.connector.write.WriterCommitMessage;
+import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
+import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.WriteRun;
+import org.slf4j.Logger;
+
+/** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
+record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWrite {
+  private static final Logger LOG = EscapingLogger.of(SfStreamingWrite.class);
+
+  @Override
+  public StreamingDataWriterFactory createStreamingWriterFactory(PhysicalWriteInfo info) {
+    return SinkException.raisedInQuery(
+        () -> {
+          run.gate().enter();
+          return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
+        });
+  }
+
+  /**
+   * At-least-once needs no coordinator. With one, a slow commit under speculation fails the job.
+   */
+  @Override
+  public boolean useCommitCoordinator() {
+    return false;
+  }
+
+  @Override
+  public void commit(long epochId, WriterCommitMessage[] messages) {
+    SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
+    end(messages);
+  }
+
+  private void end(WriterCommitMessage[] messages) {
+    run.gate().leave();
+    run.ledger().commit(SfCommitMessage.reports(messages));
+  }
+
+  /** Never throws. Committed rows stay, and are written again when the query restarts. */
+  @Override
+  public void abort(long epochId, WriterCommitMessage[] messages) {
+    try {
+      end(messages);
+    } catch (RuntimeException e) { // rethrowing would hide why the batch failed
+      LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
+    }
+    LOG.info(
+        "Batch {} to {} was aborted. Rows of its finished tasks stay, and a restart sends them"
+            + " again.",
+        epochId,
+        run.options().target());
+  }
+
+  @Override
+  public String toString() {
+    return "SfStreamingWrite[" + run + "]";
+  }
+}

@@ -1,0 +1,121 @@
+package org.questdbsf.spark.write;
+
+import java.io.UncheckedIOException;
+import org.apache.spark.SparkContext;
+import org.apache.spark.sql.connector.metric.CustomMetric;
+import org.apache.spark.sql.connector.write.BatchWrite;
+import org.apache.spark.sql.connector.write.Write;
+import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import org.apache.spark.sql.streaming.StreamingQuery;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.runtime.LogContext;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.driver.StartCheck;
+import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.SfCustomMetrics;
+
+/** One write: a batch write, or one micro-batch of a stream. */
+public final class SfWrite implements Write {
+  private final SfTable table;
+  private final String queryId;
+  private final StructType schema;
+  private final boolean overwrite;
+  private final QueryRegistry registry = QueryRegistry.shared();
+  private SfBatchWrite batch;
+
+  public SfWrite(SfTable table, String queryId, StructType schema, boolean overwrite) {
+    this.table = table;
+    this.queryId = queryId;
+    this.schema = schema;
+    this.overwrite = overwrite;
+  }
+
+  @Override
+  public String description() {
+    return table.toString();
+  }
+
+  @Override
+  public BatchWrite toBatch() {
+    if (batch == null) {
+      WriteRun run = SinkException.raised(this::startBatch);
+      batch = new SfBatchWrite(table.session(), registry, run, schema);
+    }
+    return batch;
+  }
+
+  @Override
+  public StreamingWrite toStreaming() {
+    return new SfStreamingWrite(SinkException.raisedInQuery(this::stream), schema);
+  }
+
+  /** After a failed batch write, waits for a bounded time until its killed tasks have ended. */
+  public void awaitTasks() {
+    if (batch != null) {
+      batch.awaitTasks();
+    }
+  }
+
+  private WriteRun startBatch() {
+    StartCheck check = new StartCheck(table.options(), schema, false, queryId);
+    if (overwrite) {
+      OptionRules.checkOverwrite(table.options());
+      check.forOverwrite();
+    }
+    WriteRun run = start(check, null);
+    check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
+    return run;
+  }
+
+  /** Returns the run of this micro-batch. The first micro-batch begins it. */
+  private WriteRun stream() {
+    if (overwrite) {
+      throw SparkRules.complete(table.options());
+    }
+    StreamingQuery query = table.session().streams().get(queryId);
+    var stream = new WriteRun.Stream(table, query == null ? null : query.runId());
+    return registry.find(queryId, stream).orElseGet(() -> startStream(stream));
+  }
+
+  private WriteRun startStream(WriteRun.Stream stream) {
+    StartCheck check = new StartCheck(table.options(), schema, true, queryId);
+    WriteRun run = start(check, stream);
+    registry.begin(run);
+    check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
+    registry.listenForEnd(table.session(), run);
+    return run;
+  }
+
+  private WriteRun start(StartCheck check, WriteRun.Stream stream) {
+    SparkContext context = table.session().sparkContext();
+    LanePools pools = LanePools.shared(); // they stay empty unless tasks run in this JVM
+    String name = table.options().text(SfOption.TABLE).orElse(null);
+    try (var scope = LogContext.ofQuery(queryId, name).open()) {
+      LaneSettings checked = check.run(registry.nextRunNumber());
+      if (context.isLocal()) {
+        pools.prepareDisk(table.options());
+        pools.reporter().connect(registry::receive);
+      }
+      registry.listenForRemovedExecutors(context);
+      return registry.newRun(overwrite ? checked.forOverwrite() : checked, stream, pools::report);
+    } catch (InterruptedException e) {
+      throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
+    }
+  }
+
+  @Override
+  public CustomMetric[] supportedCustomMetrics() {
+    return SfCustomMetrics.all();
+  }
+
+  @Override
+  public String toString() {
+    return "SfWrite[" + table + "]";
+  }
+}

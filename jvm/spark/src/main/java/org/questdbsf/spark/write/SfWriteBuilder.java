@@ -1,0 +1,45 @@
+package org.questdbsf.spark.write;
+
+import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.connector.write.SupportsTruncate;
+import org.apache.spark.sql.connector.write.Write;
+import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
+import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * Builds an append, an update by key, or an overwrite. Spark also treats a stream in complete mode
+ * as an overwrite; {@link SfWrite} distinguishes the two.
+ */
+record SfWriteBuilder(SfTable table, LogicalWriteInfo info, boolean overwrite)
+    implements SupportsTruncate, SupportsStreamingUpdateAsAppend {
+
+  /** Called while the query is planned, also by {@code explain()}: nothing happens yet. */
+  @Override
+  public WriteBuilder truncate() {
+    return new SfWriteBuilder(table, info, true);
+  }
+
+  @Override
+  public Write build() {
+    Write write = new SfWrite(table, info.queryId(), info.schema(), overwrite);
+    if (overwrite) { // its rows go to a new table
+      return write;
+    }
+    SfOptions options = table.options();
+    return ShuffledWrite.ifItReadsItsTable(
+        write,
+        table.session(),
+        info,
+        options.text(SfOption.TABLE).orElse(null),
+        options.text(SfOption.TIMESTAMP).orElse(null),
+        () -> ReadOptions.connectionOf(options).connectSettings());
+  }
+
+  @Override
+  public String toString() {
+    return "SfWriteBuilder[" + table + "]";
+  }
+}

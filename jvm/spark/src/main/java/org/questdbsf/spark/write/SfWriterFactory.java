@@ -1,0 +1,77 @@
+package org.questdbsf.spark.write;
+
+import java.io.IOException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.util.Optional;
+import org.apache.spark.sql.catalyst.InternalRow;
+import org.apache.spark.sql.connector.write.DataWriter;
+import org.apache.spark.sql.connector.write.DataWriterFactory;
+import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.sender.BuildInfo;
+import org.questdbsf.spark.lane.LanePools;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.plan.LaneSettings;
+
+/** Creates each task's writer. Serialized to the executors. */
+final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
+  private static final long serialVersionUID = 1L;
+
+  /** Epoch of a batch write. */
+  static final long NO_EPOCH = -1;
+
+  private final LaneSettings settings;
+  private final StructType schema;
+  private final ConnectionBudget budget;
+
+  SfWriterFactory(LaneSettings settings, StructType schema, ConnectionBudget budget) {
+    this.settings = settings;
+    this.schema = schema;
+    this.budget = budget;
+  }
+
+  @Override
+  public DataWriter<InternalRow> createWriter(int partitionId, long taskId) {
+    return createWriter(partitionId, taskId, NO_EPOCH);
+  }
+
+  @Override
+  public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
+    LanePools pools = LanePools.shared();
+    pools.limitConnections(settings, budget);
+    SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);
+    Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
+    return linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());
+  }
+
+  /** Writes the version first, because another version might fail on the rest or misread it. */
+  private void writeObject(ObjectOutputStream out) throws IOException {
+    BuildInfo driver = BuildInfo.loaded();
+    out.writeUTF(driver.version());
+    out.writeUTF(driver.place());
+    out.defaultWriteObject();
+  }
+
+  private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+    BuildInfo driver = new BuildInfo(in.readUTF(), in.readUTF());
+    BuildInfo executor = BuildInfo.loaded();
+    if (!driver.version().equals(executor.version())) {
+      throw new SfException(
+          ErrorCode.VERSION_MISMATCH,
+          ("The driver runs version %s of this sink, but this executor runs %s. The task wrote"
+                  + " nothing. Install one version on all hosts: check $SPARK_HOME/jars,"
+                  + " spark.executor.extraClassPath, spark.jars and spark.jars.packages.")
+              .formatted(driver, executor));
+    }
+    in.defaultReadObject();
+  }
+
+  @Override
+  public String toString() {
+    return "SfWriterFactory[" + settings + "]";
+  }
+}

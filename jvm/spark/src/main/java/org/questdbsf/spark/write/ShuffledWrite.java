@@ -1,0 +1,110 @@
+package org.questdbsf.spark.write;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.connector.distributions.Distribution;
+import org.apache.spark.sql.connector.distributions.Distributions;
+import org.apache.spark.sql.connector.expressions.Expression;
+import org.apache.spark.sql.connector.expressions.Expressions;
+import org.apache.spark.sql.connector.expressions.SortOrder;
+import org.apache.spark.sql.connector.metric.CustomMetric;
+import org.apache.spark.sql.connector.write.BatchWrite;
+import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.connector.write.RequiresDistributionAndOrdering;
+import org.apache.spark.sql.connector.write.Write;
+import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
+import org.apache.spark.sql.types.StructField;
+import org.questdbsf.convert.ValueKind;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.driver.SparkRules;
+import org.questdbsf.spark.plan.SparkType;
+import org.questdbsf.spark.read.OwnReads;
+
+/**
+ * An append whose rows come from its own table. A shuffle before the write makes all reads end
+ * before the first row is written, so they see the rows from before it.
+ *
+ * @param key what the rows are distributed by
+ */
+public record ShuffledWrite(Write write, Expression key, int requiredNumPartitions)
+    implements RequiresDistributionAndOrdering {
+
+  /**
+   * Adds the shuffle to an append that needs one.
+   *
+   * @param table the target; null if the rows name their tables
+   * @param timestamp the name of the designated timestamp, or null
+   */
+  public static Write ifItReadsItsTable(
+      Write write,
+      SparkSession session,
+      LogicalWriteInfo info,
+      String table,
+      String timestamp,
+      Supplier<ConnectSettings> servers) {
+    LogicalPlan plan =
+        SparkRules.planOfStream(session, info.queryId())
+            .or(() -> RunningWrite.in(session).map(running -> running.command().query()))
+            .orElse(null);
+    if (plan == null || !OwnReads.exist(session.sparkContext(), plan, table, servers)) {
+      return write;
+    }
+    return new ShuffledWrite(
+        write,
+        keyOf(info.schema().fields(), timestamp),
+        session.sparkContext().defaultParallelism());
+  }
+
+  /** Rows of one time stay together and in their order, so the last of equal keys still wins. */
+  private static Expression keyOf(StructField[] fields, String timestamp) {
+    List<String> names = Stream.of(fields).map(field -> Names.fold(field.name())).toList();
+    return Stream.of(fields)
+        .filter(field -> Collections.frequency(names, Names.fold(field.name())) == 1)
+        .filter(field -> kindOf(field) != null)
+        .min(
+            Comparator.comparing((StructField field) -> !field.name().equalsIgnoreCase(timestamp))
+                .thenComparing(field -> kindOf(field) != ValueKind.TIME))
+        .<Expression>map(field -> Expressions.column("`" + field.name().replace("`", "``") + "`"))
+        .orElse(Expressions.literal(0));
+  }
+
+  private static ValueKind kindOf(StructField field) {
+    return SparkType.of(field.dataType()).valueKind();
+  }
+
+  @Override
+  public Distribution requiredDistribution() {
+    return Distributions.clustered(new Expression[] {key});
+  }
+
+  @Override
+  public SortOrder[] requiredOrdering() {
+    return new SortOrder[0];
+  }
+
+  @Override
+  public String description() {
+    return write.description();
+  }
+
+  @Override
+  public BatchWrite toBatch() {
+    return write.toBatch();
+  }
+
+  @Override
+  public StreamingWrite toStreaming() {
+    return write.toStreaming();
+  }
+
+  @Override
+  public CustomMetric[] supportedCustomMetrics() {
+    return write.supportedCustomMetrics();
+  }
+}
