@@ -22,6 +22,13 @@ def test_an_error_is_one_bounded_line_however_often_it_is_wrapped() -> None:
     assert error_of(error.code, str(error)).message == error.message
 
 
+def test_quoted_text_is_cut_but_places_and_sentences_are_not() -> None:
+    long = "x y " * 100
+    assert shown.message(f"name '{long}' is bad") == f"name '{long[:98]}...{long[-98:]}' is bad"
+    for whole in (f"'hdfs://h/{long}'", f"'a' {long} 'b'", f"the table's {long} executors' disks"):
+        assert shown.message(whole) == whole
+
+
 def test_values_are_cut() -> None:
     assert shown.value("x" * 60) == "x" * 60
     assert shown.value("x" * 61) == "x" * 57 + "..."

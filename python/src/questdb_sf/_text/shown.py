@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import unicodedata
 from typing import Final
 
@@ -9,7 +10,11 @@ _HIDDEN: Final = frozenset({"Cc", "Cf", "Zl", "Zp", "Cs"})
 _NAMED: Final = {"\n": "\\n", "\r": "\\r", "\t": "\\t"}
 _CUT: Final = "..."
 _MAX_VALUE: Final = 60
+_MAX_EXCERPT: Final = 200
 _MAX_MESSAGE: Final = 8000
+_QUOTED: Final = re.compile(r"(?<!\w)'([^']*)'(?!\w)")
+_PLACE: Final = re.compile(r"(?:\w+:)?/")
+"""A path or a URI, which is of use only if it is whole."""
 
 
 def text(given: str) -> str:
@@ -26,11 +31,26 @@ def value(given: object, limit: int = _MAX_VALUE) -> str:
     return shown if len(shown) <= limit else shown[: limit - len(_CUT)] + _CUT
 
 
+def excerpt(given: str) -> str:
+    """Escapes a user's text, such as an option, and cuts it to 200 characters."""
+    return _without_middle(text(given), _MAX_EXCERPT)
+
+
 def message(given: str) -> str:
-    """Escapes a whole message. A very long one loses its middle, since the remedy comes last."""
-    shown = text(given)
-    half = (_MAX_MESSAGE - len(_CUT)) // 2
-    return shown if len(shown) <= _MAX_MESSAGE else shown[:half] + _CUT + shown[-half:]
+    """Escapes a whole message, and cuts each text in quotes to an :func:`excerpt`.
+
+    A message that is still very long loses its middle, since the remedy comes last.
+    """
+    return _without_middle(_QUOTED.sub(_quoted, text(given)), _MAX_MESSAGE)
+
+
+def _quoted(found: re.Match[str]) -> str:
+    return found[0] if _PLACE.match(found[1]) else f"'{excerpt(found[1])}'"
+
+
+def _without_middle(shown: str, limit: int) -> str:
+    half = (limit - len(_CUT)) // 2
+    return shown if len(shown) <= limit else shown[:half] + _CUT + shown[-half:]
 
 
 def _escaped(character: str) -> str:

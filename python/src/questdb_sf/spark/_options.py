@@ -13,20 +13,10 @@ from functools import cache
 from importlib import resources
 from typing import Any
 
+from questdb_sf._text.shown import excerpt
 from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.spark._fields import OptionFields
 
-_CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown", "server")
-# The JVM judges combinations. These few are refused here too, because programs catch them when they create options,
-# often before any JVM runs. Add no others.
-_REQUIRED = (("addr",), ("table", "table_column"))
-_EXCLUSIVE = (("table", "table_column"), ("timestamp", "server_timestamp=on"))
-_NEEDS = {
-    "sf_dir": "commit_on",
-    "commit_on=store": "sf_dir",
-    "on_row_error=dead_letter": "dead_letter_dir",
-    **{f"on_{category}_error=drop": "dead_letter_dir" for category in _CATEGORIES},
-}
 _SCOPES = {
     "STORE": ("commit_on=store",),
     "SF_DIR": ("sf_dir",),
@@ -275,22 +265,21 @@ def without_pass(name: str, text: str) -> tuple[str, str]:
 
 
 def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None:
-    """The JVM alone judges the scope of ``lenient`` options: a pasted string may have keys without effect."""
+    """The JVM alone checks the scope of ``lenient`` options: a pasted string may have keys without effect."""
     if given.get("connect_string", "").startswith(_REFERENCES):
         return  # only the JVM resolves the reference
     words = {name: "on" if text.lower() == "true" else text.lower() for name, text in given.items()}
     is_set = {*given, *(f"{name}={word}" for name, word in words.items())}
     if "request_durable_ack=on" in is_set:
         is_set.add("commit_on")
-    for choices in _REQUIRED:
-        if is_set.isdisjoint(choices):
-            raise _missing(f"{' or '.join(choices)} must be set. {table()[choices[0]]['doc']}")
-    for pair in _EXCLUSIVE:
-        if is_set.issuperset(pair):
-            raise _conflict(f"{' and '.join(pair)} are both set; keep one.")
-    for setting, needed in _NEEDS.items():
-        if setting in is_set and needed not in is_set:
-            raise _missing(f"{setting} needs {needed}. {table()[needed]['doc']}")
+    if "addr" not in is_set:
+        raise _missing(f"addr must be set. {table()['addr']['doc']}")
+    for rule in tables()["combinations"]:
+        match rule["kind"], rule["first"] in is_set, rule["second"] in is_set:
+            case ("OR", False, False) | ("NEEDS", True, False):
+                raise _missing(rule["message"])
+            case ("EXCLUDES", True, True):
+                raise _conflict(rule["message"])
     _check_zone(given.get("ntz_zone", "UTC"))
     for name in given:
         scope = _SCOPES.get(table()[name]["where"])
@@ -308,7 +297,7 @@ def _check_zone(zone: str) -> None:
 
 
 def _invalid(name: str, text: str, what: str) -> ConfigError:
-    shown = f"{name}={text}" if text else name
+    shown = f"{name}={excerpt(text)}" if text else name
     return ConfigError(ErrorCode.CONFIG_INVALID_VALUE, f"{shown} {what}.")
 
 

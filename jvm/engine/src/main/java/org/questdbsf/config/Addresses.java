@@ -73,7 +73,7 @@ public final class Addresses {
         throw invalid(entry, "has more than one colon; put IPv6 in brackets, as in [::1]:9000");
       }
       host = colon < 0 ? address : address.substring(0, colon);
-      if (!host.matches("[A-Za-z0-9._-]+")) {
+      if (!host.matches("[A-Za-z0-9._-]{1,255}")) {
         throw invalid(entry, "has an invalid host name; use host:port");
       }
       rest = address.substring(host.length());

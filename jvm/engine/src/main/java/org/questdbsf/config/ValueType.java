@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.UserText;
 
@@ -230,7 +231,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   }
 
   private static SfException invalid(String name, String text, String what) {
-    String shown = text.isEmpty() ? name : name + "=" + text;
+    String shown = text.isEmpty() ? name : name + "=" + Escaping.excerpt(text);
     return ConfigRules.invalid(shown + " " + what + ".");
   }
 }

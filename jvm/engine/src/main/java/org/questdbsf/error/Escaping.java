@@ -1,5 +1,9 @@
 package org.questdbsf.error;
 
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /**
  * Makes text from users and servers safe for a message, a log or a terminal: on one line, with
  * nothing that a terminal would obey or hide. Backslashes are kept, so text that was shown once
@@ -7,8 +11,15 @@ package org.questdbsf.error;
  */
 public final class Escaping {
   private static final int MAX_VALUE = 60;
+  private static final int MAX_EXCERPT = 200;
   private static final int MAX_MESSAGE = 8000;
   private static final String CUT = "...";
+
+  /** Text in quotes. An apostrophe in a word neither opens nor closes it. */
+  private static final Pattern QUOTED = Pattern.compile("(?<!\\w)'([^']*+)'(?!\\w)");
+
+  /** A path or a URI, which is of use only if it is whole. */
+  private static final Pattern PLACE = Pattern.compile("(?:\\w+:)?/");
 
   private Escaping() {}
 
@@ -40,13 +51,30 @@ public final class Escaping {
     return shown.toString();
   }
 
-  /** Escapes a whole message. A very long one loses its middle, since the remedy comes last. */
+  /** Escapes a user's text, such as an option or a query, and cuts it to 200 characters. */
+  public static String excerpt(String text) {
+    return withoutMiddle(text(text), MAX_EXCERPT);
+  }
+
+  /**
+   * Escapes a whole message, and cuts each text in quotes to an {@link #excerpt}. A message that is
+   * still very long loses its middle, since the remedy comes last.
+   */
   public static String message(String message) {
-    String shown = text(message);
-    if (shown.length() <= MAX_MESSAGE) {
+    return withoutMiddle(QUOTED.matcher(text(message)).replaceAll(Escaping::quoted), MAX_MESSAGE);
+  }
+
+  private static String quoted(MatchResult found) {
+    String text = found.group(1);
+    return Matcher.quoteReplacement(
+        "'" + (PLACE.matcher(text).lookingAt() ? text : excerpt(text)) + "'");
+  }
+
+  private static String withoutMiddle(String shown, int limit) {
+    if (shown.length() <= limit) {
       return shown;
     }
-    int half = (MAX_MESSAGE - CUT.length()) / 2;
+    int half = (limit - CUT.length()) / 2;
     int end = Character.isLowSurrogate(shown.charAt(half)) ? half - 1 : half;
     int start = shown.length() - half;
     start += Character.isLowSurrogate(shown.charAt(start)) ? 1 : 0;

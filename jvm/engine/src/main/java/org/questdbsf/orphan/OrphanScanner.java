@@ -47,7 +47,7 @@ public final class OrphanScanner {
    * @param mismatch why the slot may not belong to the sender's target, or null if it does
    */
   public record Orphan(String name, Optional<SlotTarget> target, String mismatch) {
-    /** Describes a slot that was found on disk. Its target is null if it has no usable one. */
+    /** Reads the target of a slot, and compares it with that of its adopter. */
     public static Orphan of(SlotInfo slot, SlotTarget own) {
       if (slot.target().isEmpty()) {
         return new Orphan(slot.name(), Optional.empty(), "its destination is unknown (no .target)");

@@ -1,5 +1,6 @@
 package org.questdbsf.table;
 
+import org.questdbsf.error.Escaping;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toSet;
 import static org.questdbsf.metadata.Sql.identifier;
@@ -260,7 +261,7 @@ final class TableDdl {
     if (!upper.matches(TTL)) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "ttl=" + ttl + " is invalid; use a number and a unit, for example 30 DAYS.");
+          "ttl=" + Escaping.excerpt(ttl) + " is invalid; use a number and a unit, for example 30 DAYS.");
     }
     return upper;
   }

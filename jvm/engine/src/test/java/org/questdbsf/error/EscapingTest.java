@@ -40,6 +40,17 @@ class EscapingTest {
   }
 
   @Test
+  void quotedTextIsCutButPlacesAndSentencesAreNot() {
+    String text = "$ ".repeat(200);
+    String half = text.substring(0, 98);
+    assertEquals("a '" + half + "..." + half + "'.", Escaping.message("a '" + text + "'."));
+    for (String form :
+        new String[] {"'hdfs://h/%s'", "'a' %s 'b'", "a table's %s executors' disks"}) {
+      assertEquals(form.formatted(text), Escaping.message(form.formatted(text)));
+    }
+  }
+
+  @Test
   void anExceptionIsOneBoundedLineHoweverOftenItIsWrapped() {
     String fault = "a\nb" + FACE.repeat(50_000) + " the remedy";
     SfException first = SfException.at(ErrorCode.VALUE_INVALID, "row\r1", fault);

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.questdbsf.config.ValueType;
+import org.questdbsf.spark.options.Combination;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.Json;
@@ -69,8 +70,20 @@ final class PythonTables {
               .put("doc", metric.doc())
               .toString());
     }
+    List<String> combinations = new ArrayList<>();
+    for (Combination rule : Combination.all()) {
+      combinations.add(
+          Json.object()
+              .put("first", rule.first())
+              .put("kind", rule.kind().name())
+              .put("second", rule.second())
+              .put("message", rule.message())
+              .toString());
+    }
     return "{\"options\": [\n"
         + String.join(",\n", options)
+        + "\n],\n\"combinations\": [\n"
+        + String.join(",\n", combinations)
         + "\n],\n\"read_options\": [\n"
         + String.join(",\n", readOptions)
         + "\n],\n\"metrics\": [\n"

@@ -3,9 +3,10 @@ package org.questdbsf.spark.options;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.ZoneId;
-import java.util.EnumSet;
 import java.util.List;
+import java.util.function.Function;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 
 /** Rules for combinations of options. Each message names both sides and says what to do. */
@@ -23,10 +24,11 @@ public final class OptionRules {
   /** Checks the rules common to streams and batch writes. */
   static void check(SfOptions options) {
     requireAddr(options);
-    table(options);
+    combinations(options, Combination.Kind.OR, OptionRules::missing);
+    combinations(options, Combination.Kind.EXCLUDES, OptionRules::conflict);
     durable(options);
     slots(options);
-    deadLetters(options);
+    combinations(options, Combination.Kind.NEEDS, OptionRules::missing);
     zone(options);
     for (SfOption option : SfOption.values()) {
       checkScope(options, option);
@@ -118,17 +120,12 @@ public final class OptionRules {
     }
   }
 
-  private static void table(SfOptions options) {
-    boolean table = options.isSet(SfOption.TABLE);
-    boolean column = options.isSet(SfOption.TABLE_COLUMN);
-    if (!table && !column) {
-      throw missing("table is not set; set either table or table_column.");
-    }
-    if (table && column) {
-      throw conflict("table and table_column are both set; keep one.");
-    }
-    if (options.isSet(SfOption.TIMESTAMP) && options.on(SfOption.SERVER_TIMESTAMP)) {
-      throw conflict("timestamp and server_timestamp=on are both set; keep one.");
+  private static void combinations(
+      SfOptions options, Combination.Kind kind, Function<String, SfException> error) {
+    for (Combination rule : Combination.all()) {
+      if (rule.kind() == kind && rule.isBrokenBy(options)) {
+        throw error.apply(rule.message());
+      }
     }
   }
 
@@ -145,31 +142,7 @@ public final class OptionRules {
     if (dir && !Path.of(options.get(SfOption.SF_DIR)).isAbsolute()) {
       throw invalid(
           "sf_dir=%s must be an absolute path: executors' working directories are temporary."
-              .formatted(options.get(SfOption.SF_DIR)));
-    }
-    if (dir && !options.isSet(SfOption.COMMIT_ON)) {
-      throw missing(
-          ("sf_dir is set without commit_on; choose a mode. commit_on=ack: %s (sf_dir is"
-                  + " then used only to drain the slots of earlier runs). commit_on=store: %s.")
-              .formatted(CommitOn.ACK.meaning(), CommitOn.STORE.meaning()));
-    }
-    if (!dir && options.commitOn() == CommitOn.STORE) {
-      throw missing(
-          "commit_on=store needs sf_dir, a directory on a local disk that outlives the executor.");
-    }
-  }
-
-  private static void deadLetters(SfOptions options) {
-    if (options.isSet(SfOption.DEAD_LETTER_DIR)) {
-      return;
-    }
-    if (options.is(SfOption.ON_ROW_ERROR, "dead_letter")) {
-      throw missing("on_row_error=dead_letter needs dead_letter_dir.");
-    }
-    for (SfOption policy : EnumSet.range(SfOption.ON_SCHEMA_ERROR, SfOption.ON_SERVER_ERROR)) {
-      if (options.is(policy, "drop")) {
-        throw missing(policy + "=drop needs dead_letter_dir, where dropped frames are saved.");
-      }
+              .formatted(Escaping.excerpt(options.get(SfOption.SF_DIR))));
     }
   }
 
@@ -180,7 +153,9 @@ public final class OptionRules {
     } catch (DateTimeException e) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "ntz_zone=" + zone + " is not a time zone; use a name such as Europe/Paris or UTC.",
+          "ntz_zone="
+              + Escaping.excerpt(zone)
+              + " is not a time zone; use a name such as Europe/Paris or UTC.",
           e);
     }
   }
