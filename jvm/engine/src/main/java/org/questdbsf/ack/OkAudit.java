@@ -249,7 +249,8 @@ public final class OkAudit {
   private Verdict auditShortfall(Table table, long least) {
     if (table.reported == 0 || table.reported > table.transaction) {
       table.doubted = true;
-      // If the rows are there, so are their commits. Without a baseline they cannot be counted.
+      // Assume that the commits happened, as they did if the lookup confirms the rows. An unknown
+      // transaction number (0) stays unknown.
       table.transaction = table.transaction == 0 ? 0 : least;
       return Verdict.DOUBTFUL;
     }

@@ -15,7 +15,7 @@ import org.questdbsf.qwp.encode.SourceSpans;
 
 /** Reads a column value by value, for a {@link Conversion}. */
 record ArrowValues(ValueKind kind, Reader reader) {
-  /** Gives one value to the fit. Called once for each value that is not null, in order. */
+  /** Passes one value to the converter. Called once for each value that is not null, in order. */
   interface Reader {
     void put(int index, ColumnConverter fit, ColumnBuffer out);
   }

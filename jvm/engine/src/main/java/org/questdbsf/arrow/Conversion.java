@@ -7,7 +7,7 @@ import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
-/** The type that the caller wants a column to have, if that is not the type of its layout. */
+/** A request to store an Arrow column as a QuestDB type other than that of its Arrow layout. */
 public final class Conversion {
   final ColumnConverter fit;
   private final String label;

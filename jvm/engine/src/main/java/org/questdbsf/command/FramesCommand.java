@@ -27,8 +27,8 @@ import org.questdbsf.target.SlotTarget;
 /**
  * Writes frames to a new slot and drains it, for {@code questdb-sf dlq replay}. The arguments are
  * the slot's path and, optionally, a timestamp unit. The first line of standard input is a JSON
- * array of the tables, to which the frames are fitted; each other line is a frame in base64 that
- * has all its symbols. The server, the answer and the exit status are those of {@link
+ * array of the tables that the frames are checked against. Each other line is a frame in base64
+ * that carries all its symbols. The server, the answer and the exit status are those of {@link
  * DrainCommand}.
  */
 public final class FramesCommand {

@@ -1,6 +1,6 @@
 package org.questdbsf.config;
 
-/** A setting that has no key: a {@link ConfigPreset} switches it on or leaves it off. */
+/** A switch that no connect-string key controls. Each {@link ConfigPreset} turns it on or off. */
 public enum Behavior {
   /** A wait for ring space ends after {@code sf_append_deadline_millis}. Off: it has no limit. */
   APPEND_DEADLINE,

@@ -11,11 +11,12 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * What the user has said about values that need a decision. A slot records the rules, so that its
- * frames are checked alike whoever sends them.
+ * The user's settings for converting values to their columns' types. A slot stores these rules, so
+ * its frames are checked in the same way by whichever process sends them.
  *
- * @param unit of integers that become times: s, ms, us, ns, {@link #UNSET} or {@link #OF_COLUMN}
- * @param units the same by folded column name
+ * @param unit the unit of integers that become times: s, ms, us, ns, {@link #UNSET} or {@link
+ *     #OF_COLUMN}
+ * @param units overrides of {@code unit}, by folded column name
  * @param sentinelsAreNull whether a value that QuestDB reads as null is written as null
  * @param zeroForNull the types without a null in which a null becomes zero
  * @param asDouble folded names of the columns in which decimals may be rounded to DOUBLE
@@ -23,7 +24,7 @@ import org.questdbsf.qwp.QwpType;
  * @param dropsRows whether rows that do not fit become dead letters
  * @param namesOptions whether refusals may advise the sink's options
  * @param givenAsNull folded names of the columns that a plain sender was told to leave null. A
- *     frame cannot tell such a null from a column that a row forgot, which a DEDUP key must not be
+ *     DEDUP key may be set to null but not omitted, and a frame encodes both alike
  */
 public record ConversionRules(
     String unit,
@@ -46,7 +47,7 @@ public record ConversionRules(
 
   public static final List<String> UNITS = List.of("s", "ms", "us", "ns");
 
-  /** Allows nothing. */
+  /** The rules that allow no lossy conversion and drop no row. */
   public static final ConversionRules STRICT =
       new ConversionRules(UNSET, Map.of(), false, Set.of(), Set.of(), false, false, false);
 

@@ -22,8 +22,8 @@ import org.questdbsf.qwp.frame.StoredFrame;
 
 /**
  * A stored frame, converted for a table: the messages to send in its place, and the rows that were
- * refused. The frame itself is not changed, so a conversion can be repeated after any failure.
- * Valid while the frame is.
+ * refused. The frame itself is not changed, so a conversion can be repeated after any failure. An
+ * instance is valid only while the frame's bytes do not change.
  */
 public final class ConvertedFrame {
   /**

@@ -1,5 +1,5 @@
 /**
- * Decides how a value meets a column, for every way in: it is stored exactly, or refused.
+ * Converts values to their columns' types for all writers. A value is stored exactly, or refused.
  *
  * <p>Read in this order: {@link org.questdbsf.convert.ColumnType}; {@link
  * org.questdbsf.convert.ValueKind}, the table of pairs; {@link

@@ -27,9 +27,9 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.table.RecordedCast;
 
 /**
- * Gives a value of a dead letter to a column's fit as what it was before it became JSON. The kind
- * that the line records is a hint: older lines have none, and an operator may have edited the
- * value. Without one, the value and the column decide.
+ * Decodes a dead letter's JSON value to its original type, and passes it to the column's converter.
+ * The kind that the line records is only a hint: older lines have none, and an operator may have
+ * edited the value. A missing kind is inferred from the value and the column's type.
  *
  * @param cast null unless the column has a recorded Spark type
  */

@@ -44,7 +44,7 @@ record Letter(
       List<?> pair = (List<?>) JsonReader.readExactly(text);
       return of(index, (Map<?, ?>) pair.get(0), (Map<?, ?>) pair.get(1));
     } catch (MalformedJsonException | IllegalArgumentException | DateTimeException e) {
-      // A position would count the flags too.
+      // Omit the parser's position: it includes the flags, so it is wrong for the user's file.
       String fault = e.getMessage().replaceFirst(" at character \\d+$", "");
       throw invalid("the line is not a valid dead letter (" + fault + "); correct it");
     }

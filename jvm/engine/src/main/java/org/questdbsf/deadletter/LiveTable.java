@@ -18,7 +18,7 @@ import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.table.RecordedCast;
 
-/** A table as the server has it now. Writes the fields of letters in the types of its columns. */
+/** Encodes dead letters for one table, in the column types that the server now reports for it. */
 final class LiveTable {
   private static final String NAME_THE_COLUMN =
       ". If it is the designated timestamp or names the table,"

@@ -27,9 +27,9 @@ import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
 
 /**
- * Sends letters one frame at a time, and waits for each. The sender halts at any refusal, so a
- * frame arrives whole or not at all. A frame that is refused for its rows is halved until the rows
- * at fault are alone. Not thread-safe.
+ * Resends dead letters one frame at a time, and waits for each acknowledgement. The sender halts at
+ * any refusal, so a frame arrives whole or not at all. If the server refuses a frame because of its
+ * rows, the frame is halved repeatedly to isolate the bad ones. Not thread-safe.
  */
 public final class RowReplay implements AutoCloseable {
   private static final long TIMEOUT_MILLIS = 60_000;
@@ -50,7 +50,7 @@ public final class RowReplay implements AutoCloseable {
 
   public RowReplay(String connectString) {
     Map<ConnectKey, String> keys = new EnumMap<>(ConnectString.parse(connectString));
-    // The files are the store, and what is refused stays in them.
+    // Refused rows stay in the dead-letter files, so this sender needs no slot and drops nothing.
     keys.keySet().removeIf(key -> key.key().startsWith("sf_") || key.key().startsWith("on_"));
     keys.remove(ConnectKey.DRAIN_ORPHANS);
     keys.put(ConnectKey.ON_SERVER_ERROR, "halt");

@@ -75,7 +75,8 @@ final class AckTracker {
     durable = next.connection().durableAck();
     durableAcks.reset();
     undecided.begin(next);
-    // SQL cannot say which transaction must become durable.
+    // In durable mode the audit gets no table identities. A lookup could not explain a shortfall
+    // there, because SQL cannot say which transaction must become durable.
     audit.begin(clock.nanoTime(), table -> durable ? null : watch.identity(next.endpoint(), table));
   }
 

@@ -152,7 +152,8 @@ public final class Delivery implements AutoCloseable {
       return impaired(SenderState.Kind.FAILED, 0, failure.get().getMessage(), loopState);
     }
     long stalled = outbox.stalledMillis();
-    // A ring that is full only because its loop takes turns says nothing of the server.
+    // A ring that fills while its loop waits for a connection permit is not backpressure from the
+    // server. A full disk always counts.
     boolean full =
         (stalled >= STALL_MILLIS || ring.isBlocked())
             && (ring.lacksDiskSpace() || !context.progress().waitsForTurn());

@@ -22,16 +22,17 @@ import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.SchemaMatch;
 
 /**
- * Fits each frame to its table just before it is sent. The ring keeps the frame as it was, and the
- * watermark passes it only when its replacement is acknowledged, so a kill repeats the conversion.
- * Rows that cannot fit become a dead letter first, or halt the loop. Loop's thread only.
+ * Converts each frame to its table's column types just before it is sent. The ring keeps the
+ * original until the converted messages are acknowledged, so the conversion is repeated after a
+ * crash. Rows that cannot be converted are dropped as a dead letter first, or halt the loop. Loop's
+ * thread only.
  */
 final class FrameConverter {
   private static final int FAULTS_REPORTED = 5;
   private static final long DEAD_LETTER_PAUSE_MILLIS = 1000;
 
   /**
-   * What takes a frame's place.
+   * The converted messages that are sent instead of a frame.
    *
    * @param halts whether it has rows that can be neither sent nor dropped
    */
@@ -43,7 +44,7 @@ final class FrameConverter {
     }
   }
 
-  /** Column names and types, as encoded, that a table takes without a look at the values. */
+  /** An encoded schema that a table accepts as it is, so its frames need no check of values. */
   private record Taken(SchemaMatch fit, byte[] schema) {}
 
   private final SendLoopContext context;
@@ -100,7 +101,7 @@ final class FrameConverter {
   }
 
   /**
-   * Settles the refused rows. Call it before the messages are sent.
+   * Drops and reports the refused rows. Call it before the messages are sent.
    *
    * @throws TerminalFailure if they may not be dropped
    * @throws Disconnect if their dead letter cannot be written yet

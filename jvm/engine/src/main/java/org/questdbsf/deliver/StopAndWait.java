@@ -3,9 +3,9 @@ package org.questdbsf.deliver;
 import org.questdbsf.replay.ReplayPlan;
 
 /**
- * Sends one frame at a time up to a suspect, so that a refusal can only mean the frame it names. A
- * unit is a frame, or a whole deferred group, of which the server acknowledges only the end. Loop's
- * thread only.
+ * Identifies the frame that a server refuses, by sending one unit at a time until the suspected
+ * frame is settled. A unit is a frame, or a whole deferred group, because the server acknowledges
+ * only a group's last frame. Loop's thread only.
  */
 final class StopAndWait {
   private static final long NONE = -1;

@@ -14,16 +14,16 @@ import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
- * Decides when a send loop may connect and when it must make room for another. A loop without a
- * budget, such as a plain sender's, always has its turn. Loop's thread only, but for the methods of
- * {@link ConnectionPermits.Holder}.
+ * Decides when a send loop may connect, and when it must give its connection permit to another
+ * loop. A loop without a connection budget, such as a plain sender's, may always connect. Loop's
+ * thread only, except for the methods of {@link ConnectionPermits.Holder}.
  */
 final class Turn implements ConnectionPermits.Holder {
   private static final Logger LOG = EscapingLogger.of(Turn.class);
   private static final long POLL_NANOS = MILLISECONDS.toNanos(250);
   private static final long LEAST_NANOS = SECONDS.toNanos(1);
 
-  /** A turn lasts this many times as long as it took to begin, which many symbols make slow. */
+  /** A turn's length as a multiple of its start-up time, which grows with the number of symbols. */
   private static final int COST_FACTOR = 4;
 
   private final SendLoopContext context;

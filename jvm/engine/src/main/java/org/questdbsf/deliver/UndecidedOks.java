@@ -17,9 +17,9 @@ import org.questdbsf.table.TableWatch.Query;
 import org.slf4j.Logger;
 
 /**
- * Holds the OKs that only SQL can decide, and runs all lookups of an admitted connection: before a
- * frame, and after an OK. Each returns a {@link Decision}, which {@link AckTracker} applies. Loop's
- * thread only.
+ * Holds back the OKs that do not prove a commit until an SQL lookup has checked their tables. Also
+ * runs the lookups that an admitted connection needs before a frame. Each lookup returns a {@link
+ * Decision}, which {@link AckTracker} applies. Loop's thread only.
  */
 final class UndecidedOks {
   private static final Logger LOG = EscapingLogger.of(AckTracker.class);
@@ -107,7 +107,10 @@ final class UndecidedOks {
     return questioned != null;
   }
 
-  /** Checks requirements that were added since the last frame. Call it after seeing the next. */
+  /**
+   * Checks the table requirements that were added since the last frame. Call it once the next frame
+   * is seen to be published.
+   */
   Decision admitMore() throws Disconnect, InterruptedException {
     // A frame's requirements are registered before it is published.
     long version = context.admission().version();
@@ -139,7 +142,8 @@ final class UndecidedOks {
   Decision betweenFrames(boolean confirmationsPending) throws Disconnect, InterruptedException {
     long now = context.clock().nanoTime();
     if (isLookupDue(now)) {
-      // A producer may be waiting for just these OKs, and they need no columns.
+      // Skip reading the columns if the held OKs cover all sent frames. A producer may be waiting
+      // for these OKs, and deciding them needs no columns.
       return settle(now, !coverAllSent());
     }
     return confirmationsPending ? refreshIfDue(now) : Decision.NONE;

@@ -9,8 +9,8 @@ import org.slf4j.Marker;
 
 /**
  * Creates loggers that pass their arguments through {@link Escaping#message}, so that no name or
- * value can forge a line of the log. A proxy, because SLF4J's base classes differ between its
- * versions.
+ * value can forge a line of the log. Each logger is a dynamic proxy, because SLF4J's base classes
+ * differ between its versions.
  */
 public final class EscapingLogger {
   private EscapingLogger() {}

@@ -3,8 +3,9 @@ package org.questdbsf.metadata;
 import java.util.Optional;
 
 /**
- * The designated timestamp that the catalog adds to a table none of whose own columns can be one.
- * The server fills it, and Spark does not see it. Tables keep this name, so it never changes.
+ * The hidden designated timestamp that the catalog adds to a table without a suitable time column.
+ * The server fills it, and Spark does not see it. Existing tables use this column name, so it must
+ * never change.
  */
 public final class HiddenTime {
   /** The column's name. */

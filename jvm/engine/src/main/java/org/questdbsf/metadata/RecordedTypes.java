@@ -20,11 +20,12 @@ import org.questdbsf.qwp.Names;
 import org.slf4j.Logger;
 
 /**
- * The Spark types of time columns, which QuestDB's own types do not tell. They are kept in one
- * table of the database, by the identity of the table that they belong to.
+ * Records the Spark types of time columns, because QuestDB's types do not distinguish them. The
+ * record is one table in the database, keyed by the identity of each column's table.
  *
- * <p>The methods that change the record never throw, because no write may fail for it: they log one
- * warning. They may run in many processes at once. Column names may be in any case.
+ * <p>The methods that change the record never throw, because a failure to record must not fail a
+ * write. They log one warning instead. They may run in many processes at once. Column names may be
+ * in any case.
  */
 public final class RecordedTypes {
   /** The table that holds the record. */
@@ -143,7 +144,7 @@ public final class RecordedTypes {
       rows.removeIf(
           row -> Objects.equals(stored.get(row.column()), row.type() == null ? null : row));
       if (!rows.isEmpty() && !exist) {
-        // The log may hold an ALTER TABLE that added one of them before this write.
+        // An ALTER TABLE that is still in the WAL may have added one of these columns earlier.
         entries.awaitBriefly(table.name(), SETTLE_MILLIS);
         TableDescription now = describe(entries, table.name());
         rows.removeIf(row -> now.id() != table.id() || typeOf(now, row.column()).isPresent());

@@ -32,7 +32,7 @@ public record TableDescription(
     boolean suspended,
     boolean besideRecord) {
 
-  /** What a name stands for. */
+  /** The kinds of table and view. */
   public enum Kind {
     TABLE,
     MATERIALIZED_VIEW,
@@ -53,7 +53,7 @@ public record TableDescription(
         null, "V", 0, "", columns, noTime, "NONE", List.of(), none, false, false, false);
   }
 
-  /** What the letter stands for. */
+  /** The kind that the {@code table_type} letter denotes. */
   public Kind kind() {
     return switch (type) {
       case "T" -> Kind.TABLE;

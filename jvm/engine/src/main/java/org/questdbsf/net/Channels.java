@@ -24,7 +24,7 @@ public final class Channels {
     } catch (ChannelException e) {
       // The socket is already shut down, so just close the channel.
     }
-    // from the first context: SslHandler would wait for its close_notify to be flushed
+    // Close from the first context to bypass SslHandler, which would wait to flush close_notify.
     channel.pipeline().firstContext().close();
   }
 

@@ -1,6 +1,9 @@
 package org.questdbsf.net;
 
-/** A server at its limit of connections leaves new ones unanswered, and does not say why. */
+/**
+ * Adds a hint about the server's connection limit to error messages. A server at that limit leaves
+ * new connections unanswered, and does not say why.
+ */
 public final class ConnectionLimit {
   public static final String SETTING = "http.net.connection.limit";
   public static final int DEFAULT = 256;

@@ -11,9 +11,9 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
 /**
- * The permits to connect that the send loops of a context share for the same servers. They go to
- * the loops in the order in which these asked. If budgets differ, the smallest one among the loops
- * that hold or want a permit applies. Thread-safe.
+ * Limits how many send loops of a context connect to the same servers at once. Permits are granted
+ * in request order. If budgets differ, the smallest one among the loops that hold or want a permit
+ * applies. Thread-safe.
  */
 public final class ConnectionPermits {
   private static final PerContext<Map<Set<Endpoint>, ConnectionPermits>> ALL =
@@ -63,7 +63,7 @@ public final class ConnectionPermits {
     return demand == 0;
   }
 
-  /** Whether a holder must give its permit back. No more holders are told so than is needed. */
+  /** Whether this loop must give its permit back. Only as many loops as necessary are recalled. */
   public boolean recall(Holder loop) {
     if (!contended && demand <= loop.permits()) {
       return false;

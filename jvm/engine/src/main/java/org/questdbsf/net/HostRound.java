@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.questdbsf.net.ConnectFailure.Kind;
 
-/** One attempt on each server, and what their failures mean together. For one thread. */
+/**
+ * Tries each server once and collects the failures, so that the caller can tell an outage from
+ * wrong settings. Not thread-safe.
+ */
 public final class HostRound {
   /** An attempt on one server. Its result is not null. */
   public interface Attempt<T> {

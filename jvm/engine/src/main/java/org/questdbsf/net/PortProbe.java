@@ -67,7 +67,8 @@ public final class PortProbe {
 
   private static String identify(Endpoint endpoint, int millis, Clock clock) throws IOException {
     var address = new InetSocketAddress(endpoint.host(), endpoint.port());
-    // The blank lines go first: the other connection then shows that the peer has had its turn.
+    // Send the blank lines first. Once the peer has reacted to the second connection, it has also
+    // had time to react to the first.
     try (SocketChannel blank = SocketChannel.open();
         SocketChannel request = SocketChannel.open()) {
       blank.socket().connect(address, millis);

@@ -50,11 +50,11 @@ final class TlsContexts {
   static SslHandler newHandler(
       SslContext context, ByteBufAllocator alloc, Endpoint endpoint, boolean verify) {
     SslHandler handler = context.newHandler(alloc, endpoint.host(), endpoint.port());
-    // the exchange that follows has one time-out for TLS and HTTP together
+    // Disable the handshake's timeout, because the exchange has one for TLS and HTTP together.
     handler.setHandshakeTimeoutMillis(0);
     if (verify) {
-      // Never left to Netty's default: 4.1 does not check names, and Spark 4.2 switches it off by
-      // a system property.
+      // Enable the host name check explicitly. Netty 4.1 has it off by default, and Spark 4.2
+      // switches it off by a system property.
       SSLEngine engine = handler.engine();
       SSLParameters parameters = engine.getSSLParameters();
       parameters.setEndpointIdentificationAlgorithm("HTTPS");

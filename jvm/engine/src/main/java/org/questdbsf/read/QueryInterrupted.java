@@ -1,6 +1,6 @@
 package org.questdbsf.read;
 
-/** A query ended before its last row, for a reason that another query may not meet. */
+/** Signals that a query ended before its last row, and that a new query may get further. */
 final class QueryInterrupted extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -6,9 +6,10 @@ import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.qwp.result.ResultColumn;
 
 /**
- * How far a cursor has handed out rows: all rows before a designated time, and some rows at that
- * time. If there are none at that time, a new query from it repeats no row and omits none, whatever
- * was written meanwhile, because a row never changes its designated time.
+ * Tracks the rows that a cursor has returned: all rows before a designated time, and a number of
+ * rows at that time. If that number is zero, a new query can resume at that time without repeating
+ * or omitting a row. Concurrent writes do not affect this, because a row's designated time never
+ * changes.
  */
 final class ReadPosition {
   /** The designated timestamp's position in a batch, or -1 if the rows cannot be continued. */
@@ -42,7 +43,7 @@ final class ReadPosition {
   }
 
   /**
-   * Checks the order of a batch that has arrived, on which continuing depends.
+   * Checks that a new batch is in time order, because resuming a query relies on that order.
    *
    * @param before the batch that is held back; it may have no rows
    */
@@ -84,7 +85,10 @@ final class ReadPosition {
     return isOrdered() && (rows == 0 || lastTime(next) != time);
   }
 
-  /** Cuts the rows of its last time from the next batch, perhaps all, and moves to that time. */
+  /**
+   * Removes the rows that have the batch's last timestamp, and moves the position to that time. The
+   * batch may become empty.
+   */
   void stopWithin(ResultBatch next) {
     time = lastTime(next);
     rowsAtTime = 0;

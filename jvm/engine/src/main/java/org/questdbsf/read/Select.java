@@ -77,12 +77,14 @@ public record Select(
     if (skipped > 0) {
       return sql + " LIMIT " + skipped + ", " + end;
     }
-    // Without a limit, a server copies whole pages. Their rows then ascend despite DESC, and those
-    // of a covering index are null. A view or a query may have either.
+    // Without a LIMIT, a server copies whole pages. Rows then ascend despite DESC, and values from
+    // a covering index are null. A view or a query may hide either case, so it always gets a LIMIT.
     return limit < 0 && !descending && table != null ? sql : sql + " LIMIT " + end;
   }
 
-  /** A covering index can lose rows of a filter, and give others with wrong values. */
+  /**
+   * Disables covering indexes where a filter may apply: they can lose rows or give wrong values.
+   */
   private String verb() {
     return where != null || table == null ? "SELECT " + NO_COVERING + " " : "SELECT ";
   }

@@ -231,7 +231,8 @@ public final class SelectCursor implements AutoCloseable {
   private void receive() throws QueryInterrupted, InterruptedException {
     limitSymbols();
     boolean more = query.next(spare);
-    // The new query has its snapshot by now, so equal versions enclose both snapshots.
+    // The new query has taken its snapshot by now. If the table's version is still the same, both
+    // queries see the same rows, so skipping by count is exact.
     if (skipping && !version.equals(servers.version(select.table()))) {
       throw cannotContinue("the table has changed, and many rows share one designated time");
     }

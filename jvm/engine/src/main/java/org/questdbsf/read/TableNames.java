@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the names in a query that stand where a table can. A name too many only makes a read wait
- * for an unrelated table, while a missing one gives stale rows, so a doubtful name is included.
- * QuestDB lets a query omit {@code SELECT * FROM}, so a table may also begin a query or a subquery.
+ * Finds the names in a query that may refer to tables. An extra name only makes a read wait for an
+ * unrelated table, while a missing one gives stale rows, so a doubtful name is included. QuestDB
+ * lets a query omit {@code SELECT * FROM}, so a table may also begin a query or a subquery.
  */
 final class TableNames {
   private static final Set<String> BEFORE_TABLE =

@@ -6,10 +6,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 
 /**
- * The successive dictionaries of a ring. When one grows too large, the next frame starts an empty
- * one. A server keeps one dictionary per connection, so each needs a new connection. A slot must be
- * empty before a new one begins, because other clients take it to have one. The producer retires
- * dictionaries and the loop follows.
+ * Tracks the successive symbol dictionaries of a ring. When one grows too large, the next frame
+ * starts an empty one. A server keeps one dictionary per connection, so each needs a new
+ * connection. A slot must be empty before a new dictionary begins, because other clients assume one
+ * dictionary per slot. The producer retires dictionaries and the loop follows.
  */
 public final class SymbolEpochs {
   private record Epoch(long firstFsn, SymbolDictionary dictionary) {}

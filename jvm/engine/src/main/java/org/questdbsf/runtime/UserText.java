@@ -59,7 +59,8 @@ public final class UserText {
   /** Reads at most {@code limit} bytes. The size of a device or pipe is known only by reading. */
   public static byte[] bytes(Path file, int limit) throws IOException {
     byte[] content;
-    // Not a FileChannel, which an interrupt closes. Buffered, because readNBytes would seek.
+    // Avoid FileChannel, because an interrupt closes it. The buffer keeps readNBytes from seeking,
+    // which a pipe does not allow.
     try (InputStream in = new BufferedInputStream(new FileInputStream(file.toFile()))) {
       content = in.readNBytes(limit + 1);
     } catch (IOException e) {

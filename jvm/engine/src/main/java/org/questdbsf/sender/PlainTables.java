@@ -18,8 +18,8 @@ import org.questdbsf.target.SlotTargetFile;
 import org.slf4j.Logger;
 
 /**
- * Registers a plain sender's tables for checking. Its spec grows as the rows bring new columns.
- * Producer's thread only.
+ * Registers a plain sender's tables for checking. A table's spec grows as the rows bring new
+ * columns. Producer's thread only.
  */
 final class PlainTables {
   private static final Logger LOG = EscapingLogger.of(PlainTables.class);
@@ -45,7 +45,10 @@ final class PlainTables {
       designated = designated == QwpType.TIMESTAMP_NANOS ? designated : type;
     }
 
-    /** The nulls of whole blocks are values anyway, unless single rows also set their column. */
+    /**
+     * The columns that were explicitly set to null. A null in a whole block always counts as
+     * explicit, so its column is listed only if single rows also set it.
+     */
     Set<String> givenAsNull() {
       Set<String> names = new HashSet<>(nullInRows);
       columns.stream()
@@ -71,8 +74,8 @@ final class PlainTables {
   }
 
   /**
-   * Refuses rows that their table is known not to take; see {@link RowValidator#check}. Notes the
-   * nulls of the others for the send loop.
+   * Refuses rows that their table is known to reject; see {@link RowValidator#check}. For accepted
+   * rows, records the columns with explicit nulls, which the send loop needs.
    */
   void validate(RowValidator.Rows rows, long firstNumber) throws InterruptedException {
     TableBlock block = rows.block();
@@ -81,7 +84,8 @@ final class PlainTables {
         validator.check(rows, firstNumber);
       }
     } catch (SfException e) {
-      // The validator expects the server to create a missing table; this one the loop will create.
+      // The validator assumes that the server creates a missing table. Ignore its refusal if the
+      // send loop has yet to create the table as requested.
       if (!known(block.table()).requested || check.facts(block.table()).isPresent()) {
         throw e;
       }
@@ -117,7 +121,8 @@ final class PlainTables {
     boolean exists = connected && check.checkNow(spec);
     Known known = known(spec.table());
     if (!exists && known.requested) {
-      // With a server, the earlier request would have created the table.
+      // The first request wins, because it would have created the table had a server been
+      // connected.
       if (!spec.dedupKeys().isEmpty() && !spec.dedupKeys().equals(known.recorded.dedupKeys())) {
         LOG.warn(
             "Table '{}' was already requested with dedup keys {} instead of {}.",

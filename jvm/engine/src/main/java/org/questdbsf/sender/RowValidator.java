@@ -20,11 +20,11 @@ import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.Origin;
 
 /**
- * Refuses a plain sender's rows before the log has them, if their table is known not to take them.
- * It runs the conversion that the send loop would run. Producer's thread only.
+ * Refuses a plain sender's rows before they enter the ring, if their table is known to reject them.
+ * It finds out by running the same conversion as the send loop. Producer's thread only.
  */
 final class RowValidator {
-  /** What was decided for a block, until it gets a column or its table changes. */
+  /** The cached check of a block's schema. It is valid until its columns or its table change. */
   private record Verdict(
       TableBlock block,
       KnownTables.Entry table,
@@ -51,7 +51,7 @@ final class RowValidator {
   }
 
   /**
-   * Checks rows.
+   * Throws if the table, as far as it is known, would reject one of these rows.
    *
    * @param firstNumber the number of the block's first row in error messages; negative for none
    * @throws SfException VALUE_INVALID or TABLE_MISMATCH

@@ -89,12 +89,12 @@ final class RowWriter {
     return column;
   }
 
-  /** Notes that the open row's null in a column is meant. */
+  /** Records that the open row sets a column to null explicitly, instead of omitting it. */
   void giveNull(String name) {
     current();
     String folded = nullNames.get(name);
     if (folded == null) {
-      // A name that no column can have is no key. The limit keeps a slot's target file small.
+      // An invalid name cannot be a DEDUP key, so skip it. The limit keeps the target file small.
       if (nullNames.size() >= MAX_NULL_NAMES
           || Names.columnFault(name, config.maxNameLen()).isPresent()) {
         return;

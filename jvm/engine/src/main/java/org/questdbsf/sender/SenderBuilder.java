@@ -51,7 +51,7 @@ public final class SenderBuilder extends DeliveryParts<SenderBuilder> {
             ? new TableCheck(new SqlOverHttp(config.connectSettings(), context))
             : null;
     if (check != null) {
-      // Do not restore keys that a table had only in an earlier sender's time.
+      // Begin a new run, so that dedup keys that only an earlier sender saw are not restored.
       check.begin(RUNS.in(context).incrementAndGet());
     }
     Delivery delivery = open(check == null ? admission : check);

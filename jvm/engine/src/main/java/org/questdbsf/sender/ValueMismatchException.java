@@ -4,8 +4,8 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 
 /**
- * A value is valid in its own type, but the table's column does not take it. Either of them may be
- * at fault, so Python raises an error of both families.
+ * Thrown when a value is valid in its own type, but the table's column cannot store it. Either may
+ * be at fault, so Python raises an error that is both a DataError and a TableError.
  */
 public final class ValueMismatchException extends SfException {
   private static final long serialVersionUID = 1L;

@@ -15,9 +15,9 @@ import org.questdbsf.error.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
- * Tells {@code questdb-sf doctor} that rows wait, where there is no slot to look at. The note is a
- * file that only this user can read, in {@code $TMPDIR} or {@code /tmp}, and exists only while they
- * wait. It has the format of a slot's {@code .outage}. Not thread-safe.
+ * Tells {@code questdb-sf doctor} about waiting rows that are in no slot. The note is a file that
+ * only this user can read, in {@code $TMPDIR} or {@code /tmp}, and exists only while they wait. It
+ * has the format of a slot's {@code .outage}. Not thread-safe.
  */
 public final class OutageNote implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(OutageNote.class);

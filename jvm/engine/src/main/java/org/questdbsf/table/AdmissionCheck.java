@@ -74,7 +74,7 @@ public interface AdmissionCheck {
     return TableWatch.NONE;
   }
 
-  /** How frames meet a table that has passed the check; null to send them as they are. */
+  /** Returns the schema match for an admitted table's frames, or null to send them unconverted. */
   default SchemaMatch fit(Endpoint endpoint, String table) {
     return null;
   }

@@ -16,9 +16,9 @@ import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
- * What a producer knows of its tables, so that it can refuse a row before the log has it. The send
- * loop keeps the entries current, and a producer may ask the server itself. The loop alone decides
- * what is sent, so an entry that is stale or absent never changes a value. Any thread.
+ * Caches table descriptions, so that a producer can refuse a row before it enters the ring. The
+ * send loop refreshes the entries, and a producer may also query the server. Only the loop decides
+ * what is sent, so a stale or missing entry never changes a stored value. Thread-safe.
  */
 public final class KnownTables {
   private static final Logger LOG = EscapingLogger.of(KnownTables.class);

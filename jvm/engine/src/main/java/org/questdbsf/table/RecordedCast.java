@@ -15,8 +15,8 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
 
 /**
- * Gives the time to store in a column that has a recorded Spark type, so that a read returns what
- * Spark's own cast to that type would give. A value of which the cast would lose a part is refused.
+ * Converts times for a column that has a recorded Spark type, so that a read returns the result of
+ * Spark's own cast to that type. A value is refused if the cast would lose part of it.
  */
 public final class RecordedCast implements Serializable {
   private static final long serialVersionUID = 1L;

@@ -32,8 +32,9 @@ import org.questdbsf.table.TableSpec.Column;
 import org.questdbsf.table.TableSpec.Origin;
 
 /**
- * How rows meet one table in one state: whether it can take them at all, and which columns must be
- * converted. The start of a write, a producer and the send loop all ask this class. Immutable.
+ * Compares the schema of some rows with one description of their table. It tells whether the table
+ * can accept the rows, and which columns must be converted. The start of a write, the producer and
+ * the send loop all use it, so they apply the same rules. Immutable.
  */
 public final class SchemaMatch {
   private final TableSpec spec;
@@ -62,7 +63,10 @@ public final class SchemaMatch {
     }
   }
 
-  /** In the other types a null key would become zero, and replace the row that has that key. */
+  /**
+   * Whether the column's type can store a null. If not, a null DEDUP key would become zero, and its
+   * row would replace the one whose key is zero.
+   */
   private boolean storesNull(String column) {
     return target(column).filter(type -> type.hasNull() || type.type() == QwpType.CHAR).isPresent();
   }
@@ -235,7 +239,7 @@ public final class SchemaMatch {
     if (names.size() < frame.columns().size()) {
       return problems(names, true);
     }
-    // Rows without a timestamp may have the table's own column for it.
+    // A frame without a designated timestamp may carry it as an ordinary column of the same name.
     List<String> others = names.stream().filter(name -> !isDesignated(name)).toList();
     return problems(others, others.size() < names.size());
   }

@@ -29,11 +29,11 @@ import org.slf4j.Logger;
 
 /**
  * Holds back a table's frames until the table is known, or has been created as requested, on the
- * connected server. Otherwise the server would create it without keys. {@link #fit} then says how
- * frames meet it. Each send loop has its own check; any thread may call {@link #require}, {@link
- * #facts}, {@link #retentionFloor} and {@link #suspendedTables}. Results stay valid until the
- * connection or the table changes. {@link SqlTableWatch} notices such changes, and {@link
- * DedupKeyRepair} repairs a table that the server has recreated.
+ * connected server. Otherwise the server would create it without keys. {@link #fit} then tells
+ * which columns of a frame must be converted. Each send loop has its own check; any thread may call
+ * {@link #require}, {@link #facts}, {@link #retentionFloor} and {@link #suspendedTables}. Results
+ * stay valid until the connection or the table changes. {@link SqlTableWatch} notices such changes,
+ * and {@link DedupKeyRepair} repairs a table that the server has recreated.
  *
  * <p>Columns that the rows carry and the table lacks are legal: the server adds them. If there is
  * {@linkplain SqlFailure#isNoSql no SQL}, one warning is logged and rows are sent unchecked, unless
@@ -43,7 +43,10 @@ import org.slf4j.Logger;
 public final class TableCheck implements AdmissionCheck {
   private static final Logger LOG = EscapingLogger.of(TableCheck.class);
 
-  /** An address may come to lead to another server, so a new WebSocket replaces older SQL. */
+  /**
+   * The age at which a new WebSocket causes the SQL connection to be replaced. The address may lead
+   * to another server by then.
+   */
   private static final long SQL_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private record Required(TableSpec spec, long version) {}
@@ -121,7 +124,7 @@ public final class TableCheck implements AdmissionCheck {
     return true;
   }
 
-  /** What producers may know of the tables. */
+  /** The cache of table descriptions that producers use. */
   public KnownTables known() {
     return known;
   }

@@ -372,7 +372,7 @@ public final class TableOverwrite {
     }
     boolean interrupted = Thread.interrupted();
     try {
-      // The server creates the table again for frames of killed tasks that it has yet to read.
+      // Drop repeatedly: the server recreates the table when it reads late frames of killed tasks.
       for (int i = 0; i < DROP_ATTEMPTS && find(staging).isPresent(); i++) {
         run("DROP TABLE IF EXISTS %s", staging);
         Thread.sleep(DROP_PAUSE_MILLIS);

@@ -31,7 +31,10 @@ public interface TableWatch {
    */
   default void unproven(Endpoint endpoint, String table) {}
 
-  /** What tells a table from others of its name, as of the last lookup; null if unknown. */
+  /**
+   * The identity that distinguishes a table from others that have had its name, as of the last
+   * lookup; null if unknown.
+   */
   default String identity(Endpoint endpoint, String table) {
     return null;
   }

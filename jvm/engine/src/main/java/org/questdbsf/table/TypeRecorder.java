@@ -14,7 +14,7 @@ import org.questdbsf.qwp.Names;
 
 /**
  * Records the Spark types of the columns that a write creates. A column that the server will add is
- * recorded before the rows are sent, so no reader meets it without its entry.
+ * recorded before the rows are sent, so no reader sees the column without its recorded type.
  */
 final class TypeRecorder {
   /** Rows wait for the record, so its requests get less time than the check's own. */

@@ -4,7 +4,7 @@
  * <p>Read in this order: {@link org.questdbsf.table.AdmissionCheck} (called by the send loop) and
  * {@link org.questdbsf.table.AdmissionDenied}, {@link org.questdbsf.table.TableSpec} (the
  * requirements), {@link org.questdbsf.table.TableCheck} with {@code TableCompatibility} and {@link
- * org.questdbsf.table.SchemaMatch} (how rows meet the table); {@link
+ * org.questdbsf.table.SchemaMatch} (compares the schema of the rows with the table); {@link
  * org.questdbsf.table.KnownTables} and {@link org.questdbsf.table.RetentionFloor} with {@code
  * RetentionLookup} (the results); {@code TableDdl}; {@code TypeRecorder} and {@link
  * org.questdbsf.table.RecordedCast} for columns with a recorded Spark type; then {@link

@@ -209,7 +209,7 @@ public record SlotTarget(
                   types.add(encode(name) + ":" + type.sparkType() + ":" + encode(type.zone())));
       map.put(prefix + "spark_types", String.join(",", types));
     }
-    // A key of its own, because earlier releases read exactly three fields for each column.
+    // Origins get their own key, because earlier releases read exactly three fields per column.
     map.put(
         prefix + "origins", list(spec.columns().stream().map(c -> stored(c.origin())).toList()));
     spec.rules().toMap().forEach((key, value) -> map.put(prefix + RULES + key, value));

@@ -76,7 +76,8 @@ public final class SfPlugin implements SparkPlugin {
   private static final class Executor implements ExecutorPlugin {
     @Override
     public void init(PluginContext plugin, Map<String, String> extra) {
-      // In local mode the lanes call the driver directly, and their metrics would take its names.
+      // Skip this in local mode: the lanes call the driver directly, and the executor's metric
+      // names would collide with the driver's.
       if (!"driver".equals(plugin.executorID())) {
         Reporter reporter = LanePools.shared().reporter();
         reporter.connect(plugin::send);

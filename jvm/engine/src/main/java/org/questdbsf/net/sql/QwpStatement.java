@@ -20,7 +20,7 @@ import org.questdbsf.qwp.result.ResultDecoder.Kind;
 import org.questdbsf.qwp.result.ResultSchema;
 import org.questdbsf.runtime.EngineContext;
 
-/** Runs statements on {@code /read/v1}, and fails in the terms of {@code /exec}. */
+/** Runs statements on {@code /read/v1}, and reports their failures as {@code /exec} would. */
 final class QwpStatement {
   private static final long NO_CREDIT_LIMIT = 0;
   private static final int STATUS_NOT_ALLOWED = 0x08;

@@ -135,7 +135,8 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     try {
       json = JsonReader.read(text(response.body()));
     } catch (MalformedJsonException | CharacterCodingException e) {
-      // QuestDB's answer is an object, also if it is cut short or holds a bad byte.
+      // QuestDB answers with a JSON object, so a body that starts like one is a damaged answer. Any
+      // other body comes from another service.
       boolean object = response.body().length > 0 && response.body()[0] == '{';
       throw object ? unreadable(Channels.describe(e), e) : foreign(response);
     }

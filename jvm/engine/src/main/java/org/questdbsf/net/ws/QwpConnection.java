@@ -204,7 +204,8 @@ public final class QwpConnection implements AutoCloseable {
     try {
       ended.await(SLACK_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
-      // a second interrupt: the caller sets the flag in any case, and the reset is under way
+      // A second interrupt can be ignored: the caller restores the flag, and the reset is under
+      // way.
     }
   }
 

@@ -63,7 +63,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
   protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
     headers.set("X-QWP-Max-Version", VERSION);
     headers.set("X-QWP-Client-Id", settings.clientId());
-    // the overload that can leave Origin out: a server answers 400 to an unknown one
+    // This overload can omit the Origin header. A server answers 400 to an unknown origin.
     handshaker =
         WebSocketClientHandshakerFactory.newHandshaker(
             path,
@@ -82,7 +82,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
 
   @Override
   protected boolean decidedByHead(HttpResponse response) {
-    // without the accept header Netty's codec waits for the body of a pre-standard handshake
+    // Without the accept header, Netty's codec would wait for the body of a pre-standard handshake.
     return response.status().code() == 101
         && !response.headers().contains(HttpHeaderNames.SEC_WEBSOCKET_ACCEPT);
   }

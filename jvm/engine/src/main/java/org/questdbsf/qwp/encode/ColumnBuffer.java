@@ -213,8 +213,8 @@ public final class ColumnBuffer {
   }
 
   /**
-   * From now on, keeps the nulls of a BOOLEAN column for a later conversion. Call it before any
-   * row.
+   * Makes a BOOLEAN column keep its nulls, which the send loop's conversion needs. Call it before
+   * the first row.
    */
   public void keepUnchecked() {
     if (fixed instanceof BooleanStore booleans) {
@@ -234,7 +234,8 @@ public final class ColumnBuffer {
   }
 
   /**
-   * Keeps a decimal column in frames in which it has only nulls, for a later conversion to check.
+   * Sets the expected scale, so that frames include this decimal column even if all its values are
+   * null. The send loop's conversion can then check those nulls.
    */
   public void expectScale(int scale) {
     decimals().expect(scale);

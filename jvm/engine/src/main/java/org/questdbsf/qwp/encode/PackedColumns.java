@@ -70,7 +70,8 @@ public final class PackedColumns {
       min = range.min() / factor;
       max = range.max() / factor;
       reserved = reserved(column.type(), Double.NEGATIVE_INFINITY, Long.MIN_VALUE);
-      // The lowest INT also matters to a LONG column: see ColumnBuffer.putUnchecked.
+      // Integer.MIN_VALUE is reserved in a LONG column too, because ColumnBuffer.putUnchecked must
+      // see it to mark the column's nulls.
       alsoReserved = reserved(column.type(), Double.POSITIVE_INFINITY, Integer.MIN_VALUE);
     }
 

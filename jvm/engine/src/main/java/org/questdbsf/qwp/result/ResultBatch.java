@@ -2,7 +2,7 @@ package org.questdbsf.qwp.result;
 
 import java.util.List;
 
-/** Rows of a result, by column. A decoder fills it again and again. */
+/** One batch of a query's result, stored by column. The decoder reuses it for later batches. */
 public final class ResultBatch {
   private final List<ResultColumn> columns;
   private int rows;

@@ -28,7 +28,7 @@ public final class ResultDecoder {
   /** Servers send at most 16,384. */
   private static final int MAX_ROWS = 1 << 20;
 
-  /** What a message was. */
+  /** The kind of a decoded message. */
   public enum Kind {
     /** Rows, perhaps none. */
     BATCH,

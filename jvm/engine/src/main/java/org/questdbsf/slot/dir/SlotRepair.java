@@ -25,9 +25,9 @@ import org.questdbsf.slot.log.Marks;
 import org.questdbsf.slot.log.SegmentFormat;
 
 /**
- * Applies the repair that an operator has accepted. What it removes stays in the slot as {@code
- * .corrupt}. The damage goes last, so an interrupted repair leaves a slot that can be repaired
- * again.
+ * Applies a slot repair that an operator has accepted. Removed data stays in the slot in {@code
+ * .corrupt} files. The damaged parts are removed last, so a slot can be repaired again after an
+ * interrupted repair.
  */
 public final class SlotRepair {
   private static final String CORRUPT = ".corrupt";
@@ -106,7 +106,10 @@ public final class SlotRepair {
     }
   }
 
-  /** Not a CRC, which is the same for all records that end with their own. */
+  /**
+   * Returns a file's size and SHA-256. A CRC would miss changes, because all records that end with
+   * their own CRC have the same overall CRC.
+   */
   private String fingerprint(String name) throws IOException {
     MessageDigest digest;
     try {

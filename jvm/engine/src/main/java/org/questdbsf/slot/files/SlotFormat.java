@@ -6,9 +6,9 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.slot.log.Marks;
 
 /**
- * What the slot formats differ in: the files that record a ring's progress, and the order in which
- * they are written (docs/internals/slot-format.md, "Formats"). One thread at a time, except for
- * {@link #began}.
+ * Writes the files that record a ring's progress. The slot formats differ in these files, and in
+ * the order of the writes (docs/internals/slot-format.md, "Formats"). One thread at a time, except
+ * for {@link #began}.
  */
 public interface SlotFormat {
   /** Returns the writer of a format, 1 or 2. It touches no file before {@link #start}. */

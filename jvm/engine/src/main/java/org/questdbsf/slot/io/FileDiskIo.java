@@ -376,7 +376,8 @@ final class FileDiskIo implements DiskIo {
 
   @Override
   public long usableBytes(Path directory) throws IOException {
-    // A FileStore reads the mount table each time, but only it tells an error from a full disk.
+    // Try File first, because FileStore reads the mount table on each call. File returns 0 for both
+    // an error and a full disk, so FileStore decides that case.
     long usable = directory.toFile().getUsableSpace();
     return usable > 0 ? usable : Files.getFileStore(directory).getUsableSpace();
   }

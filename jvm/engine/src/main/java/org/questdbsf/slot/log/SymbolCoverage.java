@@ -4,10 +4,10 @@ import java.io.IOException;
 import org.questdbsf.slot.io.DiskFullException;
 
 /**
- * Stores a ring's symbols, and knows which frames they cover. Each frame carries the symbols that
- * it introduces, so on a full disk the dictionary may fall behind: frames can still be appended,
- * forced and sent, and only the marks must not release a frame that is not covered. Used by the
- * keeper, and finally by the thread that closes the slot.
+ * Stores a ring's symbols, and tracks which frames have all their symbols stored. Each frame
+ * carries the symbols that it introduces, so on a full disk the dictionary may fall behind. Frames
+ * can then still be appended, forced and sent, but none may be released until its symbols are
+ * stored. Used by the keeper, and finally by the thread that closes the slot.
  */
 final class SymbolCoverage {
   private final RingState state;
@@ -46,7 +46,7 @@ final class SymbolCoverage {
     return !behind;
   }
 
-  /** Returns how many of the acknowledged frames may be released. Call {@link #store} first. */
+  /** Returns the highest acknowledged FSN that may be released. Call {@link #store} first. */
   long releasable(long ackedFsn) {
     coveredFsn = Math.max(coveredFsn, behind ? state.recoveredCoveredFsn : ackedFsn);
     return Math.min(ackedFsn, coveredFsn);

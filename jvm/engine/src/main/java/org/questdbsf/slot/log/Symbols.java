@@ -1,7 +1,7 @@
 package org.questdbsf.slot.log;
 
 /**
- * The dictionary that a ring's frames refer to, as far as they do.
+ * The leading entries of a symbol dictionary: those that a ring's frames may refer to.
  *
  * @param count the number of entries
  * @param entries readable from any thread

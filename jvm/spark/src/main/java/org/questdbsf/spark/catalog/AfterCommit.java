@@ -7,7 +7,7 @@ import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 
-/** Writes that run an action once they are committed, of which Spark does not tell a catalog. */
+/** Wraps writes to run an action after their commit, because Spark does not notify a catalog. */
 public final class AfterCommit {
   private AfterCommit() {}
 

@@ -14,7 +14,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.write.SparkMethod;
 
 /**
- * Keeps Spark's cache true under all names of a table. Spark caches by the name as it was written,
+ * Invalidates Spark's cache under all names of a table. Spark caches by the name as it was written,
  * so {@code questdb.t}, {@code questdb.public.t} and {@code questdb.T} are three tables to it, and
  * a statement refreshes only its own. Thread-safe.
  *

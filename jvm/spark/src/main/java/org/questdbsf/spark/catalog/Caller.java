@@ -1,14 +1,14 @@
 package org.questdbsf.spark.catalog;
 
 /**
- * Tells which part of Spark is calling, for the few parts that the usual answer leads astray. If
- * Spark renames one of them, it gets the usual answer: a message or a use of the cache is then
- * worse, but no row is wrong.
+ * Detects from the stack which part of Spark is calling the catalog, because a few callers need a
+ * special answer. If Spark renames one of them, it gets the usual answer. An error message or the
+ * use of the cache may then be worse, but results stay correct.
  */
 public final class Caller {
   private static final String SPARK = "org.apache.spark.sql.";
 
-  /** The parts call directly, or through Scala's collections. */
+  /** How many stack frames to search. Spark calls directly, or through Scala's collections. */
   private static final int DEPTH = 32;
 
   private Caller() {}

@@ -14,14 +14,19 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
 /**
- * The options of a catalog, and how those of one read or write are laid over them. Immutable. They
- * hold secrets, so no message shows them.
+ * Holds a catalog's options, and merges them with the overrides of one read or write. Immutable.
+ * The options contain secrets, so no message shows them.
  */
 public final class CatalogOptions {
-  /** Options that name the table, which in a catalog the statement does. */
+  /**
+   * Options that name the table. A catalog refuses them, because each statement names its table.
+   */
   private static final List<String> TARGET = List.of("table", "table_column", "query", "path");
 
-  /** Options that name the server, on which the catalog has looked the table up. */
+  /**
+   * Options that name the server. A read or write cannot override them, because the catalog has
+   * looked the table up on its own server.
+   */
   private static final List<String> SERVER = List.of("addr", "host", "port", "connect_string");
 
   /** Options that have an effect only when a table is created. */

@@ -67,7 +67,8 @@ public final class CatalogTable
     this.options = options;
     PushdownRule.install();
     this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
-    // The read has waited for the log, in which a write may have added a column.
+    // Loading the read waited for the WAL, which may have added a column. If so, describe the table
+    // again.
     boolean current =
         TableDefinition.visibleColumns(table).keySet().equals(Set.of(read.schema().fieldNames()));
     this.table = current ? table : require(options.server(), table.name());

@@ -16,7 +16,7 @@ import org.questdbsf.spark.options.SfOption;
  * matches a pattern, which by default knows {@code password} and {@code token}. Driver only.
  */
 public final class Redaction {
-  /** What stands in the application's settings for a secret that only a session has. */
+  /** The placeholder in the application's settings for a secret that only a session has. */
   static final String OF_A_SESSION = "(set in a session)";
 
   /**

@@ -15,9 +15,9 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.TableOverwrite;
 
 /**
- * A REPLACE that the sink's overwrite cannot do: one without rows, or one that changes the table's
- * time or its recorded types. A staging table gets the new definition, and takes the table's name
- * when it is complete. One thread at a time.
+ * Runs a REPLACE that the sink's overwrite cannot handle: one without rows, or one that changes the
+ * table's designated timestamp or its recorded types. A staging table gets the new definition, and
+ * takes the table's name when it is complete. One thread at a time.
  */
 public final class Replacement {
   private final ServerTables server;

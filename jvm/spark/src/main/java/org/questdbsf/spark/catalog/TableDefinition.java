@@ -61,7 +61,7 @@ public final class TableDefinition {
     SfOptions stated = catalog.forNew(table, given);
     this.statesPartitioning = stated.isSet(SfOption.PARTITION_BY);
     if (replaced != null && !namesTime(stated) && isIndexed(catalog.server(), replaced)) {
-      // Only a table of the same time can be created with the indexes of another.
+      // Keep the designated timestamp, or the new table could not inherit the old one's indexes.
       stated = stated.with(SfOption.TIMESTAMP, replaced.designated().orElseThrow());
     }
     FlatSchema flat = new FlatSchema(stated, columns);

@@ -27,7 +27,7 @@ public final class TableProperties {
           "column_types",
           "server_timestamp");
 
-  /** What Spark adds by itself, and the comment, which QuestDB does not keep. */
+  /** Properties to ignore: those that Spark adds, and the comment, which QuestDB does not keep. */
   private static final Set<String> IGNORED = Set.of("provider", "owner", "comment");
 
   private static final Map<String, String> UNITS =

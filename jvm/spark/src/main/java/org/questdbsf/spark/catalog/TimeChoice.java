@@ -81,7 +81,8 @@ final class TimeChoice {
   private Optional<TimeColumn> choose() {
     Optional<TimeColumn> former = columns.stream().filter(this::wasDesignated).findAny();
     Optional<TimeColumn> obvious = former.or(this::lone);
-    // Keys and a TTL decide by this column which rows stay, so it must not depend on the data.
+    // Dedup keys and a TTL use the designated timestamp to decide which rows stay. With either, the
+    // choice of that column must not depend on the data.
     boolean decidesRows = options.isSet(SfOption.DEDUP_KEYS) || options.isSet(SfOption.TTL);
     if (decidesRows && obvious.isEmpty() && !columns.isEmpty()) {
       if (columns.size() > 1) {

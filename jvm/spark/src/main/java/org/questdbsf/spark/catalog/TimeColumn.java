@@ -27,7 +27,7 @@ import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.plan.SparkType;
 
 /**
- * A column whose type could be a designated timestamp's.
+ * A candidate for the designated timestamp: a column with a suitable time type.
  *
  * @param field the column as QuestDB gets it
  * @param source how Spark's SQL names it in the rows
@@ -35,13 +35,13 @@ import org.questdbsf.spark.plan.SparkType;
  */
 record TimeColumn(StructField field, String source, Instant latest) {
   /**
-   * What the rows have in a column.
+   * The counts and the time range of a column's values.
    *
    * @param first the earliest time, or null if there is none
    * @param repeatable whether Spark promises the same values when it runs the query again
    */
   record Values(long rows, long nulls, Instant first, Instant last, boolean repeatable) {
-    /** At least as many partitions as the times fill, if one spans this unit. */
+    /** An upper bound for the number of partitions, if each partition spans one {@code unit}. */
     long partitions(ChronoUnit unit) {
       long seconds = first == null ? 0 : last.getEpochSecond() - first.getEpochSecond();
       return seconds / unit.getDuration().toSeconds() + 2;

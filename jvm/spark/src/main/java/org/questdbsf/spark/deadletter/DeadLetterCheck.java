@@ -72,7 +72,7 @@ public final class DeadLetterCheck {
     }
   }
 
-  /** What removes executors with their disks; empty if nothing does. */
+  /** Names the feature that may remove executors along with their disks; empty if there is none. */
   public static Optional<String> whyDisksGo(SparkConf conf) {
     if (conf.getBoolean("spark.dynamicAllocation.enabled", false)) {
       return Optional.of("dynamic allocation (spark.dynamicAllocation.enabled)");

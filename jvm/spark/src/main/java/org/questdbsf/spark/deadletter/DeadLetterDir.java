@@ -34,7 +34,7 @@ public final class DeadLetterDir implements Serializable {
     this.givenAsPath = unresolved.toUri().getScheme() == null;
     this.origin = origin;
     for (Map.Entry<String, String> setting : conf) {
-      // Every task carries the settings, so Hadoop's thousand defaults stay behind.
+      // Omit Hadoop's thousand default settings, because this map is sent with every task.
       String[] sources = conf.getPropertySources(setting.getKey());
       if (sources == null || !sources[sources.length - 1].endsWith("-default.xml")) {
         settings.put(setting.getKey(), setting.getValue());
@@ -71,7 +71,7 @@ public final class DeadLetterDir implements Serializable {
     conf.setClassLoader(loader);
     settings.forEach(conf::set);
     FileSystem files = path.getFileSystem(conf);
-    // The layer of checksums ignores hsync, and refuses a file that a user has corrected.
+    // Bypass Hadoop's checksum layer: it ignores hsync, and refuses a file that a user has edited.
     return files instanceof LocalFileSystem local ? local.getRawFileSystem() : files;
   }
 

@@ -55,7 +55,7 @@ public record Origin(String query, long enclosingBatch, String run, String write
     return enclosingBatch >= 0;
   }
 
-  /** What all names of a batch share. The epoch of a batch write is −1. */
+  /** The part that all file names of a batch share. The epoch of a batch write is −1. */
   String batch(long epoch) {
     return query + "-" + (inForeachBatch() ? enclosingBatch : epoch);
   }

@@ -21,14 +21,15 @@ import org.questdbsf.error.EscapingLogger;
 import org.slf4j.Logger;
 
 /**
- * Removes the letters that a repeated task or micro-batch has saved again. Runs on the driver, when
- * all tasks of a write have committed.
+ * Removes the duplicate dead letters that a retried task or micro-batch has saved. Runs on the
+ * driver, when all tasks of a write have committed.
  *
- * <p>Only its values identify a row: a repetition may split the batch differently, and a batch may
- * hold equal rows. So for each distinct row, each task keeps the attempt that has it most often,
- * and the batch keeps the run whose tasks have it most often. That choice keeps all its copies. The
- * largest count therefore never falls, wherever this stops, and a row that only an earlier run had
- * stays. {@code dlq replay} counts in the same way, for the copies that remain.
+ * <p>Rows are matched by value, because a retry may split the batch differently. They are also
+ * counted, because a batch may hold equal rows. So for each distinct row, each task keeps the
+ * attempt that has it most often, and the batch keeps the run whose tasks have it most often. The
+ * chosen attempts keep all their copies of the row. An interrupted removal therefore loses nothing,
+ * and a row that only an earlier run saved is kept. {@code dlq replay} counts in the same way, for
+ * the copies that remain.
  */
 public final class RepeatedLetters {
   private static final Logger LOG = EscapingLogger.of(RepeatedLetters.class);
@@ -66,7 +67,10 @@ public final class RepeatedLetters {
     }
   }
 
-  /** A large directory is slow to list, and Spark repeats only the first micro-batch of a run. */
+  /**
+   * Whether duplicates can exist without a task retry: with speculation, or in the first
+   * micro-batch of a run. Asking first avoids the slow listing of a large directory.
+   */
   private static boolean mayRepeat(Origin origin) {
     return SparkEnv.get().conf().getBoolean("spark.speculation", false)
         || Origin.stream(SparkSession.active(), origin.query())

@@ -249,7 +249,8 @@ public final class QueryRegistry implements AutoCloseable {
     @Override
     public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
       List<WriteRun> known = all();
-      // Of the runs that share a backlog, the first to hear reports its orphaned slots.
+      // Notify the newest run first. If runs share a backlog, only the first one that is notified
+      // reports the orphaned slots.
       for (int i = known.size() - 1; i >= 0; i--) {
         known.get(i).ledger().executorRemoved(removed.executorId());
       }

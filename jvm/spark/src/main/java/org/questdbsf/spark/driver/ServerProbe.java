@@ -14,7 +14,8 @@ import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
- * One round of connection attempts as a lane makes it, on the driver or as a task. Sends no row.
+ * Tests whether a lane could connect, by trying each server once. Runs on the driver or as a task,
+ * and sends no rows.
  */
 record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.Unreachable> {
   /**

@@ -102,7 +102,7 @@ public final class RowEncoder {
   }
 
   private Runs runs(ColumnBuffer[] columns, ColumnBuffer time) {
-    // Symbols get their ids in the order of the cells, so all go the same way.
+    // Pack all symbol columns or none, because symbol ids must be assigned in the order of cells.
     boolean packsSymbols =
         plan.columns().stream()
             .filter(column -> column.target().type() == QwpType.SYMBOL)

@@ -7,8 +7,8 @@ import java.util.Map;
 import org.questdbsf.slot.dir.SlotDirectory;
 
 /**
- * Tells one {@code sf_dir} from others of the same path. A host's name cannot do that, because a
- * new pod mounts the same volume under another name.
+ * Identifies an {@code sf_dir}, to distinguish it from the same path on other disks. A host name
+ * cannot do that, because a new pod mounts the same volume under another host name.
  */
 final class DiskId {
   private DiskId() {}

@@ -17,8 +17,9 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
- * Saves the frames that an executor drops. A frame in a slot outlives its run, so it goes where the
- * newest run of its slots and table wants it, whichever lane or adopter holds it. Thread-safe.
+ * Saves the frames that an executor drops. A frame in a slot can outlive its run, so the newest run
+ * with the same slots and table decides the directory. This applies to lanes and adopters alike.
+ * Thread-safe.
  */
 final class FrameDeadLetters {
   /** Stands for the table of a run with {@code table_column}. */

@@ -211,7 +211,8 @@ final class LaneOpener {
   }
 
   private Lane openInLogContext() throws InterruptedException {
-    // The send loop keeps this context. Batch writes share lanes, so theirs name no query.
+    // The send loop inherits this log context. Batch writes share lanes, so their context has no
+    // query id.
     String query = settings.streaming() ? settings.queryId() : null;
     try (var scope = LogContext.ofQuery(query, settings.forUser(settings.plan().table())).open()) {
       return openLane();

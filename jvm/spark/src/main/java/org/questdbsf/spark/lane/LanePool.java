@@ -214,7 +214,7 @@ final class LanePool {
     try {
       lane.sender().discard();
     } finally {
-      // After the discard, so that the last server replies are counted.
+      // Report the close only after the discard, so that the last server replies are counted.
       onClosed(lane);
     }
   }

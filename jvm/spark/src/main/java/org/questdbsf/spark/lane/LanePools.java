@@ -227,7 +227,8 @@ public final class LanePools implements AutoCloseable {
     // Adopters first, or they would take over the slots of the lanes.
     List.copyOf(adopters.keySet()).forEach(key -> adopters.remove(key).close());
     Map<String, MeteredPool> open = Map.copyOf(pools);
-    // All begin before any is awaited: a lane that is being opened may need another pool's budget.
+    // Begin closing all pools before waiting for any, because a lane that is being opened may need
+    // another pool's budget.
     open.values().forEach(pool -> pool.lanes().beginClose());
     open.forEach(
         (key, pool) -> {

@@ -27,9 +27,9 @@ import org.questdbsf.table.TableSpec;
 import org.slf4j.Logger;
 
 /**
- * The blocks of one lane, one for each table, with the column types that the table was last seen to
- * have. Rows are then refused in their task, and their frames need no conversion. Used by the
- * lane's borrower.
+ * Holds a lane's blocks, one for each table, in the column types that the table was last seen to
+ * have. A bad row is therefore refused in its own task, and the send loop need not convert the
+ * frames. Only the lane's borrower uses it.
  */
 final class LaneTables {
   private static final Logger LOG = EscapingLogger.of(LaneTables.class);
@@ -106,7 +106,10 @@ final class LaneTables {
     return types == null ? null : task.recorded().fit(plan, task.options(), table, types);
   }
 
-  /** Looks again at the tables that rows were encoded for in an outage, once they are sent. */
+  /**
+   * Warns if rows that were encoded during an outage lacked a cast to their table's recorded types.
+   * Call it once the rows are sent.
+   */
   void reviewGuesses(LaneSettings task) throws InterruptedException {
     for (String table : List.copyOf(bound.keySet())) {
       if (bound.get(table).table == null
@@ -120,7 +123,10 @@ final class LaneTables {
     }
   }
 
-  /** Frames do not say which Spark type a time had, so no conversion can make up for a cast. */
+  /**
+   * Warns of rows that were encoded without the casts that their table needs. The send loop cannot
+   * cast them later, because frames do not record a time's Spark type.
+   */
   private static void warnOfUncastRows(String table, RowPlan used, RowPlan right) {
     List<String> columns =
         right.inOrder().stream().filter(c -> c.cast() != null).map(ColumnPlan::name).toList();

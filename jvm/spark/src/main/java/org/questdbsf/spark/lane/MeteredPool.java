@@ -185,7 +185,8 @@ final class MeteredPool {
     List<Lane> reporting =
         lanes.inspect(
             (open, closing) -> {
-              // A slot's lane speaks for it until the scan has seen its mark.
+              // Include failed lanes that are closing: the scan may not have seen their .failed
+              // files yet.
               closing.stream().filter(Lane::failed).filter(lane -> onDisk()).forEach(open::add);
               return open;
             });

@@ -15,10 +15,7 @@ import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
 
-/**
- * What outlives the lanes of a pool: their counters, their last progress, and the slots that
- * failed. Thread-safe.
- */
+/** Keeps the counters, last progress and failed slots of a pool's closed lanes. Thread-safe. */
 final class PoolHistory implements LanePool.Listener {
   private static final int MAX_CLOSED = 256;
 

@@ -131,7 +131,7 @@ public final class RowDeadLetters {
     return head.substring(0, head.length() - 1) + ",\"row\":" + values + "}\n";
   }
 
-  /** What a replay must take a field's JSON for. */
+  /** The kind to record for a field, which tells a replay how to decode its JSON value. */
   private String kind(StructField field) {
     SparkType type = SparkType.of(field.dataType());
     ColumnType target = targets.get(field.name());

@@ -19,20 +19,20 @@ import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.spark.read.DateTrunc;
 
 /**
- * Rewrites {@code date_trunc} of a designated timestamp into forms that Spark shows to a scan. Each
- * method returns any other expression as it is.
+ * Rewrites {@code date_trunc} of a designated timestamp into forms that Spark can push down to a
+ * scan. Each method returns any other expression as it is.
  *
  * @param designated tells the designated timestamp from other columns
  */
 record DateTruncs(Predicate<AttributeReference> designated) {
-  /** Makes the call one of the connector's own function. */
+  /** Replaces a {@code date_trunc} call with the connector's own function. */
   Expression marked(Expression expression) {
     return function(expression)
         .map(function -> Trees.apply(function, time(expression)))
         .orElse(expression);
   }
 
-  /** Makes a comparison of the call with constants one of the time itself. */
+  /** Rewrites a comparison of {@code date_trunc} with constants as ranges of the timestamp. */
   Expression asRange(Expression expression) {
     Optional<Expression> range = Optional.empty();
     if (expression instanceof BinaryComparison comparison) {

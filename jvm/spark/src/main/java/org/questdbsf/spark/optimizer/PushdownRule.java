@@ -98,7 +98,8 @@ public final class PushdownRule extends Rule<LogicalPlan> {
     if (node instanceof Aggregate aggregate) {
       return timesOf(aggregate.child()).map(times -> pushed(node, times)).orElse(node);
     }
-    // With the other setting Spark might compute a side twice, and get other keys each time.
+    // Offer join keys only if pruning must reuse a broadcast. Otherwise Spark might compute one
+    // side of the join twice, and get different keys each time.
     return node instanceof Join join && SQLConf.get().dynamicPartitionPruningReuseBroadcastOnly()
         ? offeringKeys(join)
         : node;

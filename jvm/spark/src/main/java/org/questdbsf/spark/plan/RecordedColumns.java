@@ -15,7 +15,7 @@ import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.table.RecordedCast;
 
 /**
- * Fits a plan to the recorded Spark types of its table's columns.
+ * Adds to a plan the casts that the recorded Spark types of its table's columns require.
  *
  * @param session the time zone of the session that started the write
  * @param seen the state of the table whose record the driver has put into the plan; null if none
@@ -26,7 +26,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
     return new RecordedColumns(session, state(table));
   }
 
-  /** Whether the record of this table may ask for something that the plan lacks. */
+  /** Whether the table's recorded types must be read, because the plan may not reflect them. */
   public boolean mustLookUp(RowPlan plan, SfOptions options, TableDescription table) {
     return matters(plan, options) && !state(table).equals(seen);
   }
@@ -45,7 +45,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
     return table.identity() + " " + table.columns().hashCode();
   }
 
-  /** An integer is stored as it is given. */
+  /** Whether a recorded type applies to the column. Integers are stored as times without a cast. */
   private static boolean takesTimes(ColumnPlan column) {
     return column.target().isTime() && !column.isNumberAsTime();
   }

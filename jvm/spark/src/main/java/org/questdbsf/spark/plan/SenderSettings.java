@@ -156,7 +156,7 @@ public final class SenderSettings {
     return plan.designated() == null ? built.with(built.columns(), null) : built;
   }
 
-  /** What the options allow for values that need a decision. */
+  /** Builds the engine's conversion rules from the sink's options. */
   public static ConversionRules rules(SfOptions options) {
     Map<String, String> units = new HashMap<>();
     units(options).forEach((column, unit) -> units.put(Names.fold(column), unit));

@@ -71,7 +71,7 @@ public enum SparkType {
     this.valueKind = valueKind;
   }
 
-  /** What its values are to the engine; null if they have no column type of their own. */
+  /** The engine's kind for values of this type; null if they have no column type of their own. */
   public ValueKind valueKind() {
     return valueKind;
   }

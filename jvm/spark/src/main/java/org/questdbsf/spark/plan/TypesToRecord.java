@@ -43,7 +43,7 @@ public final class TypesToRecord {
     for (ColumnPlan column : plan.inOrder()) {
       String key =
           column.equals(plan.designated()) ? TableSpec.DESIGNATED : Names.fold(column.name());
-      // A column that is made again keeps the type for which its rows are converted.
+      // Prefer the type that the rows are cast to, so that a recreated column keeps its type.
       Optional.ofNullable(column.cast())
           .map(RecordedCast::type)
           .or(() -> of(column.source(), options))

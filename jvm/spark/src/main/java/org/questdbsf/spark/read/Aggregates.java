@@ -124,7 +124,7 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
     if (!isOf(ORDERED, column) && !isOf(TEXT, column) && !isOf(FLOATING, column)) {
       return null;
     }
-    // The sign of an infinity is not null.
+    // Count the signs of floats: the server counts an infinity as null, but not its sign.
     String value = isOf(FLOATING, column) ? call("sign", column) : column.expression();
     String sql = "count(" + value + ")";
     String ofRow = "cast(CASE WHEN " + value + " IS NULL THEN 0 ELSE 1 END AS LONG)";

@@ -22,9 +22,9 @@ import org.questdbsf.metadata.Sql;
 import org.questdbsf.qwp.QwpType;
 
 /**
- * The conditions on one column that a server evaluates as Spark does. A kind of column declines all
- * that it does not override. Values are Spark's own, of the column's type, and never null. Only
- * {@link #isNull} holds for a null.
+ * Translates conditions on one column into SQL that a server evaluates as Spark does. Each subclass
+ * overrides the conditions that its types support, and all others are declined. Values are in
+ * Spark's form of the column's type, and never null. Only {@link #isNull} matches a null.
  */
 class Conditions {
   /** The most values in an IN list. */
@@ -328,7 +328,7 @@ class Conditions {
       if (span.first.equals(span.last)) {
         made = compared("=", span.first);
       } else if (openBelow) {
-        // Some servers take a null decimal for the smallest.
+        // Some servers order a null decimal below all values, so exclude nulls explicitly.
         Translation known = isDecimal() || openAbove ? isNotNull() : ALL;
         made = openAbove ? known : compared("<=", span.last).and(known);
       } else {
@@ -508,7 +508,7 @@ class Conditions {
       if (form.matcher(text).matches() && !NULLS.contains(text)) {
         return compared(operator, Sql.literal(text));
       }
-      // The JIT compares some other characters wrongly.
+      // The server's JIT compares some other CHAR values wrongly, so Spark evaluates those.
       return type.type() == QwpType.CHAR ? DECLINED : ifNoRowHasIt;
     }
   }

@@ -18,8 +18,8 @@ import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.unsafe.types.UTF8String;
 
 /**
- * Spark's {@code date_trunc} to one unit in one zone, as a function that Spark shows to a scan.
- * Every result comes from Spark's own code, so a server never needs to know a zone.
+ * Spark's {@code date_trunc} to one unit in one zone, as a function that Spark can push down to a
+ * scan. Every result comes from Spark's own code, so a server never needs to know a zone.
  *
  * @param level Spark's number for the unit
  */

@@ -63,7 +63,7 @@ final class NumberVector extends ReadVector {
     if (!(value instanceof BigDecimal exact)) {
       return value.doubleValue();
     }
-    // A fraction such as 19.99 counts as kept if the double prints as it, as in the sink.
+    // As in the sink, a fraction such as 19.99 is exact if its double prints as the same number.
     double near = exact.doubleValue();
     if ((exact.scale() > 0 ? BigDecimal.valueOf(near) : new BigDecimal(near)).compareTo(exact)
         != 0) {

@@ -30,11 +30,11 @@ import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /**
- * Takes the parts of a Spark query that the server can do with the same result.
+ * Pushes down the parts of a Spark query for which the server gives the same result as Spark.
  *
- * <p>What is pushed was compared with Spark on tables with each known feature. A table with an
- * unknown one gets only the time range. A view or a query gets only a limit, because the server's
- * optimizer may move a filter or a projection into it and change its rows.
+ * <p>Pushdown is verified only for known table features, so a table with an unknown feature gets
+ * only the time range. A view or a query gets only a limit, because the server's optimizer may move
+ * a filter or a projection into it and change its rows.
  */
 final class ReadScanBuilder
     implements SupportsPushDownRequiredColumns,

@@ -17,7 +17,7 @@ import org.questdbsf.read.Select;
  * known is left open and never guessed.
  */
 record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements Statistics {
-  /** What Spark's own estimates add to each row, and what a text's position and length take. */
+  /** The bytes that Spark's estimates add to each row. A text's offset and length take as many. */
   private static final int OVERHEAD_BYTES = 8;
 
   /** More rows than this are too many to broadcast by default, so their texts are not measured. */

@@ -21,7 +21,7 @@ public record Translation(String sql, boolean exact, Long lower, Long upper) {
   static final Translation ALL = exactly("true");
   static final Translation NONE = exactly("false");
 
-  /** What stands for a predicate that is left to Spark. */
+  /** The translation of a predicate that is left to Spark. It keeps all rows. */
   static final Translation DECLINED = ALL.widened();
 
   static Translation exactly(String sql) {

@@ -8,11 +8,11 @@ import org.apache.spark.sql.execution.QueryExecution;
 import org.apache.spark.sql.execution.SQLExecution;
 
 /**
- * The write that this thread runs, of which Spark's interfaces tell only the schema. Uses internals
- * that exist in Spark 3.5 to 4.3.
+ * Finds the logical plan of the write that this thread runs, because Spark's interfaces expose only
+ * its schema. Uses internals that exist in Spark 3.5 to 4.3.
  */
 public record RunningWrite(SparkSession session, V2WriteCommand command) {
-  /** Empty if this Spark does not tell. */
+  /** Returns the running write; empty if Spark does not expose one. */
   public static Optional<RunningWrite> in(SparkSession session) {
     String id = session.sparkContext().getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
     QueryExecution running = id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
@@ -23,7 +23,7 @@ public record RunningWrite(SparkSession session, V2WriteCommand command) {
 
   /** The rows to be written; empty if this Spark does not tell. */
   public Optional<Dataset<?>> rows() {
-    // Spark 4 has moved the class that makes a Dataset of a plan, so an instance names it.
+    // Spark 4 moved ofRows to another class, so find that class through a Dataset instance.
     return SparkMethod.find(session.emptyDataFrame(), "ofRows", 2)
         .map(ofRows -> (Dataset<?>) ofRows.call(session, command.query()));
   }

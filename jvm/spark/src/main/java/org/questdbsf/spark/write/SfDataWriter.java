@@ -262,7 +262,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       where += " Some rows of this task are in the table already.";
     }
     if (e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
-      // Spark logs the trace and its causes three times for each task, and they add nothing.
+      // Omit the stack trace and causes. They add nothing, and Spark logs them three times per
+      // task.
       SfException brief = new SfException(e.code(), sentence(e.detail()) + where);
       brief.setStackTrace(new StackTraceElement[0]);
       return brief;

@@ -27,8 +27,8 @@ import org.questdbsf.spark.plan.SparkType;
 import org.questdbsf.spark.read.OwnReads;
 
 /**
- * An append whose rows come from its own table. A shuffle before the write makes all reads end
- * before the first row is written, so they see the rows from before it.
+ * An append that reads from its own target table. A shuffle makes all reads end before the first
+ * row is written, so they never see the appended rows.
  *
  * @param key what the rows are distributed by
  */
@@ -61,7 +61,10 @@ public record ShuffledWrite(Write write, Expression key, int requiredNumPartitio
         session.sparkContext().defaultParallelism());
   }
 
-  /** Rows of one time stay together and in their order, so the last of equal keys still wins. */
+  /**
+   * Chooses the shuffle key. Rows with the same timestamp stay together and in order, so
+   * deduplication still keeps the last one.
+   */
   private static Expression keyOf(StructField[] fields, String timestamp) {
     List<String> names = Stream.of(fields).map(field -> Names.fold(field.name())).toList();
     return Stream.of(fields)
