@@ -1,6 +1,5 @@
 package org.questdbsf.table;
 
-import org.questdbsf.error.Escaping;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toSet;
 import static org.questdbsf.metadata.Sql.identifier;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.Sql;
@@ -261,7 +261,9 @@ final class TableDdl {
     if (!upper.matches(TTL)) {
       throw new SfException(
           ErrorCode.CONFIG_INVALID_VALUE,
-          "ttl=" + Escaping.excerpt(ttl) + " is invalid; use a number and a unit, for example 30 DAYS.");
+          "ttl="
+              + Escaping.excerpt(ttl)
+              + " is invalid; use a number and a unit, for example 30 DAYS.");
     }
     return upper;
   }
