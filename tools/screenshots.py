@@ -93,6 +93,7 @@ def sql_tab(page: Any, ui: str) -> None:
     page.set_viewport_size({"width": 1100, "height": 1000})
     page.goto(f"{ui}/SQL/execution/?id={batch}")
     page.locator("#plan-viz-graph svg").get_by_text("WriteToDataSourceV2").first.click()
+    page.add_style_tag(content=".tooltip {display: none}")  # the click leaves the pointer there
     page.screenshot(path=IMAGES / "sql-tab.png")
 
 
@@ -204,6 +205,10 @@ def main() -> None:
     """Takes all screenshots."""
     if missing := [name for name in ("chromium", "prometheus") if not shutil.which(name)]:
         raise SystemExit(f"not on the path; on Debian: apt-get install {' '.join(missing)}")
+    if not subprocess.check_output(["fc-list", ":charset=1f4cb"]):
+        raise SystemExit(
+            "Spark's UI needs emojis; on Debian: apt-get install fonts-noto-color-emoji"
+        )
     home = grafana_home()
     os.environ["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     with (
