@@ -234,8 +234,8 @@ FAULTS = (
     Fault(
         "no refit: frames are sent as they were stored",
         f"{ENGINE}/deliver/FrameConverter.java",
-        "ConvertedFrame refit = fit.convert(frame).orElse(null);",
-        "ConvertedFrame refit = null;",
+        "ConvertedFrame converted = fit.convert(frame).orElse(null);",
+        "ConvertedFrame converted = null;",
         (VALUES_FITTED,),
     ),
     Fault(

@@ -18,6 +18,9 @@ public final class Escaping {
   /** Text in quotes. An apostrophe in a word neither opens nor closes it. */
   private static final Pattern QUOTED = Pattern.compile("(?<!\\w)'([^']*+)'(?!\\w)");
 
+  /** A table's name as a server repeats it in its errors. */
+  private static final Pattern ECHOED = Pattern.compile("(?<=\\[table=)[^\\],]++(?=[\\],])");
+
   /** A path or a URI, which is of use only if it is whole. */
   private static final Pattern PLACE = Pattern.compile("(?:\\w+:)?/");
 
@@ -61,7 +64,10 @@ public final class Escaping {
    * still very long loses its middle, since the remedy comes last.
    */
   public static String message(String message) {
-    return withoutMiddle(QUOTED.matcher(text(message)).replaceAll(Escaping::quoted), MAX_MESSAGE);
+    String shown = QUOTED.matcher(text(message)).replaceAll(Escaping::quoted);
+    shown =
+        ECHOED.matcher(shown).replaceAll(name -> Matcher.quoteReplacement(excerpt(name.group())));
+    return withoutMiddle(shown, MAX_MESSAGE);
   }
 
   private static String quoted(MatchResult found) {
