@@ -181,8 +181,6 @@ def _start(jpype: Any) -> None:
     options = [
         # Leave signals to Python; otherwise Ctrl-C and SIGTERM would bypass its handlers.
         "-Xrs",
-        # Code that runs once for each flush would otherwise be interpreted for the first hundreds of flushes.
-        "-XX:CompileThresholdScaling=0.1",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-Dio.netty.tryReflectionSetAccessible=true",
         *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in _OPENS),

@@ -126,18 +126,17 @@ public final class JsonReader {
     int start = at;
     expect('"');
     StringBuilder s = new StringBuilder();
-    boolean surrogates = false;
     for (char c = next(); c != '"'; c = next()) {
       if (c == '\\') {
-        c = readEscape();
+        s.append(readEscape());
       } else if (c < ' ') {
         at--;
         throw malformed("control character in a string");
+      } else {
+        s.append(c);
       }
-      s.append(c);
-      surrogates |= Character.isSurrogate(c);
     }
-    if (surrogates && s.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+    if (s.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
       at = start;
       throw malformed("lone surrogate in a string");
     }
