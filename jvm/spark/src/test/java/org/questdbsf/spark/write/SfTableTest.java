@@ -86,7 +86,10 @@ class SfTableTest {
     SparkContext context = TestSpark.SESSION.sparkContext();
     context.setLocalProperty("sql.streaming.queryId", queryId); // as on a stream's thread
     try {
-      return ((SfStreamingWrite) write(queryId).toStreaming()).run();
+      WriteRun run = ((SfStreamingWrite) write(queryId).toStreaming()).run();
+      // No query will end this run, so it would keep the driver's shared connection open.
+      run.gate().close();
+      return run;
     } finally {
       context.setLocalProperty("sql.streaming.queryId", null);
     }
