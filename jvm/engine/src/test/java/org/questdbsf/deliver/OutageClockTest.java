@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.ManualClock;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
@@ -24,11 +25,11 @@ class OutageClockTest {
             .outages(outages)
             .errorHandler(error -> {})
             .build();
-    SfException e =
-        assertThrows(
-            SfException.class, () -> sender.awaitAcked(Senders.publish(sender, "t", 0, 1)));
+    // No row is published: a sender that inherits a spent budget may end before it takes one.
+    Database.assertTrueEventually(() -> sender.terminalError().isPresent(), "the sender has ended");
+    SfException e = assertThrows(SfException.class, sender::checkError);
     assertEquals(ErrorCode.OUTAGE_BUDGET_EXHAUSTED, e.code());
-    Senders.assertCloseAbandons(sender);
+    sender.close();
     return e.getMessage().replaceAll(".*, since (\\S+), after.*", "$1");
   }
 
