@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 import threading
-from pathlib import Path
 
 import requests
 
+from integration.crowd.sockets import open_at_once
 from tests.harness.server import ServerProcess
+from tests.harness.servers import kind
 
 _PATIENCE_SECONDS = 3
 """A server at its limit leaves a new connection waiting, and closes its port after five seconds."""
@@ -37,12 +38,7 @@ class Bystander(threading.Thread):
                     self.answered += 1
                 except requests.RequestException:
                     self.refused += 1
-                self._sampled = max(self._sampled, self._established())
-
-    def _established(self) -> int:
-        tables = (Path("/proc/net", name) for name in ("tcp", "tcp6"))
-        text = "".join(table.read_text(encoding="ascii") for table in tables if table.exists())
-        return len(re.findall(rf"^ *\d+: \w+:{self._server.port:04X} \S+ 01 ", text, re.MULTILINE))
+                self._sampled = max(self._sampled, open_at_once(self._server.port))
 
     def end(self) -> int:
         """Stops asking. Returns the most connections that the server has had at once.
@@ -53,4 +49,6 @@ class Bystander(threading.Thread):
         self.join()
         log = self._server.root.with_name(f"{self._server.root.name}-server.log")
         logged = re.findall(rb"http-server connected .*connCount=(\d+)", log.read_bytes())
+        if not logged and kind() != "testserver":
+            raise RuntimeError(f"{log} has no connCount, and samples alone can miss the peak")
         return max([self._sampled, *map(int, logged)])
