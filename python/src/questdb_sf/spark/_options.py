@@ -17,11 +17,6 @@ from questdb_sf._text.shown import excerpt
 from questdb_sf.errors import ConfigError, ErrorCode
 from questdb_sf.spark._fields import OptionFields
 
-_SCOPES = {
-    "STORE": ("commit_on=store",),
-    "SF_DIR": ("sf_dir",),
-    "CREATE_TABLE": ("create_table=on", "on_missing_table=create"),
-}
 _MAY_IDLE = {"sender_id", "drain_orphans", "sf_durability", "sf_sync_interval_millis"}
 _VARIABLE = "QDB_CLIENT_CONF"
 _REFERENCES = ("${env:", "${file:")
@@ -282,9 +277,9 @@ def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None
                 raise _conflict(rule["message"])
     _check_zone(given.get("ntz_zone", "UTC"))
     for name in given:
-        scope = _SCOPES.get(table()[name]["where"])
-        if scope and name not in lenient and is_set.isdisjoint(scope):
-            raise _conflict(f"{name} has no effect without {' or '.join(scope)}; remove it.")
+        needs = table()[name]["needs"]
+        if needs and name not in lenient and is_set.isdisjoint(needs.split(" or ")):
+            raise _conflict(f"{name} has no effect without {needs}; remove it.")
 
 
 def _check_zone(zone: str) -> None:

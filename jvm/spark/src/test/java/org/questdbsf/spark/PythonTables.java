@@ -45,7 +45,7 @@ final class PythonTables {
               .<ObjectNode>set("words", words)
               .put("takes", type.describe())
               .put("default", option.defaultValue())
-              .put("where", option.where().name())
+              .put("needs", String.join(" or ", option.where().settings()))
               .put("doc", option.doc())
               .toString());
     }

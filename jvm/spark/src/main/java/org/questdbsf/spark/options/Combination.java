@@ -64,7 +64,7 @@ public record Combination(String first, Kind kind, String second, String message
     };
   }
 
-  private static boolean has(SfOptions options, String setting) {
+  static boolean has(SfOptions options, String setting) {
     String[] parts = setting.split("=", 2);
     SfOption option = SfOption.valueOf(parts[0].toUpperCase(Locale.ROOT));
     if (parts.length == 1) {

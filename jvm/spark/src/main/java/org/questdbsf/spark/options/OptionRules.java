@@ -161,20 +161,17 @@ public final class OptionRules {
   }
 
   private static void checkScope(SfOptions options, SfOption option) {
-    CommitOn mode = options.commitOn();
-    String problem =
-        switch (option.where()) {
-          case STORE ->
-              mode.onDisk()
-                  ? null
-                  : "with commit_on=" + mode.text() + "; remove it or set commit_on=store";
-          case SF_DIR -> options.isSet(SfOption.SF_DIR) ? null : "without sf_dir; remove it";
-          case CREATE_TABLE -> options.createsTable() ? null : "without create_table=on; remove it";
-          case ANY, STREAM, BATCH -> null; // Spark reveals only later whether this is a stream
-        };
-    if (problem != null && options.isSet(option)) {
-      throw conflict(option + " has no effect " + problem + ".");
+    List<String> needed = option.where().settings();
+    if (!options.isSet(option)
+        || needed.isEmpty()
+        || needed.stream().anyMatch(setting -> Combination.has(options, setting))) {
+      return;
     }
+    String problem =
+        option.where() == SfOption.Where.STORE
+            ? "with commit_on=" + options.commitOn().text() + "; remove it or set commit_on=store"
+            : "without " + needed.get(0) + "; remove it";
+    throw conflict(option + " has no effect " + problem + ".");
   }
 
   /** Returns the error for use as a table in Spark's catalog. */

@@ -327,12 +327,20 @@ public enum SfOption {
     STREAM,
     /** In a batch write, not on a stream. */
     BATCH,
-    /** With {@code commit_on=store}. */
-    STORE,
-    /** With {@code sf_dir}. */
-    SF_DIR,
-    /** With {@code create_table=on} or {@code on_missing_table=create}. */
-    CREATE_TABLE
+    STORE("commit_on=store"),
+    SF_DIR("sf_dir"),
+    CREATE_TABLE("create_table=on", "on_missing_table=create");
+
+    private final List<String> settings;
+
+    Where(String... settings) {
+      this.settings = List.of(settings);
+    }
+
+    /** The settings of which an option in this scope needs one; empty if it needs none. */
+    public List<String> settings() {
+      return settings;
+    }
   }
 
   private final String key = name().toLowerCase(Locale.ROOT);
