@@ -234,7 +234,7 @@ FAULTS = (
     Fault(
         "no refit: frames are sent as they were stored",
         f"{ENGINE}/deliver/FrameConverter.java",
-        "ConvertedFrame converted = fit.convert(frame).orElse(null);",
+        "ConvertedFrame converted = match.convert(frame).orElse(null);",
         "ConvertedFrame converted = null;",
         (VALUES_FITTED,),
     ),

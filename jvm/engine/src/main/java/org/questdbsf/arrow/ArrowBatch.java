@@ -77,9 +77,9 @@ public final class ArrowBatch {
       boolean isNull = rows.isNull(row);
       try {
         if (isNull) {
-          conversion.fit.putNull();
+          conversion.converter.putNull();
         } else {
-          values.reader().put(rows.from() + row, conversion.fit, out);
+          values.reader().put(rows.from() + row, conversion.converter, out);
         }
       } catch (SfException e) {
         String fault = conversion.withRemedy(e.fault(), values.kind(), isNull);
@@ -88,7 +88,7 @@ public final class ArrowBatch {
     }
 
     String layout() {
-      return name + ":" + (conversion == null ? type : conversion.fit.target().ddl());
+      return name + ":" + (conversion == null ? type : conversion.converter.target().ddl());
     }
   }
 
@@ -105,7 +105,7 @@ public final class ArrowBatch {
   public void convert(Conversion conversion) {
     Column last = columns.remove(columns.size() - 1);
     conversion.requireFit(last.values().kind());
-    QwpType type = conversion.fit.target().type();
+    QwpType type = conversion.converter.target().type();
     columns.add(new Column(last.name(), type, last.rows(), null, last.values(), conversion));
   }
 

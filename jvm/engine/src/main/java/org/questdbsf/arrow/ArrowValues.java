@@ -17,23 +17,23 @@ import org.questdbsf.qwp.encode.SourceSpans;
 record ArrowValues(ValueKind kind, Reader reader) {
   /** Passes one value to the converter. Called once for each value that is not null, in order. */
   interface Reader {
-    void put(int index, ColumnConverter fit, ColumnBuffer out);
+    void put(int index, ColumnConverter converter, ColumnBuffer out);
   }
 
   static ArrowValues numbers(QwpType type, ArrowNumbers numbers) {
     return new ArrowValues(
-        ValueKind.of(type), (index, fit, out) -> put(numbers.get(index), fit, out));
+        ValueKind.of(type), (index, converter, out) -> put(numbers.get(index), converter, out));
   }
 
-  private static void put(Number number, ColumnConverter fit, ColumnBuffer out) {
+  private static void put(Number number, ColumnConverter converter, ColumnBuffer out) {
     if (number instanceof Long whole) {
-      fit.putInteger(whole, out);
+      converter.putInteger(whole, out);
     } else if (number instanceof Float single) {
-      fit.putFloat(single, out);
+      converter.putFloat(single, out);
     } else if (number instanceof BigDecimal decimal) {
-      fit.putDecimal(decimal, out);
+      converter.putDecimal(decimal, out);
     } else {
-      fit.putDouble(number.doubleValue(), out);
+      converter.putDouble(number.doubleValue(), out);
     }
   }
 
@@ -44,37 +44,39 @@ record ArrowValues(ValueKind kind, Reader reader) {
     }
     return new ArrowValues(
         ValueKind.TIME,
-        (index, fit, out) -> {
+        (index, converter, out) -> {
           long time = numbers.get(index).longValue();
           if (Math.multiplyHigh(time, factor) != time * factor >> 63) {
             throw ColumnConverter.invalid("time " + time + " is out of range in microseconds");
           }
-          fit.putTime(time * factor, type, out);
+          converter.putTime(time * factor, type, out);
         });
   }
 
   static ArrowValues bits(ByteBuffer bits) {
     return new ArrowValues(
         ValueKind.BOOLEAN,
-        (index, fit, out) -> fit.putBoolean((bits.get(index >> 3) >> (index & 7) & 1) != 0, out));
+        (index, converter, out) ->
+            converter.putBoolean((bits.get(index >> 3) >> (index & 7) & 1) != 0, out));
   }
 
   static ArrowValues uuids(ByteBuffer values) {
     ByteBuffer in = values.duplicate().order(ByteOrder.BIG_ENDIAN);
     return new ArrowValues(
         ValueKind.UUID,
-        (index, fit, out) -> fit.putUuid(in.getLong(index * 16), in.getLong(index * 16 + 8), out));
+        (index, converter, out) ->
+            converter.putUuid(in.getLong(index * 16), in.getLong(index * 16 + 8), out));
   }
 
   static ArrowValues spans(QwpType type, SourceSpans spans) {
     return new ArrowValues(
         ValueKind.of(type),
-        (index, fit, out) -> {
+        (index, converter, out) -> {
           byte[] bytes = spans.value(index);
           if (type == QwpType.BINARY) {
-            fit.putBinary(bytes, out);
+            converter.putBinary(bytes, out);
           } else {
-            fit.putText(bytes, 0, bytes.length, out);
+            converter.putText(bytes, 0, bytes.length, out);
           }
         });
   }
@@ -84,7 +86,8 @@ record ArrowValues(ValueKind kind, Reader reader) {
     Unnested lists = new Unnested(lengths, elements, numbers);
     return new ArrowValues(
         ValueKind.ARRAY,
-        (index, fit, out) -> NestedLists.put(lists.row(index), lengths.length, fit, out));
+        (index, converter, out) ->
+            NestedLists.put(lists.row(index), lengths.length, converter, out));
   }
 
   /** Rebuilds lists from their lengths. A null list has no entries in the next level. */

@@ -9,7 +9,7 @@ import org.questdbsf.error.SfException;
 
 /** A request to store an Arrow column as a QuestDB type other than that of its Arrow layout. */
 public final class Conversion {
-  final ColumnConverter fit;
+  final ColumnConverter converter;
   private final String label;
   private final boolean hasUnit;
 
@@ -32,16 +32,18 @@ public final class Conversion {
     if (ValueKind.of(target.type()) == ValueKind.DECIMAL && target.precision() == 0) {
       throw unsupported(type + " needs a precision and a scale here, as in DECIMAL(18,3)");
     }
-    this.fit =
+    this.converter =
         new ColumnConverter(
             "", target, hasUnit ? ConversionRules.PLAIN.withUnit(unit) : ConversionRules.PLAIN);
   }
 
   /** Throws TYPE_UNSUPPORTED if no value of this kind can be converted. */
   void requireFit(ValueKind kind) {
-    if (!kind.fits(fit.target().type())) {
+    if (!kind.fits(converter.target().type())) {
       throw unsupported(
-          "it cannot become " + fit.target().ddl() + "; cast it, or name another type in types");
+          "it cannot become "
+              + converter.target().ddl()
+              + "; cast it, or name another type in types");
     }
   }
 
@@ -50,7 +52,8 @@ public final class Conversion {
     if (isNull && (kind == ValueKind.BOOLEAN || kind == ValueKind.INTEGER)) {
       return fault + ", or name the column in zero_for_null";
     }
-    boolean guessed = !isNull && !hasUnit && kind == ValueKind.INTEGER && fit.target().isTime();
+    boolean guessed =
+        !isNull && !hasUnit && kind == ValueKind.INTEGER && converter.target().isTime();
     return guessed ? fault + "; timestamp_unit sets the unit" : fault;
   }
 

@@ -29,13 +29,16 @@ public final class ConvertedFrame {
   /**
    * How one column of the frame is treated.
    *
-   * @param fit converts its values; null to copy them
+   * @param converter converts its values; null to copy them
    * @param nullFault why a row must have a value, or null
    * @param nullIsAbsent whether a null only means that the row did not set the column
    * @param becomesDesignated whether an ordinary column is sent as the designated timestamp
    */
   public record Step(
-      ColumnConverter fit, String nullFault, boolean nullIsAbsent, boolean becomesDesignated) {
+      ColumnConverter converter,
+      String nullFault,
+      boolean nullIsAbsent,
+      boolean becomesDesignated) {
     public static final Step COPY = new Step(null, null, false, false);
   }
 
@@ -203,30 +206,30 @@ public final class ConvertedFrame {
     Cells(StoredColumn in, Step step, TableBlock to) {
       this.in = in;
       this.step = step;
-      QwpType type = step.fit == null ? in.type() : step.fit.target().type();
-      if (step.fit != null && type == QwpType.SYMBOL) {
+      QwpType type = step.converter == null ? in.type() : step.converter.target().type();
+      if (step.converter != null && type == QwpType.SYMBOL) {
         type = QwpType.VARCHAR; // the connection's dictionary belongs to the producer
       }
       this.out =
           in.name().isEmpty() || step.becomesDesignated
               ? to.designated(type)
               : to.column(in.name(), type);
-      if (step.fit == null) {
+      if (step.converter == null) {
         out.keepUnchecked();
       }
     }
 
     void put(int row, boolean keepsSymbolIds) {
       if (!in.isNull(row)) {
-        if (step.fit == null) {
+        if (step.converter == null) {
           copy(row, keepsSymbolIds);
         } else {
-          convert(row, step.fit);
+          convert(row, step.converter);
         }
       } else if (step.nullFault != null) {
         throw new SfException(ErrorCode.TABLE_MISMATCH, step.nullFault);
-      } else if (step.fit != null && !step.nullIsAbsent) {
-        step.fit.putNull();
+      } else if (step.converter != null && !step.nullIsAbsent) {
+        step.converter.putNull();
       }
     }
 
@@ -258,26 +261,27 @@ public final class ConvertedFrame {
       }
     }
 
-    private void convert(int row, ColumnConverter fit) {
+    private void convert(int row, ColumnConverter converter) {
       switch (ValueKind.of(in.type())) {
-        case BOOLEAN -> fit.putBoolean(in.integer(row) != 0, out);
-        case INTEGER -> fit.putInteger(in.integer(row), out);
-        case FLOAT -> fit.putFloat(Float.intBitsToFloat((int) in.integer(row)), out);
-        case DOUBLE -> fit.putDouble(Double.longBitsToDouble(in.integer(row)), out);
-        case DECIMAL -> fit.putDecimal(in.decimal(row), out);
+        case BOOLEAN -> converter.putBoolean(in.integer(row) != 0, out);
+        case INTEGER -> converter.putInteger(in.integer(row), out);
+        case FLOAT -> converter.putFloat(Float.intBitsToFloat((int) in.integer(row)), out);
+        case DOUBLE -> converter.putDouble(Double.longBitsToDouble(in.integer(row)), out);
+        case DECIMAL -> converter.putDecimal(in.decimal(row), out);
         case TEXT -> {
           byte[] text = text(row);
-          fit.putText(text, 0, text.length, out);
+          converter.putText(text, 0, text.length, out);
         }
-        case CHAR -> fit.putText(String.valueOf((char) in.integer(row)), out);
-        case BINARY -> fit.putBinary(in.span(row), out);
-        case TIME -> fit.putTime(in.integer(row), in.type(), out);
-        case UUID -> fit.putUuid(in.limb(row, 1), in.limb(row, 0), out);
+        case CHAR -> converter.putText(String.valueOf((char) in.integer(row)), out);
+        case BINARY -> converter.putBinary(in.span(row), out);
+        case TIME -> converter.putTime(in.integer(row), in.type(), out);
+        case UUID -> converter.putUuid(in.limb(row, 1), in.limb(row, 0), out);
         case LONG256 ->
-            fit.putLong256(in.limb(row, 0), in.limb(row, 1), in.limb(row, 2), in.limb(row, 3), out);
-        case IPV4 -> fit.putIpv4(in.integer(row), out);
-        case GEOHASH -> fit.putGeohash(in.integer(row), in.parameter(), out);
-        case ARRAY -> fit.putArray(in.elements(row), in.shape(row), out);
+            converter.putLong256(
+                in.limb(row, 0), in.limb(row, 1), in.limb(row, 2), in.limb(row, 3), out);
+        case IPV4 -> converter.putIpv4(in.integer(row), out);
+        case GEOHASH -> converter.putGeohash(in.integer(row), in.parameter(), out);
+        case ARRAY -> converter.putArray(in.elements(row), in.shape(row), out);
       }
     }
 

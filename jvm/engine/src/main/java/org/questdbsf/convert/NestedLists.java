@@ -17,7 +17,8 @@ public final class NestedLists {
    *
    * @param dimensions how deep the lists are nested; an empty list does not show it
    */
-  public static void put(List<?> lists, int dimensions, ColumnConverter fit, ColumnBuffer out) {
+  public static void put(
+      List<?> lists, int dimensions, ColumnConverter converter, ColumnBuffer out) {
     int[] shape = new int[dimensions];
     List<?> level = List.of(lists);
     for (int depth = 0; depth < dimensions; depth++) {
@@ -33,19 +34,21 @@ public final class NestedLists {
       }
       level = below;
     }
-    fit.putArray(level.stream().mapToDouble(one -> element(one, fit)).toArray(), shape, out);
+    converter.putArray(
+        level.stream().mapToDouble(one -> element(one, converter)).toArray(), shape, out);
   }
 
-  private static double element(Object element, ColumnConverter fit) {
+  private static double element(Object element, ColumnConverter converter) {
     if (element == null) {
       return Double.NaN;
     }
     if (element instanceof Long whole) {
-      return fit.element(whole);
+      return converter.element(whole);
     }
     if (!(element instanceof Number number)) {
       throw invalid(
-          "element %s does not fit %s".formatted(Escaping.value(element), fit.target().ddl()));
+          "element %s does not fit %s"
+              .formatted(Escaping.value(element), converter.target().ddl()));
     }
     double nearest = number.doubleValue();
     if (number instanceof BigDecimal decimal && !ColumnConverter.isExact(nearest, decimal)) {

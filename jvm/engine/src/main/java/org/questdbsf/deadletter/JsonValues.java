@@ -33,7 +33,7 @@ import org.questdbsf.table.RecordedCast;
  *
  * @param cast null unless the column has a recorded Spark type
  */
-record JsonValues(ColumnConverter fit, ColumnBuffer out, ZoneId zone, RecordedCast cast) {
+record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, RecordedCast cast) {
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
   private static final Pattern WHOLE = Pattern.compile("-?\\d+");
   private static final Pattern BASE64_OF_16_OR_32 = Pattern.compile(".{22}==|.{43}=");
@@ -46,50 +46,50 @@ record JsonValues(ColumnConverter fit, ColumnBuffer out, ZoneId zone, RecordedCa
   void put(Object value, String kind) {
     if (value instanceof Map<?, ?> map && map.get(NOT_UTF8) instanceof String bytes) {
       byte[] text = base64(bytes);
-      fit.putText(text, 0, text.length, out);
+      converter.putText(text, 0, text.length, out);
     } else if ("JSON".equals(kind) || value instanceof Map) {
-      fit.putText(json(value), out);
+      converter.putText(json(value), out);
     } else if (value instanceof Boolean flag) {
-      fit.putBoolean(flag, out);
+      converter.putBoolean(flag, out);
     } else if (value instanceof Digits number) {
       putNumber(number.text(), kind == null ? "" : kind);
     } else if (value instanceof String text) {
       putString(text, kind == null ? kindOf(text) : kind);
     } else if (kind == null && column() == ValueKind.TEXT) {
-      fit.putText(json(value), out);
+      converter.putText(json(value), out);
     } else {
-      int dimensions = column() == ValueKind.ARRAY ? fit.target().precision() : 1;
-      NestedLists.put((List<?>) elements(value), dimensions, fit, out);
+      int dimensions = column() == ValueKind.ARRAY ? converter.target().precision() : 1;
+      NestedLists.put((List<?>) elements(value), dimensions, converter, out);
     }
   }
 
   private ValueKind column() {
-    return ValueKind.of(fit.target().type());
+    return ValueKind.of(converter.target().type());
   }
 
   private void putNumber(String text, String kind) {
     Number number = exact(text);
     boolean floating = column() == ValueKind.FLOAT || column() == ValueKind.DOUBLE;
     if (kind.equals("FLOAT") && Float.toString(Float.parseFloat(text)).equals(text)) {
-      fit.putFloat(Float.parseFloat(text), out);
+      converter.putFloat(Float.parseFloat(text), out);
     } else if (kind.equals("DOUBLE") && Double.toString(Double.parseDouble(text)).equals(text)) {
-      fit.putDouble(Double.parseDouble(text), out);
+      converter.putDouble(Double.parseDouble(text), out);
     } else if (kind.equals("DECIMAL")) {
-      fit.putDecimal(new BigDecimal(text), out);
+      converter.putDecimal(new BigDecimal(text), out);
     } else if (kind.equals("NANOS_OF_DAY")) { // stored as microseconds
-      fit.putDecimal(new BigDecimal(text).movePointLeft(3).stripTrailingZeros(), out);
+      converter.putDecimal(new BigDecimal(text).movePointLeft(3).stripTrailingZeros(), out);
     } else if (number instanceof Long whole) {
       putInteger(whole);
     } else if (floating) {
-      fit.putText(text, out); // fits if the column prints the same number
+      converter.putText(text, out); // fits if the column prints the same number
     } else {
-      fit.putDecimal((BigDecimal) number, out);
+      converter.putDecimal((BigDecimal) number, out);
     }
   }
 
   private void putInteger(long value) {
     try {
-      fit.putInteger(value, out);
+      converter.putInteger(value, out);
     } catch (SfException e) {
       throw column() == ValueKind.TIME ? invalid(e.fault() + "; see --timestamp-unit") : e;
     }
@@ -123,17 +123,17 @@ record JsonValues(ColumnConverter fit, ColumnBuffer out, ZoneId zone, RecordedCa
   private void putString(String text, String kind) {
     Instant time = kind.equals("TIME") ? time(text) : null;
     if (time != null) {
-      fit.putTime(time, out);
+      converter.putTime(time, out);
     } else if (cast != null) {
-      fit.putTime(
+      converter.putTime(
           cast.ofInstant(ColumnConverter.instantOfText(text.getBytes(StandardCharsets.UTF_8))),
           out);
     } else if (kind.equals("BINARY")) {
-      fit.putBinary(base64(text), out);
+      converter.putBinary(base64(text), out);
     } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE")) && NOT_FINITE.contains(text)) {
-      fit.putDouble(Double.parseDouble(text), out);
+      converter.putDouble(Double.parseDouble(text), out);
     } else {
-      fit.putText(text, out);
+      converter.putText(text, out);
     }
   }
 

@@ -24,13 +24,13 @@ final class LiveTable {
       ". If it is the designated timestamp or names the table,"
           + " say so with --timestamp COLUMN or --table-column COLUMN";
 
-  private record FitKey(String field, String column, ConversionRules rules) {}
+  private record ConverterKey(String field, String column, ConversionRules rules) {}
 
   private final TableDescription facts;
   private final Map<String, RecordedType> recorded;
   private final String designated;
   private final Map<String, String> columnsByFoldedName = new HashMap<>();
-  private final Map<FitKey, ColumnConverter> fits = new HashMap<>();
+  private final Map<ConverterKey, ColumnConverter> converters = new HashMap<>();
 
   LiveTable(TableDescription facts, Map<String, RecordedType> recorded) {
     this.recorded = recorded;
@@ -90,28 +90,30 @@ final class LiveTable {
   }
 
   private void put(Letter letter, String field, String column, TableBlock block) {
-    ColumnConverter fit =
-        fits.computeIfAbsent(new FitKey(field, column, letter.rules()), this::fit);
+    ColumnConverter converter =
+        converters.computeIfAbsent(
+            new ConverterKey(field, column, letter.rules()), this::converter);
     Object value = letter.fields().get(field);
     boolean isTime = column.equals(designated);
     if (value == null && !isTime) {
-      fit.putNull();
+      converter.putNull();
       return;
     }
     if (value == null) {
       throw invalid("the designated timestamp is null; set a time");
     }
     // As text, symbols need no dictionary, so a frame's size depends on its own rows alone.
-    QwpType type = fit.target().type() == QwpType.SYMBOL ? QwpType.VARCHAR : fit.target().type();
+    QwpType type =
+        converter.target().type() == QwpType.SYMBOL ? QwpType.VARCHAR : converter.target().type();
     ColumnBuffer out = isTime ? block.designated(type) : block.column(column, type);
     RecordedCast cast =
         letter.session() == null || !recorded.containsKey(column)
             ? null
             : new RecordedCast(recorded.get(column), letter.session());
-    new JsonValues(fit, out, letter.zone(), cast).put(value, letter.types().get(field));
+    new JsonValues(converter, out, letter.zone(), cast).put(value, letter.types().get(field));
   }
 
-  private ColumnConverter fit(FitKey key) {
+  private ColumnConverter converter(ConverterKey key) {
     String type = facts.columns().get(key.column());
     ColumnType target =
         ColumnType.find(type).orElseThrow(() -> invalid("rows cannot carry the type " + type));

@@ -45,7 +45,7 @@ final class FrameConverter {
   }
 
   /** An encoded schema that a table accepts as it is, so its frames need no check of values. */
-  private record Taken(SchemaMatch fit, byte[] schema) {}
+  private record Taken(SchemaMatch match, byte[] schema) {}
 
   private final SendLoopContext context;
   private final FramePeek peek = new FramePeek();
@@ -62,8 +62,11 @@ final class FrameConverter {
   Replacement convert(long fsn, byte[] bytes, int offset, int length, AdmittedConnection admitted) {
     peek.read(bytes, offset, length);
     String table = peek.table();
-    SchemaMatch fit = table == null ? null : context.admission().fit(admitted.endpoint(), table);
-    if (fit == null || peek.rows() == 0 || isTaken(taken.get(table), fit, bytes, offset + length)) {
+    SchemaMatch match =
+        table == null ? null : context.admission().match(admitted.endpoint(), table);
+    if (match == null
+        || peek.rows() == 0
+        || isTaken(taken.get(table), match, bytes, offset + length)) {
       return null;
     }
     StoredFrame frame =
@@ -71,11 +74,12 @@ final class FrameConverter {
     if (frame == null) {
       return null; // another client's frame: the server checks it
     }
-    if (fit.takesAnyLike(frame)) {
-      taken.put(table, new Taken(fit, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
+    if (match.takesAnyLike(frame)) {
+      taken.put(
+          table, new Taken(match, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
       return null;
     }
-    ConvertedFrame converted = fit.convert(frame).orElse(null);
+    ConvertedFrame converted = match.convert(frame).orElse(null);
     if (converted == null) {
       return null;
     }
@@ -83,19 +87,19 @@ final class FrameConverter {
     List<byte[]> messages =
         converted.messages(cap == 0 ? Math.max(length, context.sizeLimit().limit()) : cap);
     return new Replacement(
-        fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(fit));
+        fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(match));
   }
 
-  private boolean isTaken(Taken last, SchemaMatch fit, byte[] bytes, int end) {
-    if (last == null || !last.fit.equals(fit)) {
+  private boolean isTaken(Taken last, SchemaMatch match, byte[] bytes, int end) {
+    if (last == null || !last.match.equals(match)) {
       return false;
     }
     int to = Math.min(end, peek.schemaAt() + last.schema.length);
     return Arrays.equals(bytes, peek.schemaAt(), to, last.schema, 0, last.schema.length);
   }
 
-  private boolean drops(SchemaMatch fit) {
-    return (fit.rules().dropsRows() && context.deadLetters() != null)
+  private boolean drops(SchemaMatch match) {
+    return (match.rules().dropsRows() && context.deadLetters() != null)
         || context.errorPolicy().of(Category.SCHEMA_MISMATCH, Retryability.PERMANENT)
             == Policy.DROP;
   }

@@ -29,7 +29,7 @@ final class RowValidator {
       TableBlock block,
       KnownTables.Entry table,
       int columns,
-      SchemaMatch fit,
+      SchemaMatch match,
       boolean typesFit,
       List<ColumnBuffer> needValues) {}
 
@@ -93,7 +93,7 @@ final class RowValidator {
     TableBlock block = rows.block;
     encoder.encode(block, rows.from, rows.to, block.dictionary(), 0, 0);
     return StoredFrame.of(encoder.array(), 0, encoder.length(), block.dictionary()::utf8)
-        .flatMap(frame -> verdict.fit.convert(frame, column -> rows.origin))
+        .flatMap(frame -> verdict.match.convert(frame, column -> rows.origin))
         .flatMap(
             converted ->
                 converted.faults().stream()
@@ -123,16 +123,16 @@ final class RowValidator {
         || verdict.table != table
         || verdict.columns != block.columnChanges()) {
       TableSpec spec = TableSpec.leftToServer(block.table(), List.of(), null);
-      SchemaMatch fit =
+      SchemaMatch match =
           new SchemaMatch(spec.with(ConversionRules.PLAIN.withNullsIn(nullKeys)), table.facts());
       verdict =
           new Verdict(
               block,
               table,
               block.columnChanges(),
-              fit,
-              fit.takesColumnsOf(block),
-              fit.needingValues(block, origin));
+              match,
+              match.takesColumnsOf(block),
+              match.needingValues(block, origin));
       verdicts.put(name, verdict);
     }
     return verdict;

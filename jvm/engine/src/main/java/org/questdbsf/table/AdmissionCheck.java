@@ -75,7 +75,7 @@ public interface AdmissionCheck {
   }
 
   /** Returns the schema match for an admitted table's frames, or null to send them unconverted. */
-  default SchemaMatch fit(Endpoint endpoint, String table) {
+  default SchemaMatch match(Endpoint endpoint, String table) {
     return null;
   }
 

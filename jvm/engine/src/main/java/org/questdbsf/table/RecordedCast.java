@@ -101,9 +101,9 @@ public final class RecordedCast implements Serializable {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof RecordedCast fit
-        && type.equals(fit.type)
-        && session.equals(fit.session);
+    return other instanceof RecordedCast cast
+        && type.equals(cast.type)
+        && session.equals(cast.session);
   }
 
   @Override

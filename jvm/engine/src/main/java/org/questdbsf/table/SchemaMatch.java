@@ -205,7 +205,7 @@ public final class SchemaMatch {
     List<Step> steps =
         frame.columns().stream().map(c -> step(c, origins.apply(c), frame.rows())).toList();
     boolean asItIs =
-        steps.stream().allMatch(step -> step.fit() == null && step.nullFault() == null);
+        steps.stream().allMatch(step -> step.converter() == null && step.nullFault() == null);
     return asItIs ? Optional.empty() : Optional.of(ConvertedFrame.of(frame, steps));
   }
 
@@ -263,11 +263,11 @@ public final class SchemaMatch {
         !isUnchecked(column.type(), origin)
             || !column.hasBitmap()
             || IntStream.range(0, rows).noneMatch(row -> isReserved(column, row));
-    ColumnConverter fit =
+    ColumnConverter converter =
         checked && holds(name, source)
             ? null
             : new ColumnConverter(name, target(name).orElse(source), spec.rules());
-    return new Step(fit, nullFault, origin == Origin.SPARSE, false);
+    return new Step(converter, nullFault, origin == Origin.SPARSE, false);
   }
 
   /** Whether a cell is one that the column's own type cannot store. */

@@ -65,7 +65,7 @@ public final class TableCheck implements AdmissionCheck {
   // Loop thread only.
   private final SqlTableWatch watch;
   private final DedupKeyRepair repair;
-  private final Map<String, SchemaMatch> fits = new HashMap<>();
+  private final Map<String, SchemaMatch> matches = new HashMap<>();
   private final Map<String, Long> checkedInRun = new HashMap<>();
   private Consumer<String> noticeListener = text -> {};
   private long checkedVersion; // on the current connection
@@ -130,19 +130,19 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
-  public SchemaMatch fit(Endpoint endpoint, String table) {
+  public SchemaMatch match(Endpoint endpoint, String table) {
     String key = key(table);
     Required wanted = required.get(key);
     if (wanted == null) {
       return null;
     }
     TableDescription facts = watch.snapshot(endpoint, table);
-    SchemaMatch fit = fits.get(key);
-    if (fit == null || !fit.isOf(wanted.spec, facts)) {
-      fit = new SchemaMatch(wanted.spec, facts);
-      fits.put(key, fit);
+    SchemaMatch match = matches.get(key);
+    if (match == null || !match.isOf(wanted.spec, facts)) {
+      match = new SchemaMatch(wanted.spec, facts);
+      matches.put(key, match);
     }
-    return fit;
+    return match;
   }
 
   /**

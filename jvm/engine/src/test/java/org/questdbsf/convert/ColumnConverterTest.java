@@ -16,7 +16,7 @@ import org.questdbsf.qwp.QwpType;
 
 /** Times and units. The integration tests compare every other pair with a server's tables. */
 class ColumnConverterTest {
-  private static ColumnConverter fit(String type, ConversionRules rules) {
+  private static ColumnConverter converter(String type, ConversionRules rules) {
     return new ColumnConverter("When", ColumnType.parse(type, "test"), rules);
   }
 
@@ -32,7 +32,7 @@ class ColumnConverterTest {
     "DATE, s, 253402300799, 253402300799000"
   })
   void numbersBecomeTimes(String type, String unit, long number, long time) {
-    assertEquals(time, fit(type, ConversionRules.STRICT.withUnit(unit)).timeOfNumber(number));
+    assertEquals(time, converter(type, ConversionRules.STRICT.withUnit(unit)).timeOfNumber(number));
   }
 
   @ParameterizedTest
@@ -46,8 +46,8 @@ class ColumnConverterTest {
     "TIMESTAMP, ns, 1, precision"
   })
   void unitsAreNotGuessed(String type, String unit, long number, String cause) {
-    ColumnConverter fit = fit(type, ConversionRules.STRICT.withUnit(unit));
-    SfException e = assertThrows(SfException.class, () -> fit.timeOfNumber(number));
+    ColumnConverter converter = converter(type, ConversionRules.STRICT.withUnit(unit));
+    SfException e = assertThrows(SfException.class, () -> converter.timeOfNumber(number));
     assertEquals(ErrorCode.VALUE_INVALID, e.code());
     assertTrue(e.getMessage().contains(cause), e.getMessage());
   }
@@ -64,12 +64,12 @@ class ColumnConverterTest {
     "2024-03-01T10:00:00.0000001Z,"
   })
   void textNeedsAnOffset(String text, Long micros) {
-    ColumnConverter fit = fit("TIMESTAMP", ConversionRules.STRICT);
+    ColumnConverter converter = converter("TIMESTAMP", ConversionRules.STRICT);
     byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
     if (micros == null) {
-      assertThrows(SfException.class, () -> fit.timeOfText(utf8, 0, utf8.length));
+      assertThrows(SfException.class, () -> converter.timeOfText(utf8, 0, utf8.length));
     } else {
-      assertEquals(micros, fit.timeOfText(utf8, 0, utf8.length));
+      assertEquals(micros, converter.timeOfText(utf8, 0, utf8.length));
     }
   }
 
@@ -86,7 +86,7 @@ class ColumnConverterTest {
             true,
             true);
     assertEquals(rules, ConversionRules.fromMap(rules.toMap()));
-    assertEquals(2000, fit("TIMESTAMP", rules).timeOfNumber(2));
+    assertEquals(2000, converter("TIMESTAMP", rules).timeOfNumber(2));
     assertEquals("s", rules.amendedBy(ConversionRules.STRICT.withUnit("ns")).unit());
     assertEquals("s", ConversionRules.STRICT.amendedBy(rules).unit());
   }

@@ -171,15 +171,15 @@ public final class ColumnChanges {
   }
 
   private ColumnType sinkType(String name, DataType type) {
-    SchemaCheck.ColumnMatch fit =
+    SchemaCheck.ColumnMatch match =
         SchemaCheck.columns(options, new StructType().add(name, type), null).get(0);
-    if (fit.target() == null) {
+    if (match.target() == null) {
       throw new SfException(
           ErrorCode.TYPE_UNSUPPORTED,
           "column '%s' cannot be %s: QuestDB has no such type; see `questdb-sf manual types`."
               .formatted(name, type.sql()));
     }
-    return fit.target();
+    return match.target();
   }
 
   private String newName(String name) {

@@ -53,9 +53,9 @@ record TimeColumn(StructField field, String source, Instant latest) {
     Map<String, String> paths = new LinkedHashMap<>();
     flat.renamed().forEach((path, name) -> paths.put(name, path));
     List<TimeColumn> found = new ArrayList<>();
-    for (SchemaCheck.ColumnMatch fit : SchemaCheck.columns(flat.options(), flat.schema(), null)) {
-      StructField field = fit.column();
-      QwpType stored = fit.target() == null ? null : fit.target().type();
+    for (SchemaCheck.ColumnMatch match : SchemaCheck.columns(flat.options(), flat.schema(), null)) {
+      StructField field = match.column();
+      QwpType stored = match.target() == null ? null : match.target().type();
       boolean isTime = SparkType.of(field.dataType()).valueKind() == ValueKind.TIME;
       String source = source(frame, paths.getOrDefault(field.name(), field.name()));
       if (stored == QwpType.TIMESTAMP && isTime) {

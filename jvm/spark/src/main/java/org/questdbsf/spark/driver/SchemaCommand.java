@@ -109,7 +109,7 @@ public final class SchemaCommand {
       report.error("schema", e.detail(), "");
       return;
     }
-    List<SchemaCheck.ColumnMatch> fits = start.columns(live);
+    List<SchemaCheck.ColumnMatch> matches = start.columns(live);
     PlanPreview preview = null;
     String refusal = null;
     try {
@@ -124,34 +124,34 @@ public final class SchemaCommand {
           "is not set; a batch write uses " + time + ", the table's designated timestamp",
           "for a stream, set timestamp=" + time);
     }
-    for (SchemaCheck.ColumnMatch fit : fits) {
-      column(fit, time, live);
+    for (SchemaCheck.ColumnMatch match : matches) {
+      column(match, time, live);
     }
     if (preview != null) {
       preview.warnings().forEach(warning -> report.warning("schema", warning, ""));
       if (live != null || preview.ddl() != null) {
         report.ok("schema", "all columns fit the table");
       }
-    } else if (!isShown(refusal, fits)) {
+    } else if (!isShown(refusal, matches)) {
       report.error("schema", refusal, "");
     }
   }
 
-  private static boolean isShown(String refusal, List<SchemaCheck.ColumnMatch> fits) {
-    return fits.stream()
-        .anyMatch(fit -> fit.fault() != null && fit.fault().detail().equals(refusal));
+  private static boolean isShown(String refusal, List<SchemaCheck.ColumnMatch> matches) {
+    return matches.stream()
+        .anyMatch(match -> match.fault() != null && match.fault().detail().equals(refusal));
   }
 
-  private void column(SchemaCheck.ColumnMatch fit, String time, TableDescription live) {
-    String name = fit.column().name();
-    String source = fit.column().dataType().sql();
-    if (fit.fault() != null) {
-      report.error("column " + name, fit.fault().detail(), "");
-    } else if (fit.target() == null) {
+  private void column(SchemaCheck.ColumnMatch match, String time, TableDescription live) {
+    String name = match.column().name();
+    String source = match.column().dataType().sql();
+    if (match.fault() != null) {
+      report.error("column " + name, match.fault().detail(), "");
+    } else if (match.target() == null) {
       report.warning("column " + name, source + " is not written", "cast it, or drop it");
     } else {
       report.ok(
-          "column " + name, source + " becomes " + fit.target().ddl() + remark(name, time, live));
+          "column " + name, source + " becomes " + match.target().ddl() + remark(name, time, live));
     }
   }
 

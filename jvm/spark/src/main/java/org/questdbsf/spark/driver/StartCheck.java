@@ -210,7 +210,7 @@ public final class StartCheck {
     try {
       SqlOverHttp sql = new SqlOverHttp(connect.bounded(1));
       var types = RecordedTypes.visible(sql, server, live);
-      plan = recorded.fit(plan, options, live, types);
+      plan = recorded.applyTo(plan, options, live, types);
       recorded = recorded.having(live);
     } catch (SqlFailure e) {
       warnings.add(RecordedCast.unread(live, e));

@@ -13,7 +13,7 @@ import org.questdbsf.spark.plan.SparkType;
  * Writes nested arrays of numbers, which must be rectangular. QuestDB reads a NaN element as null.
  */
 final class ArrayWriter implements FieldWriter {
-  private final ColumnConverter fit;
+  private final ColumnConverter converter;
 
   private final SparkType leaf;
   private final int dimensions;
@@ -23,8 +23,8 @@ final class ArrayWriter implements FieldWriter {
   private double[] elements = new double[0];
   private int count;
 
-  ArrayWriter(ColumnPlan column, ColumnConverter fit) {
-    this.fit = fit;
+  ArrayWriter(ColumnPlan column, ColumnConverter converter) {
+    this.converter = converter;
     this.dimensions = SparkType.dimensions(column.source());
     this.leaf = SparkType.of(SparkType.leaf(column.source()));
   }
@@ -38,7 +38,7 @@ final class ArrayWriter implements FieldWriter {
     for (int i = 0; i < dimensions; i++) {
       shape[i] = Math.max(0, shape[i]); // dimensions below an empty array are still -1
     }
-    fit.putArray(Arrays.copyOf(elements, count), shape, out);
+    converter.putArray(Arrays.copyOf(elements, count), shape, out);
   }
 
   private void flatten(ArrayData array, int level) {
@@ -78,10 +78,10 @@ final class ArrayWriter implements FieldWriter {
     switch (leaf) {
       case DOUBLE -> elements[count++] = array.getDouble(i);
       case FLOAT -> elements[count++] = array.getFloat(i);
-      case BYTE -> elements[count++] = fit.element(array.getByte(i));
-      case SHORT -> elements[count++] = fit.element(array.getShort(i));
-      case INT -> elements[count++] = fit.element(array.getInt(i));
-      case LONG -> elements[count++] = fit.element(array.getLong(i));
+      case BYTE -> elements[count++] = converter.element(array.getByte(i));
+      case SHORT -> elements[count++] = converter.element(array.getShort(i));
+      case INT -> elements[count++] = converter.element(array.getInt(i));
+      case LONG -> elements[count++] = converter.element(array.getLong(i));
       default -> throw new IllegalStateException("unsupported array element type " + leaf);
     }
   }

@@ -31,14 +31,14 @@ public final class FieldWriters {
   }
 
   /** The writer of a column; the pair of types was checked by {@code ColumnTypes}. */
-  static FieldWriter of(ColumnPlan column, ColumnConverter fit, SfOptions options) {
+  static FieldWriter of(ColumnPlan column, ColumnConverter converter, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (kind.fitsJson() && column.target().type() == QwpType.VARCHAR) {
       return new JsonText(column.source());
     }
     if (column.cast() != null) {
       TimeWriters.InstantReader reader = TimeWriters.cast(kind, column.cast());
-      return (row, i, out) -> fit.putTime(reader.read(row, i), out);
+      return (row, i, out) -> converter.putTime(reader.read(row, i), out);
     }
     if (column.isUnchecked()) {
       return switch (kind) {
@@ -48,18 +48,18 @@ public final class FieldWriters {
       };
     }
     return switch (kind) {
-      case BOOLEAN -> (row, i, out) -> fit.putBoolean(row.getBoolean(i), out);
-      case BYTE -> (row, i, out) -> fit.putInteger(row.getByte(i), out);
-      case SHORT -> (row, i, out) -> fit.putInteger(row.getShort(i), out);
-      case INT -> (row, i, out) -> fit.putInteger(row.getInt(i), out);
-      case LONG, DAY_TIME_INTERVAL -> (row, i, out) -> fit.putInteger(row.getLong(i), out);
-      case FLOAT -> (row, i, out) -> fit.putFloat(row.getFloat(i), out);
-      case DOUBLE -> (row, i, out) -> fit.putDouble(row.getDouble(i), out);
-      case DECIMAL -> decimal((DecimalType) column.source(), fit);
-      case STRING -> new TextWriter(fit);
-      case BINARY -> (row, i, out) -> fit.putBinary(row.getBinary(i), out);
-      case DOUBLE_ARRAY, LONG_ARRAY -> new ArrayWriter(column, fit);
-      default -> TimeWriters.of(kind, fit, options);
+      case BOOLEAN -> (row, i, out) -> converter.putBoolean(row.getBoolean(i), out);
+      case BYTE -> (row, i, out) -> converter.putInteger(row.getByte(i), out);
+      case SHORT -> (row, i, out) -> converter.putInteger(row.getShort(i), out);
+      case INT -> (row, i, out) -> converter.putInteger(row.getInt(i), out);
+      case LONG, DAY_TIME_INTERVAL -> (row, i, out) -> converter.putInteger(row.getLong(i), out);
+      case FLOAT -> (row, i, out) -> converter.putFloat(row.getFloat(i), out);
+      case DOUBLE -> (row, i, out) -> converter.putDouble(row.getDouble(i), out);
+      case DECIMAL -> decimal((DecimalType) column.source(), converter);
+      case STRING -> new TextWriter(converter);
+      case BINARY -> (row, i, out) -> converter.putBinary(row.getBinary(i), out);
+      case DOUBLE_ARRAY, LONG_ARRAY -> new ArrayWriter(column, converter);
+      default -> TimeWriters.of(kind, converter, options);
     };
   }
 
@@ -82,14 +82,14 @@ public final class FieldWriters {
         : new PackedColumns.Field(out, column.ordinal(), bytes, factor);
   }
 
-  private static FieldWriter decimal(DecimalType source, ColumnConverter fit) {
+  private static FieldWriter decimal(DecimalType source, ColumnConverter converter) {
     int precision = source.precision();
     int scale = source.scale();
     return (row, i, out) -> {
       if (precision <= MAX_LONG_DIGITS && row instanceof UnsafeRow) {
-        fit.putDecimal(row.getLong(i), scale, out); // how UnsafeRow keeps up to 18 digits
+        converter.putDecimal(row.getLong(i), scale, out); // how UnsafeRow keeps up to 18 digits
       } else {
-        fit.putDecimal(row.getDecimal(i, precision, scale).toJavaBigDecimal(), out);
+        converter.putDecimal(row.getDecimal(i, precision, scale).toJavaBigDecimal(), out);
       }
     };
   }
@@ -114,11 +114,11 @@ public final class FieldWriters {
 
   /** Reads the bytes of a {@link UTF8String} in place, copying only those that are off the heap. */
   private static final class TextWriter implements FieldWriter {
-    private final ColumnConverter fit;
+    private final ColumnConverter converter;
     private byte[] scratch = new byte[0];
 
-    TextWriter(ColumnConverter fit) {
-      this.fit = fit;
+    TextWriter(ColumnConverter converter) {
+      this.converter = converter;
     }
 
     @Override
@@ -126,14 +126,15 @@ public final class FieldWriters {
       UTF8String text = row.getUTF8String(ordinal);
       int length = text.numBytes();
       if (text.getBaseObject() instanceof byte[] bytes) {
-        fit.putText(bytes, (int) (text.getBaseOffset() - Platform.BYTE_ARRAY_OFFSET), length, out);
+        converter.putText(
+            bytes, (int) (text.getBaseOffset() - Platform.BYTE_ARRAY_OFFSET), length, out);
         return;
       }
       if (scratch.length < length) {
         scratch = new byte[Math.max(length, 2 * scratch.length)];
       }
       text.writeToMemory(scratch, Platform.BYTE_ARRAY_OFFSET);
-      fit.putText(scratch, 0, length, out);
+      converter.putText(scratch, 0, length, out);
     }
   }
 }

@@ -44,9 +44,9 @@ public final class RowEncoder {
     for (int i = 0; i < ordinals.length; i++) {
       ColumnPlan column = columns.get(i);
       ordinals[i] = column.ordinal();
-      ColumnConverter fit = new ColumnConverter(column.name(), column.target(), rules);
-      writers[i] = FieldWriters.of(column, fit, options);
-      nullChecks[i] = column.target().hasNull() || column.isUnchecked() ? null : fit;
+      ColumnConverter converter = new ColumnConverter(column.name(), column.target(), rules);
+      writers[i] = FieldWriters.of(column, converter, options);
+      nullChecks[i] = column.target().hasNull() || column.isUnchecked() ? null : converter;
     }
     ColumnPlan time = plan.designated();
     this.designated =

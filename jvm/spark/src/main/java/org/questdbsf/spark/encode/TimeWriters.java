@@ -31,38 +31,38 @@ final class TimeWriters {
 
   private TimeWriters() {}
 
-  static FieldWriter of(SparkType kind, ColumnConverter fit, SfOptions options) {
+  static FieldWriter of(SparkType kind, ColumnConverter converter, SfOptions options) {
     if (kind == SparkType.TIME) {
-      return (row, i, out) -> fit.putInteger(microsOfDay(row.getLong(i)), out);
+      return (row, i, out) -> converter.putInteger(microsOfDay(row.getLong(i)), out);
     }
     if (kind.isNanos()) {
       InstantReader reader = instants(kind, options);
-      return (row, i, out) -> fit.putTime(reader.read(row, i), out);
+      return (row, i, out) -> converter.putTime(reader.read(row, i), out);
     }
     LongReader reader = longs(kind, options);
     QwpType unit = unit(kind);
-    return (row, i, out) -> fit.putTime(reader.read(row, i), unit, out);
+    return (row, i, out) -> converter.putTime(reader.read(row, i), unit, out);
   }
 
   /** Reads the designated timestamp in the unit of its column. */
-  static LongReader designated(ColumnPlan column, ColumnConverter fit, SfOptions options) {
+  static LongReader designated(ColumnPlan column, ColumnConverter converter, SfOptions options) {
     SparkType kind = SparkType.of(column.source());
     if (kind.isNanos() || column.cast() != null) {
       InstantReader reader =
           column.cast() == null ? instants(kind, options) : cast(kind, column.cast());
-      return (row, i) -> fit.time(reader.read(row, i));
+      return (row, i) -> converter.time(reader.read(row, i));
     }
     LongReader reader = longs(kind, options);
     QwpType unit = unit(kind);
     return switch (kind) {
-      case INT -> (row, i) -> fit.timeOfNumber(row.getInt(i));
-      case LONG -> (row, i) -> fit.timeOfNumber(row.getLong(i));
+      case INT -> (row, i) -> converter.timeOfNumber(row.getInt(i));
+      case LONG -> (row, i) -> converter.timeOfNumber(row.getLong(i));
       case STRING ->
           (row, i) -> {
             byte[] text = row.getUTF8String(i).getBytes();
-            return fit.timeOfText(text, 0, text.length);
+            return converter.timeOfText(text, 0, text.length);
           };
-      default -> (row, i) -> fit.time(reader.read(row, i), unit);
+      default -> (row, i) -> converter.time(reader.read(row, i), unit);
     };
   }
 

@@ -103,7 +103,7 @@ final class LaneTables {
       return plan;
     }
     Map<String, RecordedType> types = check.known().recordedTypes(table);
-    return types == null ? null : task.recorded().fit(plan, task.options(), table, types);
+    return types == null ? null : task.recorded().applyTo(plan, task.options(), table, types);
   }
 
   /**

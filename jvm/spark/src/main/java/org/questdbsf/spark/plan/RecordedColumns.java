@@ -56,7 +56,7 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
    * @throws org.questdbsf.error.SfException CONFIG_CONFLICT if {@code ntz_zone} is not the zone of
    *     a column
    */
-  public RowPlan fit(
+  public RowPlan applyTo(
       RowPlan plan, SfOptions options, TableDescription table, Map<String, RecordedType> record) {
     Map<String, RecordedType> types = new HashMap<>();
     record.forEach((name, type) -> types.put(Names.fold(name), type));

@@ -76,10 +76,10 @@ public final class SchemaCheck {
    */
   public static List<ColumnMatch> columns(
       SfOptions options, StructType schema, TableDescription live) {
-    return new SchemaCheck(options, schema, live).fits();
+    return new SchemaCheck(options, schema, live).matches();
   }
 
-  private List<ColumnMatch> fits() {
+  private List<ColumnMatch> matches() {
     int table = ordinalOf(SfOption.TABLE_COLUMN);
     int timestamp = ordinalOf(SfOption.TIMESTAMP);
     return IntStream.range(0, fields.length)
@@ -138,19 +138,19 @@ public final class SchemaCheck {
    * on its own it is refused only if it may go into a CREATE statement.
    */
   private void checkColumns(StructField designated, boolean mayCreate) {
-    List<ColumnMatch> fits = fits();
+    List<ColumnMatch> matches = matches();
     int maxBytes = FlatSchema.maxNameBytes(options);
     List<String> names = new ArrayList<>();
     boolean refused = false;
-    for (ColumnMatch fit : fits) {
-      String name = fit.column().name();
+    for (ColumnMatch match : matches) {
+      String name = match.column().name();
       Optional<String> fault = Names.columnFault(name, maxBytes);
-      refused |= fit.fault() != null;
-      if (fault.isPresent() && (fit.target() != null || fit.fault() != null)) {
+      refused |= match.fault() != null;
+      if (fault.isPresent() && (match.target() != null || match.fault() != null)) {
         names.add(
             "'%s' %s (clean: '%s')"
                 .formatted(name, fault.get(), Names.cleanColumn(name, maxBytes)));
-        refused |= mayCreate || !fit.column().equals(designated);
+        refused |= mayCreate || !match.column().equals(designated);
       }
     }
     if (!refused) {
@@ -164,25 +164,25 @@ public final class SchemaCheck {
               "column names are not valid; rename them, or set column_names=clean: %s."
                   .formatted(String.join("; ", names))));
     }
-    List<ColumnMatch> misfits = fits.stream().filter(fit -> fit.fault() != null).toList();
-    misfits.forEach(fit -> refusals.add(fit.fault()));
-    refusals.throwIfAny(structAdvice(misfits, designated));
+    List<ColumnMatch> mismatches = matches.stream().filter(match -> match.fault() != null).toList();
+    mismatches.forEach(match -> refusals.add(match.fault()));
+    refusals.throwIfAny(structAdvice(mismatches, designated));
   }
 
   /** Names the options that refused structs need, and those of a windowed aggregation. */
-  private String structAdvice(List<ColumnMatch> misfits, StructField designated) {
+  private String structAdvice(List<ColumnMatch> mismatches, StructField designated) {
     String flatten = "";
     String window = "";
-    for (ColumnMatch fit : misfits) {
-      if (fit.column().dataType() instanceof StructType struct && struct.fields().length > 0) {
+    for (ColumnMatch match : mismatches) {
+      if (match.column().dataType() instanceof StructType struct && struct.fields().length > 0) {
         flatten = " To write the fields of a struct as columns, set unsupported=flatten.";
         boolean isWindow = List.of(struct.fieldNames()).equals(List.of("start", "end"));
-        if (isWindow && (designated == null || designated.equals(fit.column()))) {
+        if (isWindow && (designated == null || designated.equals(match.column()))) {
           window =
               (" For a windowed aggregation, set timestamp=%s.start, and with"
                    + " outputMode(\"update\") set update_keys to the other columns that it groups"
                    + " by.")
-                  .formatted(fit.column().name());
+                  .formatted(match.column().name());
         }
       }
     }
