@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 
 /**
  * Holds back a table's frames until the table is known, or has been created as requested, on the
- * connected server. Otherwise the server would create it without keys. {@link #fit} then tells
+ * connected server. Otherwise the server would create it without keys. {@link #match} then tells
  * which columns of a frame must be converted. Each send loop has its own check; any thread may call
  * {@link #require}, {@link #facts}, {@link #retentionFloor} and {@link #suspendedTables}. Results
  * stay valid until the connection or the table changes. {@link SqlTableWatch} notices such changes,
