@@ -5,9 +5,10 @@ A message looks like {"at": "2026-01-01T08:00:00+01:00", "city": "Lyon", "fare":
 """
 
 import argparse
+import os
 
 from pyspark.sql import SparkSession
-from pyspark.sql.functions import col, from_json, struct, when
+from pyspark.sql import functions as sf
 
 from questdb_sf.spark import configure
 
@@ -29,23 +30,30 @@ messages = (
     .load()
 )
 
-text = col("value").cast("string")
+text = sf.col("value").cast("string")
 schema = "at TIMESTAMP, city STRING, fare DOUBLE, unparsed STRING"
-ride = from_json(text, schema, {"columnNameOfCorruptRecord": "unparsed"})
+ride = sf.from_json(text, schema, {"columnNameOfCorruptRecord": "unparsed"})
+# from_json reports none of these faults: it replaces characters, and ignores a second object.
+is_utf8 = sf.format_string("%s", text) == text
+is_one_object = sf.json_array_length(sf.format_string("[%s]", text)) == 1
+without_pairs = sf.regexp_replace(text, r"(?i)\\\\|\\ud[89ab]..\\ud[c-f]..", "")
+has_half_a_pair = without_pairs.rlike(r"(?i)\\ud[89a-f]")
+parsed = sf.col("ride.unparsed").isNull() & is_utf8 & is_one_object & ~has_half_a_pair
+
 rides = messages.withColumn("ride", ride).select(
     # A message that was not parsed in full gets no time, so the sink makes a dead letter of it.
-    when(col("ride.unparsed").isNull(), col("ride.at")).alias("at"),
+    sf.when(parsed, sf.col("ride.at")).alias("at"),
     "ride.city",
     "ride.fare",
     "partition",
     "offset",
     # With unsupported=skip, a struct stays out of the table, but a dead letter has it.
-    struct(text.alias("text")).alias("message"),
+    sf.struct(text.alias("text")).alias("message"),
 )
 
 writer = (
     rides.writeStream.format("questdb-sf")
-    .option("addr", "localhost:9000")
+    .option("addr", os.environ.get("QUESTDB_ADDR", "localhost:9000"))
     .option("table", "rides")
     .option("timestamp", "at")
     .option("symbols", "city")

@@ -21,7 +21,7 @@ Ride = tuple[int, str | None, float | None]
 
 _FIRST_SECOND = 1_774_745_700
 """Five minutes before the clocks of Europe go forward."""
-_CITIES = ("Lyon", "São Paulo", "東京", "O'Fallon", 'a "b",\n😀', None)
+_CITIES = ("Lyon", "São Paulo", "東京", "O'Fallon", 'a "b",\n😀', "\ufffd %s \\ud83d", None)
 _ZONES = [timezone(timedelta(minutes=minutes)) for minutes in (0, 345, -210)]
 
 
@@ -55,6 +55,10 @@ def _malformed(number: int, whole: bytes) -> bytes | None:
         b'{"city": "Oslo"}',
         f"ride {number}: 'Köln'\n\t\\".encode(),
         b"\xff\xfe\x00" + whole,
+        # from_json accepts these three, and changes or drops a part of each.
+        b'{"at": "2026-03-29T00:00:00Z", "city": "Z\xfcrich"}',
+        rb'{"at": "2026-03-29T00:00:00Z", "city": "cut \ud83d"}',
+        whole + b"\n" + whole,
         b"",
         None,
     )
@@ -85,7 +89,7 @@ class Topic:
             at = datetime.fromtimestamp(0, _ZONES[number % 3]) + timedelta(microseconds=micros)
             city, fare = _CITIES[number % len(_CITIES)], number / 7 if number % 11 else None
             ride = {"at": at.isoformat(), "city": city, "fare": fare}
-            value: bytes | None = json.dumps(ride, ensure_ascii=False).encode()
+            value: bytes | None = json.dumps(ride, ensure_ascii=number % 2 == 0).encode()
             if number % 101 == 50 and not all_good:
                 value = self.malformed[partition, offset] = _malformed(number // 101, value or b"")
             else:
