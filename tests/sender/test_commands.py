@@ -140,7 +140,7 @@ def test_rows_are_sent_again_and_those_that_cannot_be_stay(
     assert run("dlq", "list", tmp_path) == 0
     listed = capsys.readouterr().out
     assert "rows-q-4-2-1.jsonl  rows  5     letters" in listed
-    assert "VALUE_INVALID: table 'letters', column 'v': no" in listed
+    assert " UTC  VALUE_INVALID: table 'letters', column 'v': no" in listed
     assert run("dlq", "show", tmp_path) == 0
     assert "row 3: letters.v: table 'letters', column 'v': no" in capsys.readouterr().out
 

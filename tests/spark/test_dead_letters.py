@@ -65,6 +65,16 @@ def test_the_start_probes_the_place_with_the_sessions_settings(spark, options, t
     assert ids((tmp_path / "letters").as_uri()) == [BIG]
 
 
+def test_the_drivers_log_says_where_rows_went_and_why(spark, options, spark_log):
+    save(spark.sql(f"SELECT {BIG} id, timestamp_seconds(1) ts"), options)
+    place = options["dead_letter_dir"]
+    (line,) = eventually(
+        "the warning", lambda: [x for x in spark_log().splitlines() if f"{place}/rows-" in x]
+    )
+    assert "has dead letters: 1 row" in line
+    assert "VALUE_INVALID" in line
+
+
 @pytest.mark.parametrize(
     "way", ["rows", "foreachBatch", pytest.param("frames", marks=pytest.mark.scripted)]
 )

@@ -324,7 +324,7 @@ def _describe_outage(outage: dict[str, str]) -> str:
     age = times.ago(outage.get("waiting_since"), now)
     since = times.clock(outage.get("since"))
     attempts = outage.get("attempts", "0")
-    tried = "" if attempts == "0" else f", {attempts} attempts"
+    tried = {"0": "", "1": ", 1 attempt"}.get(attempts, f", {attempts} attempts")
     state = outage.get("state", "?").lower().replace("ok", "connected, no acknowledgement")
     return (
         f"the oldest for {age}: {state}, server {outage.get('host', '?')}, since {since}{tried}: "

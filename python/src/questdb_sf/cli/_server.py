@@ -110,7 +110,7 @@ def list_letters(options: argparse.Namespace) -> int:
                     letter.kind,
                     letter.rows,
                     ", ".join(letter.tables) or _NO_TABLE,
-                    f"{letter.at:%Y-%m-%d %H:%M:%S}",
+                    f"{letter.at:%Y-%m-%d %H:%M:%S} UTC",
                     letter.reason.splitlines()[0] if letter.reason else "",
                 )
                 for letter in letters

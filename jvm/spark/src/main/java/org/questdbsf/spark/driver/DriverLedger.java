@@ -322,6 +322,11 @@ public final class DriverLedger {
   }
 
   private void emit(SfEvent event) {
+    if (event.kind() == SfEvent.Kind.DEAD_LETTER) {
+      try (var scope = LogContext.ofQuery(run.queryId(), null).open()) {
+        LOG.warn("Query {} has dead letters: {}", run.queryId(), event.message());
+      }
+    }
     if (event.error() == null) {
       handlers.fire(event);
       return;
