@@ -19,10 +19,10 @@ Results = Mapping[str, Comparison]
 
 _HEAD = ("key", "what", "ours", "theirs", "ratio", "spread", "goal", "result")
 _START, _END = "<!-- Written by `make bench ARGS=--write`. -->\n", "<!-- End of the figures. -->"
-_SEPARATE = " from a separate run:\n"
+_SEPARATE = " had a separate run, on this machine:\n"
 _HEADLINES = {
     "A batch write into a database, timed until its rows are visible, runs at": {
-        "database_vs_java": "a sink around QuestDB's Java client",
+        "database_vs_java": "a Spark sink that uses QuestDB's Java client",
         "database_vs_released": "QuestDB's Python client in Spark",
         "database_vs_jdbc": "Spark's JDBC sink",
     },
@@ -139,7 +139,7 @@ def headlines(rows: Mapping[str, Row]) -> str:
         rate = float(rows[key].ours.split()[0])
         lines.append(
             f"- {what} {rate:.1f} million rows a second. That is {_compared(rows[key], rivals[key])}, "
-            "the fastest other way that was measured."
+            "which was the fastest alternative measured."
         )
     return "\n".join(lines)
 

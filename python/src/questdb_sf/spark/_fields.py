@@ -60,10 +60,10 @@ class OptionFields:
     """String column that names each row's table. It is not written."""
 
     timestamp: str | None = None
-    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with
-    timestamp_unit. It may be a field of a struct, such as window.start. Required for streams
-    unless server_timestamp is on. Default for a batch write: the column that is named like the
-    table's designated timestamp.
+    """Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or
+    Long with timestamp_unit. It may be a field of a struct, such as window.start. Required for
+    streams unless server_timestamp is on. Default for a batch write: the column that is named
+    like the table's designated timestamp.
     """
 
     server_timestamp: bool | None = None
@@ -330,7 +330,9 @@ class OptionFields:
     """
 
     dead_letter_dir: str | None = None
-    """Directory (any Hadoop path) for dropped frames and rows. Required by drop and dead_letter."""
+    """Directory (any Hadoop path) for dropped frames and rows. Required with
+    on_row_error=dead_letter, and with a policy of drop, such as on_server_error=drop.
+    """
 
     dead_letter_dir_is_persistent: bool | None = None
     """Confirms that a local dead_letter_dir outlives executors. Required for one with

@@ -57,9 +57,10 @@ public enum SfOption {
   TIMESTAMP(
       of(STRING),
       null,
-      "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, or Long with"
-          + " timestamp_unit. It may be a field of a struct, such as window.start. Required for"
-          + " streams unless server_timestamp is on. Default for a batch write: the column that is"
+      "Column to use as the designated timestamp: Timestamp, TimestampNTZ, Date, ISO text, or"
+          + " Long with timestamp_unit. It may be a field of a struct, such as window.start."
+          + " Required for streams unless server_timestamp is on."
+          + " Default for a batch write: the column that is"
           + " named like the table's designated timestamp."),
   SERVER_TIMESTAMP(
       bool(),
@@ -275,7 +276,8 @@ public enum SfOption {
   DEAD_LETTER_DIR(
       of(STRING),
       null,
-      "Directory (any Hadoop path) for dropped frames and rows. Required by drop and dead_letter."),
+      "Directory (any Hadoop path) for dropped frames and rows. Required with"
+          + " on_row_error=dead_letter, and with a policy of drop, such as on_server_error=drop."),
   DEAD_LETTER_DIR_IS_PERSISTENT(
       bool(),
       "off",
