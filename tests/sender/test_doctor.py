@@ -64,7 +64,9 @@ def test_finds_a_sender_that_waits_in_memory() -> None:
         return [one for one in doctor.outages() if addr in one.what]
 
     conf = f"ws::addr={addr};initial_connect_retry=async;close_flush_timeout_millis=0;"
-    with Sender(conf + "reconnect_max_backoff_millis=200;") as sender:
+    # The note must not wait for the next attempt, which is an hour away.
+    conf += "reconnect_initial_backoff_millis=3600000;reconnect_max_backoff_millis=3600000;"
+    with Sender(conf) as sender:
         assert sender.state.kind.name == "RECONNECTING"
         for n in range(7):
             sender.row("t", columns={"n": n}, at=datetime.now(timezone.utc))
@@ -72,6 +74,7 @@ def test_finds_a_sender_that_waits_in_memory() -> None:
         (finding,) = eventually("the note", found)
         assert (finding.level, finding.about) == (doctor.ACTION, f"PID {os.getpid()}")
         assert finding.what.startswith("7 rows")
+        assert "1 attempt: cannot connect" in finding.what
     assert not found()
 
 

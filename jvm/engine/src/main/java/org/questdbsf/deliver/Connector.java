@@ -35,6 +35,7 @@ import org.slf4j.Logger;
 final class Connector {
   private static final Logger LOG = EscapingLogger.of(Connector.class);
   private static final int SINK_AUTH_ROUNDS = 3;
+  private static final long BACKOFF_STEP_NANOS = MILLISECONDS.toNanos(250);
 
   /** A full server leaves a WebSocket waiting, while the loop holds a connection for SQL. */
   private static final long SCARCE_CONNECT_MILLIS = 5000;
@@ -338,8 +339,19 @@ final class Connector {
     }
     boolean onlyRoles = round.only(Kind.ROLE_TOPOLOGY, Kind.ROLE_TRANSIENT); // includes small caps
     long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();
-    stopSignal.pause(Math.min(MILLISECONDS.toNanos(sleep), remainingBudget(now, round)));
+    long pause = Math.min(MILLISECONDS.toNanos(sleep), remainingBudget(now, round));
+    context.progress().reconnecting(outage.at(), cause, lastHost, attempts);
+    backOff(pause);
     hosts.beginRound(true);
+  }
+
+  /** Sleeps in steps, so that a long back-off delays neither the warning nor the doctor's note. */
+  private void backOff(long nanos) throws InterruptedException {
+    long end = clock.nanoTime() + nanos;
+    do {
+      stopSignal.pause(Math.min(end - clock.nanoTime(), BACKOFF_STEP_NANOS));
+      noProgress.check(clock.nanoTime());
+    } while (end - clock.nanoTime() > 0);
   }
 
   private boolean mayRetry() {
