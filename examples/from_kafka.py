@@ -33,12 +33,14 @@ messages = (
 text = sf.col("value").cast("string")
 schema = "at TIMESTAMP, city STRING, fare DOUBLE, unparsed STRING"
 ride = sf.from_json(text, schema, {"columnNameOfCorruptRecord": "unparsed"})
-# from_json reports none of these faults: it replaces characters, and ignores a second object.
+# from_json reports none of these faults. It replaces characters, ignores a second object,
+# and gives today's date to a time that has none.
 is_utf8 = sf.format_string("%s", text) == text
 is_one_object = sf.json_array_length(sf.format_string("[%s]", text)) == 1
 without_pairs = sf.regexp_replace(text, r"(?i)\\\\|\\ud[89ab]..\\ud[c-f]..", "")
 has_half_a_pair = without_pairs.rlike(r"(?i)\\ud[89a-f]")
-parsed = sf.col("ride.unparsed").isNull() & is_utf8 & is_one_object & ~has_half_a_pair
+has_date = sf.get_json_object(text, "$.at").rlike(r"^\d{4}")
+parsed = sf.col("ride.unparsed").isNull() & is_utf8 & is_one_object & has_date & ~has_half_a_pair
 
 rides = messages.withColumn("ride", ride).select(
     # A message that was not parsed in full gets no time, so the sink makes a dead letter of it.

@@ -55,7 +55,8 @@ def _malformed(number: int, whole: bytes) -> bytes | None:
         b'{"city": "Oslo"}',
         f"ride {number}: 'Köln'\n\t\\".encode(),
         b"\xff\xfe\x00" + whole,
-        # from_json accepts these three, and changes or drops a part of each.
+        # from_json accepts these four, and changes each.
+        b'{"at": "08:00"}',
         b'{"at": "2026-03-29T00:00:00Z", "city": "Z\xfcrich"}',
         rb'{"at": "2026-03-29T00:00:00Z", "city": "cut \ud83d"}',
         whole + b"\n" + whole,
