@@ -31,7 +31,7 @@ def hosts(path: Path, *names: str) -> str:
 def is_watching(spark: Any) -> bool:
     """Whether the driver's watch has its connection, and waits for it to close."""
     threads = spark._jvm.Thread.getAllStackTraces().keySet().toArray()
-    watches = (one for one in threads if one.getName().startswith("questdb-sf-watch-"))
+    watches = (one for one in threads if one.getName() == "questdb-sf-watch")
     return any(at.getMethodName() == "tryAcquire" for one in watches for at in one.getStackTrace())
 
 
