@@ -85,7 +85,7 @@ public final class ReferencePages {
     page.append(
         """
         These are the options of `format("questdb-sf")`. Each may also be a key of `connect_string`.
-        It is an error to set an unknown option, to give one two values, or to set one that your other options make useless.
+        An unknown option is an error. So is an option that is given two different values, or that your other options make useless.
         Case does not matter, and a name has at most 128 characters.
         [Terms](delivery.md#terms) explains frame, lane, slot, segment and drain.
 
