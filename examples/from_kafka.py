@@ -21,6 +21,7 @@ parser.add_argument("options", nargs="*", metavar="KEY=VALUE", help="more option
 arguments = parser.parse_args()
 
 spark = configure(SparkSession.builder, real_time=bool(arguments.real_time)).getOrCreate()
+spark.sparkContext.setLogLevel("WARN")  # at INFO, Spark logs every poll of an idle topic
 
 messages = (
     spark.readStream.format("kafka")
@@ -34,13 +35,16 @@ text = sf.col("value").cast("string")
 schema = "at TIMESTAMP, city STRING, fare DOUBLE, unparsed STRING"
 ride = sf.from_json(text, schema, {"columnNameOfCorruptRecord": "unparsed"})
 # from_json reports none of these faults. It replaces characters, ignores a second object,
-# and gives today's date to a time that has none.
+# completes a partial time, moves one that the clocks skip, and takes any number for seconds.
 is_utf8 = sf.format_string("%s", text) == text
 is_one_object = sf.json_array_length(sf.format_string("[%s]", text)) == 1
 without_pairs = sf.regexp_replace(text, r"(?i)\\\\|\\ud[89ab]..\\ud[c-f]..", "")
 has_half_a_pair = without_pairs.rlike(r"(?i)\\ud[89a-f]")
-has_date = sf.get_json_object(text, "$.at").rlike(r"^\d{4}")
-parsed = sf.col("ride.unparsed").isNull() & is_utf8 & is_one_object & has_date & ~has_half_a_pair
+at = sf.translate(sf.get_json_object(text, "$.at"), "T", " ")
+is_instant = at.rlike(r"^\d{9,10}$|^\d{4}-\d\d-\d\d \d\d:.*(Z|[+-][\d:]+)$")
+is_local_time = at.startswith(sf.date_format("ride.at", "yyyy-MM-dd HH:mm"))
+has_time = is_instant | is_local_time
+parsed = sf.col("ride.unparsed").isNull() & is_utf8 & is_one_object & has_time & ~has_half_a_pair
 
 rides = messages.withColumn("ride", ride).select(
     # A message that was not parsed in full gets no time, so the sink makes a dead letter of it.

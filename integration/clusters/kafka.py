@@ -55,8 +55,11 @@ def _malformed(number: int, whole: bytes) -> bytes | None:
         b'{"city": "Oslo"}',
         f"ride {number}: 'Köln'\n\t\\".encode(),
         b"\xff\xfe\x00" + whole,
-        # from_json accepts these four, and changes each.
+        # from_json accepts these seven, and changes each.
         b'{"at": "08:00"}',
+        b'{"at": "2026"}',
+        b'{"at": 18448511299310}',  # as microseconds, it overflows into the year 2026
+        b'{"at": "1986-01-01T00:05:00"}',  # the clocks of Kathmandu, where the job runs, skipped it
         b'{"at": "2026-03-29T00:00:00Z", "city": "Z\xfcrich"}',
         rb'{"at": "2026-03-29T00:00:00Z", "city": "cut \ud83d"}',
         whole + b"\n" + whole,
