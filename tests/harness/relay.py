@@ -36,22 +36,30 @@ class Relay:
         """Ends the outage."""
         listener = socket.create_server(("127.0.0.1", self._port))
         self._sockets.append(listener)
-        threading.Thread(target=self._accept, args=(listener,), daemon=True).start()
+        in_background(self._accept, listener)
+
+    def cut(self) -> None:
+        """Ends the open connections. New ones are still accepted."""
+        for one in self._sockets[1:]:
+            hang_up(one)
 
     def _accept(self, listener: socket.socket) -> None:
         with contextlib.suppress(OSError):
             while True:
                 client, _ = listener.accept()
-                server = socket.create_connection(("127.0.0.1", self._server.port))
+                try:
+                    server = socket.create_connection(("127.0.0.1", self._server.port))
+                except ConnectionError:
+                    client.close()
+                    continue
                 self._sockets += [client, server]
-                for source, sink, limit in (
-                    (client, server, self.allowance),
-                    (server, client, None),
-                ):
-                    sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                    threading.Thread(
-                        target=self._pump, args=(source, sink, limit), daemon=True
-                    ).start()
+                for one in (client, server):
+                    one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                self._join(client, server)
+
+    def _join(self, client: socket.socket, server: socket.socket) -> None:
+        in_background(self._pump, client, server, self.allowance)
+        in_background(self._pump, server, client, None)
 
     def _pump(self, source: socket.socket, sink: socket.socket, left: int | None) -> None:
         with contextlib.suppress(OSError):
@@ -63,18 +71,23 @@ class Relay:
                     left = max(0, left - len(data))
                     if not left:
                         self.exhausted.set()
-        _hang_up(sink)
+        hang_up(sink)
 
     def __enter__(self) -> Relay:
         return self
 
     def __exit__(self, *_: object) -> None:
         for one in self._sockets:
-            _hang_up(one)
+            hang_up(one)
             one.close()
 
 
-def _hang_up(connection: socket.socket) -> None:
+def in_background(function: Callable[..., None], *arguments: object) -> None:
+    """Runs a function in a thread that does not keep the process alive."""
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+def hang_up(connection: socket.socket) -> None:
     """Also wakes the thread that reads it, which closing does not."""
     with contextlib.suppress(OSError):
         connection.shutdown(socket.SHUT_RDWR)
