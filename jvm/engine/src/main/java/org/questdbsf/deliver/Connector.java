@@ -19,6 +19,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
 import org.questdbsf.net.HostTracker;
 import org.questdbsf.net.PortProbe;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.reject.Category;
@@ -86,7 +87,7 @@ final class Connector {
     this.batchLimits = new BatchLimitTracker(context.config().endpoints().size(), window);
     this.noProgress = noProgress;
     this.settings = context.config().connectSettings();
-    this.hosts = new HostTracker(settings.endpoints());
+    this.hosts = new HostTracker(settings.endpoints(), context.server());
     long initial = context.config().reconnectInitialBackoffMillis();
     long max = context.config().reconnectMaxBackoffMillis();
     this.backoff = new Backoff(initial, max, new SplittableRandom());
@@ -175,9 +176,13 @@ final class Connector {
     }
     var events = mailbox.eventsOf(number);
     QwpConnection connection;
+    long began = clock.nanoTime();
     try {
       connection = stopSignal.interruptibly(() -> open(endpoint, events));
     } catch (ConnectFailure failure) {
+      if (failure.kind() == Kind.TRANSPORT) {
+        context.server().host(endpoint).failed(began);
+      }
       refused(next, explained(failure), round);
       return null;
     }
@@ -202,9 +207,11 @@ final class Connector {
       return QwpConnection.open(endpoint, settings, events, context.engine());
     }
     try {
-      context.admission().connect(endpoint);
-    } catch (AdmissionDenied e) {
-      throw ConnectFailure.transport(endpoint, e.error().detail(), e);
+      context.sql().query(endpoint, "SELECT 1");
+    } catch (SqlFailure e) {
+      if (e.isUnanswered()) {
+        throw ConnectFailure.transport(endpoint, e.describe(), e);
+      }
     }
     return QwpConnection.open(
         endpoint, settings.within(SCARCE_CONNECT_MILLIS), events, context.engine());
@@ -281,6 +288,7 @@ final class Connector {
     host = next;
     authRounds = 0;
     hosts.recordSuccess(next);
+    context.server().host(admitted.endpoint()).answered();
     backoff.reset();
     if (again && !isRoutine()) {
       context.counters().reconnectsSucceeded.increment();

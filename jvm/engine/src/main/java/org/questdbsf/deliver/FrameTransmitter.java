@@ -86,7 +86,7 @@ final class FrameTransmitter {
     this.stopSignal = stopSignal;
     this.connector = connector;
     this.noProgress = noProgress;
-    TableActivity activity = TableActivity.of(context.config().endpoints(), context.engine());
+    TableActivity activity = context.server().part(TableActivity.class, TableActivity::new);
     this.stopAndWait = new StopAndWait(context.plan());
     this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
     this.turn = turn;

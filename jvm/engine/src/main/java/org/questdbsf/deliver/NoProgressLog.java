@@ -4,12 +4,9 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.runtime.PerContext;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;
@@ -28,8 +25,7 @@ final class NoProgressLog {
   /** Counting rows reads every frame, which would take too long in a large slot. */
   private static final long MAX_COUNTED_BYTES = 256L << 20;
 
-  private static final PerContext<Map<List<Endpoint>, Long>> LAST_LINES =
-      PerContext.of(HashMap::new);
+  private record LastLine(AtomicLong at) {}
 
   private static final Logger LOG = EscapingLogger.of(NoProgressLog.class);
 
@@ -86,11 +82,10 @@ final class NoProgressLog {
 
   /** All senders of a process that wait for the same servers share one line. */
   private boolean takesTurn(long now) {
-    Map<List<Endpoint>, Long> lastLines = LAST_LINES.in(context.engine());
-    synchronized (lastLines) {
-      lastLines.values().removeIf(last -> now - last >= AGAIN);
-      return lastLines.putIfAbsent(context.config().endpoints(), now) == null;
-    }
+    AtomicLong line =
+        context.server().part(LastLine.class, () -> new LastLine(new AtomicLong(now - AGAIN))).at;
+    long last = line.get();
+    return now - last >= AGAIN && line.compareAndSet(last, now);
   }
 
   private String pending() {

@@ -6,6 +6,8 @@ import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.Policy;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.net.Server;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.DeadLetterSink;
@@ -135,5 +137,15 @@ record SendLoopContext(
     Frames frames = new Frames(head(), ring.publishedFsn(), denied.table(), 0);
     SenderError error = error(category, Policy.HALT, frames, denied.error().getMessage(), host);
     return new TerminalFailure(code, error, denied.error());
+  }
+
+  /** What the process knows of the loop's server. */
+  Server server() {
+    return Server.of(config.connectSettings(), engine);
+  }
+
+  /** A client for the SQL connection that the whole process shares. */
+  SqlOverHttp sql() {
+    return new SqlOverHttp(config.connectSettings(), engine);
   }
 }

@@ -37,6 +37,8 @@ final class Turn implements ConnectionPermits.Holder {
   private long began;
   private long length; // 0 until the first acknowledgement
   private boolean over;
+  private boolean connected;
+  private volatile String table = "";
 
   Turn(
       SendLoopContext context,
@@ -47,7 +49,7 @@ final class Turn implements ConnectionPermits.Holder {
     this.context = context;
     this.clock = context.clock();
     this.budget = budget;
-    this.permits = ConnectionPermits.of(context.config().endpoints(), context.engine());
+    this.permits = context.server().permits();
     this.mailbox = mailbox;
     this.stopSignal = stopSignal;
     this.noProgress = noProgress;
@@ -56,6 +58,11 @@ final class Turn implements ConnectionPermits.Holder {
   @Override
   public int permits() {
     return budget.get().webSockets();
+  }
+
+  @Override
+  public String table() {
+    return table;
   }
 
   @Override
@@ -89,10 +96,12 @@ final class Turn implements ConnectionPermits.Holder {
     began = clock.nanoTime();
     length = 0;
     over = false;
+    connected = false;
     return outage;
   }
 
   private boolean awaitPermit(boolean failing) throws InterruptedException {
+    noteTable();
     long connections = permits.connections();
     long counted = clock.nanoTime();
     while (!permits.request(this)) {
@@ -118,6 +127,12 @@ final class Turn implements ConnectionPermits.Holder {
     }
   }
 
+  private void noteTable() {
+    if (hasFrames()) {
+      table = String.valueOf(context.peek(context.head()).table());
+    }
+  }
+
   private boolean hasFrames() {
     return context.ring().publishedFsn() >= context.head();
   }
@@ -138,6 +153,7 @@ final class Turn implements ConnectionPermits.Holder {
 
   /** Records that the loop has connected. */
   void connected() {
+    connected = true;
     permits.connected();
   }
 
@@ -155,6 +171,9 @@ final class Turn implements ConnectionPermits.Holder {
    */
   boolean endIfDue(boolean drained) {
     if (budget != null && !over) {
+      if (table.isEmpty()) {
+        noteTable(); // a new loop connects before it has frames
+      }
       boolean used = drained || (length > 0 && clock.nanoTime() - began >= length);
       over = (drained && isScarce()) || (used && permits.recall(this));
     }
@@ -168,8 +187,11 @@ final class Turn implements ConnectionPermits.Holder {
 
   /** Gives the permit back, if the loop has one. Call it after the connection has closed. */
   void release() {
-    if (budget != null && permits.release(this) && isScarce()) {
-      context.config().endpoints().forEach(context.admission()::disconnect);
+    boolean wasted = connected && length == 0 && hasFrames();
+    if (budget != null
+        && permits.release(this, wasted ? clock.nanoTime() - began : 0)
+        && isScarce()) {
+      context.config().endpoints().forEach(context.sql()::disconnect);
     }
   }
 }

@@ -1,28 +1,24 @@
 package org.questdbsf.metadata;
 
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.PerContext;
 
 /** Derives the default of {@code max_connections} from a server's settings. */
 public final class ServerLimits {
   private static final String WRITERS = "cairo.wal.writer.pool.max.segments";
   private static final int WRITERS_IN_SEGMENT = 32;
   private static final long ANSWER_MILLIS = 2000;
-  private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private record Answer(OptionalInt connections, long at) {}
-
-  private static final PerContext<Map<Endpoint, Answer>> ANSWERS =
-      PerContext.of(ConcurrentHashMap::new);
+  private volatile OptionalInt connections; // null until the server is asked
+  private volatile long askedAt;
 
   private ServerLimits() {}
 
@@ -32,15 +28,24 @@ public final class ServerLimits {
    */
   public static OptionalInt maxConnections(SqlOverHttp sql, Endpoint host)
       throws InterruptedException {
-    Map<Endpoint, Answer> answers = ANSWERS.in(sql.context());
+    ServerLimits limits = of(sql, host);
     long now = sql.context().clock().nanoTime();
-    answers.values().removeIf(answer -> now - answer.at > KEEP_NANOS);
-    Answer answer = answers.get(host);
-    if (answer == null) {
-      answer = new Answer(ask(sql.within(ANSWER_MILLIS), host), now);
-      answers.put(host, answer);
+    OptionalInt known = limits.connections;
+    if (known == null || now - limits.askedAt > (known.isPresent() ? KEEP_NANOS : RETRY_NANOS)) {
+      known = ask(sql.within(ANSWER_MILLIS), host);
+      limits.askedAt = now;
+      limits.connections = known;
     }
-    return answer.connections;
+    return known;
+  }
+
+  /** Forgets the limits of a host that may have restarted. */
+  static void forget(SqlOverHttp sql, Endpoint host) {
+    of(sql, host).connections = null;
+  }
+
+  private static ServerLimits of(SqlOverHttp sql, Endpoint host) {
+    return sql.server().host(host).part(ServerLimits.class, ServerLimits::new);
   }
 
   private static OptionalInt ask(SqlOverHttp sql, Endpoint host) throws InterruptedException {

@@ -21,7 +21,6 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.runtime.PerContext;
 
 /**
  * What a context knows of one server's tables. Every caller says how old an answer may be: the
@@ -45,9 +44,6 @@ public final class TableCache {
 
   /** Even at nine bytes each, a URL with this many characters of names is below the limit. */
   private static final int MAX_NAME_CHARACTERS = 3000;
-
-  private static final PerContext<Map<Object, Tables>> SERVERS =
-      PerContext.of(ConcurrentHashMap::new);
 
   /**
    * A table, and when the statement that listed it began.
@@ -113,11 +109,7 @@ public final class TableCache {
    */
   public static TableCache of(SqlOverHttp sql, Endpoint host) throws SqlFailure {
     long now = sql.context().clock().nanoTime();
-    Object key = sql.connectionKey(host);
-    Map<Object, Tables> servers = SERVERS.in(sql.context());
-    servers.entrySet().removeIf(e -> !e.getKey().equals(key) && isStale(e.getValue().usedAt, now));
-    Tables tables = servers.computeIfAbsent(key, k -> new Tables(now));
-    tables.usedAt = now;
+    Tables tables = sql.server().host(host).part(Tables.class, () -> new Tables(now));
     return new TableCache(sql, host, tables);
   }
 

@@ -1,49 +1,52 @@
 package org.questdbsf.net;
 
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
+import org.questdbsf.runtime.Clock;
 
 /**
- * Limits how many send loops of a context connect to the same servers at once. Permits are granted
- * in request order. If budgets differ, the smallest one among the loops that hold or want a permit
- * applies. Thread-safe.
+ * Limits how many send loops of a context connect to the same servers at once. Tables take turns,
+ * however many loops each has, and a failing table goes last. If budgets differ, the smallest one
+ * among the loops that hold or want a permit applies. Thread-safe.
  */
 public final class ConnectionPermits {
-  private static final PerContext<Map<Set<Endpoint>, ConnectionPermits>> ALL =
-      PerContext.of(ConcurrentHashMap::new);
+  /** After a turn without an acknowledgement, a table yields for this many times as long. */
+  private static final int PENALTY_FACTOR = 4;
 
   /** A send loop. */
   public interface Holder {
     /** The number of permits that its budget allows now. */
     int permits();
 
+    /** The table of the frame that it sends first. */
+    String table();
+
     /** Tells it that it has got a permit, or that its permit is wanted. Must not block. */
     void wake();
   }
 
+  private final Clock clock;
   private final Set<Holder> holding = new HashSet<>();
   private final Set<Holder> leaving = new HashSet<>();
-  private final Set<Holder> waiting = new LinkedHashSet<>();
+  private final Map<Holder, Long> waiting = new LinkedHashMap<>(); // since when
+  private final Map<String, Long> yieldsUntil = new HashMap<>(); // by failing table
   private volatile int demand; // holders and waiters
   private volatile boolean contended;
   private volatile long connections;
 
-  /** The permits for these servers. */
-  public static ConnectionPermits of(List<Endpoint> servers, EngineContext engine) {
-    return ALL.in(engine).computeIfAbsent(Set.copyOf(servers), key -> new ConnectionPermits());
+  ConnectionPermits(Clock clock) {
+    this.clock = clock;
   }
 
   /** Joins the queue, unless the loop is in it. Returns whether the loop has a permit. */
   public synchronized boolean request(Holder loop) {
     if (!holding.contains(loop)) {
-      waiting.add(loop);
+      waiting.putIfAbsent(loop, clock.nanoTime());
       grant();
     }
     return holding.contains(loop);
@@ -54,9 +57,18 @@ public final class ConnectionPermits {
     return demand < Math.min(limit(), loop.permits()) && request(loop);
   }
 
-  /** Gives a permit back, or leaves the queue. Returns whether no loop has or wants one now. */
-  public synchronized boolean release(Holder loop) {
-    holding.remove(loop);
+  /**
+   * Gives a permit back, or leaves the queue.
+   *
+   * @param wastedNanos how long the loop was connected, if nothing was acknowledged; otherwise 0
+   * @return whether no loop has or wants a permit now
+   */
+  public synchronized boolean release(Holder loop, long wastedNanos) {
+    if (holding.remove(loop)) {
+      long now = clock.nanoTime();
+      yieldsUntil.put(loop.table(), now + PENALTY_FACTOR * wastedNanos);
+      waiting.replaceAll((other, since) -> other.table().equals(loop.table()) ? now : since);
+    }
     leaving.remove(loop);
     waiting.remove(loop);
     grant();
@@ -85,8 +97,9 @@ public final class ConnectionPermits {
 
   private void grant() {
     int limit = limit();
-    while (holding.size() < limit && !waiting.isEmpty()) {
-      Holder next = waiting.iterator().next();
+    long now = clock.nanoTime();
+    yieldsUntil.values().removeIf(until -> until - now <= 0);
+    for (Holder next = next(limit); next != null; next = next(limit)) {
       waiting.remove(next);
       holding.add(next);
       next.wake();
@@ -98,8 +111,25 @@ public final class ConnectionPermits {
     }
   }
 
+  /** A failing table that has a permit leaves the last one to others. */
+  private Holder next(int limit) {
+    int free = limit - holding.size();
+    return waiting.keySet().stream()
+        .filter(loop -> free > 1 || free == 1 && !(isFailing(loop) && isServed(loop.table())))
+        .min(Comparator.comparing(this::isFailing).thenComparing(waiting::get))
+        .orElse(null);
+  }
+
+  private boolean isFailing(Holder loop) {
+    return yieldsUntil.containsKey(loop.table());
+  }
+
+  private boolean isServed(String table) {
+    return holding.stream().anyMatch(loop -> loop.table().equals(table));
+  }
+
   private int limit() {
-    return Stream.concat(holding.stream(), waiting.stream())
+    return Stream.concat(holding.stream(), waiting.keySet().stream())
         .mapToInt(Holder::permits)
         .min()
         .orElse(Integer.MAX_VALUE);

@@ -8,8 +8,8 @@ import java.util.List;
  * then by list position. When {@link #pickNext} returns −1, the caller sleeps once and begins a new
  * round.
  *
- * <p>Each reconnect loop has its own tracker, confined to its thread. A shared tracker could not
- * attribute a mid-stream failure to the right connection.
+ * <p>Each reconnect loop has its own tracker, confined to its thread, because a broken connection
+ * may be the fault of its frames. Loops share their failures to connect through the {@link Server}.
  */
 public final class HostTracker {
 
@@ -28,12 +28,14 @@ public final class HostTracker {
   }
 
   private final List<Endpoint> endpoints;
+  private final Server server;
   private final State[] states;
   private final boolean[] tried;
   private int lastSuccess = -1;
 
   /** A tracker in its first round, all endpoints unknown. */
-  public HostTracker(List<Endpoint> endpoints) {
+  public HostTracker(List<Endpoint> endpoints, Server server) {
+    this.server = server;
     this.endpoints = List.copyOf(endpoints);
     if (this.endpoints.isEmpty()) {
       throw new IllegalArgumentException("no endpoint");
@@ -50,14 +52,16 @@ public final class HostTracker {
 
   /** The last known state of an endpoint. */
   State state(int index) {
-    return states[index];
+    boolean othersFailed =
+        states[index] != State.TOPOLOGY_REFUSAL && server.host(endpoint(index)).isDown();
+    return othersFailed ? State.TRANSPORT_ERROR : states[index];
   }
 
   /** Returns the index of the next endpoint and marks it as tried; −1 if the round is over. */
   public int pickNext() {
     int best = -1;
     for (int i = 0; i < states.length; i++) {
-      if (!tried[i] && (best < 0 || states[i].compareTo(states[best]) < 0)) {
+      if (!tried[i] && (best < 0 || state(i).compareTo(state(best)) < 0)) {
         best = i;
       }
     }

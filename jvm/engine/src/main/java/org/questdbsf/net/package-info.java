@@ -7,7 +7,8 @@
  * ResponseSanitizer} removes credentials and control characters from responses. {@code JsonString}
  * writes JSON strings.
  *
- * <p>{@link org.questdbsf.net.ConnectionPermits} keeps send loops within a {@link
+ * <p>{@link org.questdbsf.net.Server} holds what a process knows of a server. Its {@link
+ * org.questdbsf.net.ConnectionPermits} keep send loops within a {@link
  * org.questdbsf.net.ConnectionBudget}.
  *
  * <p>Two packages build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.

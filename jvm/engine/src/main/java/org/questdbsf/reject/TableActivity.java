@@ -4,10 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
 
 /**
  * Tracks when the servers last accepted rows for each table, across all senders of a context. If a
@@ -15,20 +12,9 @@ import org.questdbsf.runtime.PerContext;
  * table or server is at fault and waiting helps. Thread-safe.
  */
 public final class TableActivity {
-  private static final PerContext<Map<List<Endpoint>, TableActivity>> BY_TARGET =
-      PerContext.of(ConcurrentHashMap::new);
 
   private final Map<String, Long> lastAccepted = new ConcurrentHashMap<>();
   private final AtomicBoolean nameless = new AtomicBoolean();
-
-  private TableActivity() {}
-
-  /** Returns the context's shared instance for these servers. */
-  public static TableActivity of(List<Endpoint> endpoints, EngineContext context) {
-    return BY_TARGET
-        .in(context)
-        .computeIfAbsent(List.copyOf(endpoints), key -> new TableActivity());
-  }
 
   /** Records that rows of these tables were accepted at {@code now} (nanoseconds). */
   public void accepted(List<TableTxn> tables, long now) {

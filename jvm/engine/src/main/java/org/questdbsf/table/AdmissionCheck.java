@@ -29,16 +29,6 @@ public interface AdmissionCheck {
     admit(endpoint);
   }
 
-  /**
-   * Opens the connection that {@link #admit} will need.
-   *
-   * @throws AdmissionDenied if the server does not answer
-   */
-  default void connect(Endpoint endpoint) throws AdmissionDenied, InterruptedException {}
-
-  /** Closes that connection, which the whole process shares. */
-  default void disconnect(Endpoint endpoint) {}
-
   /** The result of a table lookup. */
   enum LookupResult {
     /** All tables are unchanged. */

@@ -249,23 +249,6 @@ public final class TableCheck implements AdmissionCheck {
   }
 
   @Override
-  public void connect(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
-    try {
-      sql.query(endpoint, "SELECT 1");
-    } catch (SqlFailure e) {
-      if (e.isUnanswered()) {
-        throw new AdmissionDenied(
-            false, new SfException(ErrorCode.CONNECT_FAILED, e.describe(), e));
-      }
-    }
-  }
-
-  @Override
-  public void disconnect(Endpoint endpoint) {
-    sql.disconnect(endpoint);
-  }
-
-  @Override
   public LookupResult admitMore(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     return check(endpoint, checkedVersion);
   }

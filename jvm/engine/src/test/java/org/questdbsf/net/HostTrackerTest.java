@@ -8,18 +8,22 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Seeds;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.HostTracker.State;
+import org.questdbsf.runtime.EngineContext;
 
 class HostTrackerTest {
+  private static final Server SERVER =
+      Server.of(SenderConfig.parse("ws::addr=tracked:1").connectSettings(), EngineContext.shared());
 
   private static HostTracker tracker(int hosts) {
     List<Endpoint> endpoints = new ArrayList<>();
     for (int i = 0; i < hosts; i++) {
       endpoints.add(new Endpoint("h" + i, 9000));
     }
-    return new HostTracker(endpoints);
+    return new HostTracker(endpoints, SERVER);
   }
 
   @Test
@@ -91,7 +95,7 @@ class HostTrackerTest {
   void onlyRolesAreRoleRefusals() {
     HostTracker t = tracker(1);
     assertThrows(IllegalArgumentException.class, () -> t.recordRoleRefusal(0, Kind.AUTH));
-    assertThrows(IllegalArgumentException.class, () -> new HostTracker(List.of()));
+    assertThrows(IllegalArgumentException.class, () -> new HostTracker(List.of(), SERVER));
   }
 
   /** The rules once more, written the slow way. */

@@ -55,8 +55,4 @@ final class KeptConnection {
     }
     return true;
   }
-
-  synchronized boolean isUnused() {
-    return !turn.isLocked() && (idle == null || !idle.isOpen());
-  }
 }

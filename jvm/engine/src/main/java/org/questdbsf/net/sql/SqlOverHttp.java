@@ -2,22 +2,19 @@ package org.questdbsf.net.sql;
 
 import io.netty.channel.Channel;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.SqlExchange.Page;
 import org.questdbsf.net.sql.SqlExchange.Request;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
 
 /**
  * SQL over {@code GET /exec}, or another path, on the same port as the WebSocket, with the same
@@ -28,8 +25,6 @@ import org.questdbsf.runtime.PerContext;
  * <p>A statement that is too long for a URL goes to {@link SqlOverQwp} instead.
  */
 public final class SqlOverHttp {
-  private static final PerContext<Map<Object, KeptConnection>> KEPT =
-      PerContext.of(ConcurrentHashMap::new);
 
   /** The statements that may run twice, as one does whose kept connection the server had closed. */
   private static final Pattern REPEATABLE = Pattern.compile("(?i)\\W*(select|show|explain)\\b");
@@ -106,11 +101,7 @@ public final class SqlOverHttp {
 
   /** Closes the server's connection if it was dialed by this time of the clock, and says so. */
   public boolean disconnectIfDialedBy(Endpoint endpoint, long time) {
-    try {
-      return kept(endpoint).retireIfDialedBy(time);
-    } catch (SqlFailure e) {
-      return false; // without its secret the connection cannot be used, and it expires
-    }
+    return kept(endpoint).retireIfDialedBy(time);
   }
 
   /** Closes the server's connection. The next statement opens another. */
@@ -118,13 +109,8 @@ public final class SqlOverHttp {
     disconnectIfDialedBy(endpoint, context.clock().nanoTime());
   }
 
-  private KeptConnection kept(Endpoint endpoint) throws SqlFailure {
-    Map<Object, KeptConnection> all = KEPT.in(context);
-    Object key = connectionKey(endpoint);
-    if (!all.containsKey(key)) { // a rotated secret leaves one behind
-      all.values().removeIf(KeptConnection::isUnused);
-    }
-    return all.computeIfAbsent(key, k -> new KeptConnection());
+  private KeptConnection kept(Endpoint endpoint) {
+    return server().host(endpoint).part(KeptConnection.class, KeptConnection::new);
   }
 
   /** Sends a statement in a URL if it fits, and otherwise over QWP. */
@@ -170,20 +156,9 @@ public final class SqlOverHttp {
     return settings.sqlPath();
   }
 
-  /**
-   * Returns a key that is equal for clients with the same endpoint, TLS settings and secret.
-   * Contains the secret; never display it.
-   *
-   * @throws SqlFailure when the secret cannot be resolved
-   */
-  public Object connectionKey(Endpoint endpoint) throws SqlFailure {
-    return Arrays.<Object>asList(
-        endpoint,
-        settings.sqlPath(),
-        settings.tls(),
-        settings.tlsSettings().verify(),
-        settings.tlsSettings().roots(),
-        authorization(endpoint));
+  /** What the context knows of this client's server. */
+  public Server server() {
+    return Server.of(settings, context);
   }
 
   private String authorization(Endpoint endpoint) throws SqlFailure {

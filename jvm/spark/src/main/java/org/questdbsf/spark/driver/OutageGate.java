@@ -48,6 +48,7 @@ public final class OutageGate implements AutoCloseable {
   private final Clock clock;
   private final SenderConfig config;
   private final ServerProbe probe;
+  private final ServerWatch serverWatch;
   private final Watched watched = new Watched();
   private final QueryStatus status;
   private boolean inBatch = true; // a run begins within one; guarded by this
@@ -69,6 +70,7 @@ public final class OutageGate implements AutoCloseable {
     this.clock = clock;
     this.config = run.settings().config();
     this.probe = new ServerProbe(run.settings());
+    this.serverWatch = ServerWatch.of(config.connectSettings());
     this.status = new QueryStatus(session, streamId);
     this.phaseBegan = clock.nanoTime();
     run.ledger().onHealth(this::show);
@@ -77,7 +79,7 @@ public final class OutageGate implements AutoCloseable {
   /** Watches the server between micro-batches, until {@link #close}. */
   void watch() {
     if (!run.options().commitOn().onDisk()) {
-      ServerWatch.add(watched);
+      serverWatch.add(watched);
     }
   }
 
@@ -270,7 +272,7 @@ public final class OutageGate implements AutoCloseable {
 
   @Override
   public void close() {
-    ServerWatch.remove(watched);
+    serverWatch.remove(watched);
     leave();
   }
 }

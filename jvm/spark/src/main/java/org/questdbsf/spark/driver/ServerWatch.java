@@ -1,32 +1,27 @@
 package org.questdbsf.spark.driver;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.net.Server;
 import org.questdbsf.net.ws.CloseInfo;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
 
 /**
  * Notices that the server goes away when no task would report it: between two micro-batches, and on
- * a cluster while tasks wait. The streams that write to the same servers share one connection from
- * the driver, on which nothing is sent, and which a thread reopens when it closes. Thread-safe.
+ * a cluster while tasks wait. The streams that write to the same server with the same login share
+ * one connection from the driver, on which nothing is sent, and which a thread reopens when it
+ * closes. Thread-safe.
  */
-final class ServerWatch implements ConnectionEvents {
+final class ServerWatch {
   private static final long PAUSE_MILLIS = 250;
   private static final long MAX_PAUSE_MILLIS = 8000;
-
-  /** Guards itself and the streams of each watch. */
-  private static final PerContext<Map<List<Endpoint>, ServerWatch>> WATCHES =
-      PerContext.of(HashMap::new);
 
   /** A stream that is watched for. */
   interface Stream {
@@ -47,35 +42,26 @@ final class ServerWatch implements ConnectionEvents {
   }
 
   private final List<Stream> streams = new CopyOnWriteArrayList<>();
-  private final Semaphore closed = new Semaphore(0);
-  private final Thread thread = new Thread(this::run, "questdb-sf-watch");
+  private Thread thread; // runs while there are streams
 
-  private static List<Endpoint> servers(Stream stream) {
-    return stream.probe().lanes().config().endpoints();
+  /** The watch of the server that these settings lead to. */
+  static ServerWatch of(ConnectSettings settings) {
+    return Server.of(settings, EngineContext.shared()).part(ServerWatch.class, ServerWatch::new);
   }
 
-  /** Watches a stream's servers until it ends or is removed. */
-  static void add(Stream stream) {
-    Map<List<Endpoint>, ServerWatch> watches = WATCHES.in(EngineContext.shared());
-    synchronized (watches) {
-      ServerWatch watch = watches.computeIfAbsent(servers(stream), key -> new ServerWatch());
-      watch.streams.add(stream);
-      if (watch.streams.size() == 1) {
-        watch.thread.setDaemon(true);
-        watch.thread.start();
-      }
+  /** Watches for a stream until it ends or is removed. */
+  synchronized void add(Stream stream) {
+    streams.add(stream);
+    if (streams.size() == 1) {
+      thread = new Thread(this::run, "questdb-sf-watch");
+      thread.setDaemon(true);
+      thread.start();
     }
   }
 
-  /** The watch ends with its last stream. */
-  static void remove(Stream stream) {
-    Map<List<Endpoint>, ServerWatch> watches = WATCHES.in(EngineContext.shared());
-    synchronized (watches) {
-      ServerWatch watch = watches.get(servers(stream));
-      if (watch != null && watch.streams.remove(stream) && watch.streams.isEmpty()) {
-        watches.remove(servers(stream));
-        watch.thread.interrupt();
-      }
+  synchronized void remove(Stream stream) {
+    if (streams.remove(stream) && streams.isEmpty()) {
+      thread.interrupt();
     }
   }
 
@@ -95,14 +81,15 @@ final class ServerWatch implements ConnectionEvents {
   }
 
   private boolean hasStreams() {
-    streams.stream().filter(Stream::ended).forEach(ServerWatch::remove);
+    streams.stream().filter(Stream::ended).forEach(this::remove);
     return !streams.isEmpty();
   }
 
   /** Connects, and waits until the connection closes. Returns false if there was none. */
   private boolean hold(ServerProbe probe) throws InterruptedException {
     AtomicReference<QwpConnection> opened = new AtomicReference<>();
-    ServerProbe.Unreachable unreachable = probe.attempt(this, opened::set);
+    Semaphore closed = new Semaphore(0);
+    ServerProbe.Unreachable unreachable = probe.attempt(new Events(closed), opened::set);
     try (QwpConnection connection = opened.get()) {
       streams.forEach(stream -> stream.attempted(unreachable));
       if (connection == null) {
@@ -117,14 +104,16 @@ final class ServerWatch implements ConnectionEvents {
     }
   }
 
-  @Override
-  public void onClosed(CloseInfo info) {
-    closed.release();
+  private record Events(Semaphore closed) implements ConnectionEvents {
+    @Override
+    public void onClosed(CloseInfo info) {
+      closed.release();
+    }
+
+    @Override
+    public void onReply(ServerReply reply, int bytes) {}
+
+    @Override
+    public void onWritable() {}
   }
-
-  @Override
-  public void onReply(ServerReply reply, int bytes) {}
-
-  @Override
-  public void onWritable() {}
 }

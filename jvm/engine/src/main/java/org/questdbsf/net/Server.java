@@ -1,0 +1,116 @@
+package org.questdbsf.net;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
+
+/**
+ * All that a context knows of one server, as one login sees it. A server is the hosts of an {@code
+ * addr}. Higher packages keep their parts here: the SQL connection, the tables with the release,
+ * the limits, and the driver's watch. Thread-safe.
+ */
+public final class Server {
+  /** A job that gets a new token for each write must not fill the heap. */
+  private static final int MOST_KEPT = 256;
+
+  /** In the order of their last use. */
+  private static final PerContext<Map<Key, Server>> ALL =
+      PerContext.of(() -> new LinkedHashMap<>(16, 0.75f, true));
+
+  /** The login names its secret as the user did, so it outlasts a rotation. Never display it. */
+  private record Key(Set<Endpoint> hosts, List<Object> login) {}
+
+  private final Clock clock;
+  private final ConnectionPermits permits;
+  private final Map<Endpoint, Host> hosts = new ConcurrentHashMap<>();
+  private final Map<Class<?>, Object> parts = new ConcurrentHashMap<>();
+
+  private Server(Clock clock, ConnectionPermits permits) {
+    this.clock = clock;
+    this.permits = permits;
+  }
+
+  /** The server that these settings lead to. */
+  public static Server of(ConnectSettings settings, EngineContext context) {
+    TlsSettings tls = settings.tlsSettings();
+    List<Object> login =
+        Arrays.asList(
+            settings.credentials(), settings.sqlPath(), settings.tls(), tls.verify(), tls.roots());
+    Key key = new Key(Set.copyOf(settings.endpoints()), login);
+    Map<Key, Server> all = ALL.in(context);
+    synchronized (all) {
+      if (!all.containsKey(key)) {
+        Optional<Key> other =
+            all.keySet().stream().filter(k -> k.hosts.equals(key.hosts)).findAny();
+        Clock clock = context.clock();
+        all.put(
+            key,
+            new Server(
+                clock,
+                other.isEmpty() ? new ConnectionPermits(clock) : all.get(other.get()).permits));
+        if (all.size() > MOST_KEPT) {
+          all.remove(all.keySet().iterator().next());
+        }
+      }
+      return all.get(key);
+    }
+  }
+
+  /** All logins have the same permits, because the server counts their connections together. */
+  public ConnectionPermits permits() {
+    return permits;
+  }
+
+  /** What is known of one address. */
+  public Host host(Endpoint endpoint) {
+    return hosts.computeIfAbsent(endpoint, key -> new Host());
+  }
+
+  /** These hosts in their order, but those that have just failed last. */
+  public List<Endpoint> byHealth(List<Endpoint> endpoints) {
+    return endpoints.stream().sorted(Comparator.comparing(e -> host(e).isDown())).toList();
+  }
+
+  /** The server's one object of this type, which is created on first use. */
+  public <T> T part(Class<T> type, Supplier<T> factory) {
+    return type.cast(parts.computeIfAbsent(type, key -> factory.get()));
+  }
+
+  /** One address of the server. Times are clock nanoseconds. */
+  public final class Host {
+    /** A failure is remembered for this many times as long as it took to find out. */
+    private static final int COST_FACTOR = 20;
+
+    private final Map<Class<?>, Object> hostParts = new ConcurrentHashMap<>();
+    private volatile long downUntil = clock.nanoTime();
+
+    /** Records that an attempt which began at this time got no usable answer. */
+    public void failed(long began) {
+      long now = clock.nanoTime();
+      downUntil = now + COST_FACTOR * (now - began);
+    }
+
+    /** Records that an attempt succeeded. */
+    public void answered() {
+      downUntil = clock.nanoTime();
+    }
+
+    boolean isDown() {
+      return downUntil - clock.nanoTime() > 0;
+    }
+
+    /** The host's one object of this type, which is created on first use. */
+    public <T> T part(Class<T> type, Supplier<T> factory) {
+      return type.cast(hostParts.computeIfAbsent(type, key -> factory.get()));
+    }
+  }
+}
