@@ -9,9 +9,7 @@
  * RetentionLookup} (the results); {@code TableDdl}; {@code TypeRecorder} and {@link
  * org.questdbsf.table.RecordedCast} for columns with a recorded Spark type; then {@link
  * org.questdbsf.table.TableWatch} with {@code SqlTableWatch} and {@code DedupKeyRepair} for tables
- * that are dropped while rows are in flight, {@link org.questdbsf.table.SuspendedTables}, and
- * {@link org.questdbsf.table.TableOverwrite} with {@code StagingTables} and {@code TableSwap} for a
- * write that replaces all rows.
+ * that are dropped while rows are in flight, and {@link org.questdbsf.table.SuspendedTables}.
  *
  * <p>May depend on: {@code metadata}, {@code net}, {@code net.sql}, {@code qwp}, {@code
  * qwp.encode}, {@code qwp.frame}, {@code convert}, {@code error}, {@code runtime}. Must not depend

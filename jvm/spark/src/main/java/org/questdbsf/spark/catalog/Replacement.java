@@ -9,10 +9,10 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.overwrite.TableOverwrite;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
-import org.questdbsf.table.TableOverwrite;
 
 /**
  * Runs a REPLACE that the sink's overwrite cannot handle: one without rows, or one that changes the

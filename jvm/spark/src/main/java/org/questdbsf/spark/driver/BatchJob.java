@@ -20,12 +20,12 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.overwrite.TableOverwrite;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.spark.report.WriteSummary;
-import org.questdbsf.table.TableOverwrite;
 import org.slf4j.Logger;
 
 /**

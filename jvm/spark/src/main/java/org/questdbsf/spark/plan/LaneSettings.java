@@ -6,6 +6,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.overwrite.TableOverwrite;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.SenderError;
@@ -13,7 +14,6 @@ import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.table.RetentionFloor;
-import org.questdbsf.table.TableOverwrite;
 import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 

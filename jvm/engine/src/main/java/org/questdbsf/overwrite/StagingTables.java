@@ -1,4 +1,4 @@
-package org.questdbsf.table;
+package org.questdbsf.overwrite;
 
 import static org.questdbsf.metadata.Sql.literal;
 

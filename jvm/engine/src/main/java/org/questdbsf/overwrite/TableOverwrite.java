@@ -1,7 +1,7 @@
-package org.questdbsf.table;
+package org.questdbsf.overwrite;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.table.StagingTables.statement;
+import static org.questdbsf.overwrite.StagingTables.statement;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.questdbsf.metadata.WalProgress;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.table.TableSwap.Party;
+import org.questdbsf.overwrite.TableSwap.Party;
 import org.slf4j.Logger;
 
 /**

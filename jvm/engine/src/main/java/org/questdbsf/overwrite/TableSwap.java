@@ -1,4 +1,4 @@
-package org.questdbsf.table;
+package org.questdbsf.overwrite;
 
 import java.util.List;
 import java.util.Map;
