@@ -27,6 +27,15 @@ RESULTS = {
         "no key": ["TableError", "TABLE_MISMATCH", None],
         "null keys": True,
     },
+    "cfa512c2": {
+        "went on": [True, 1],
+        "events": [["DROP", "bytes", 1]],
+        "letters": [["bytes"]],
+        "halt": ["ValueMismatchError", "VALUE_INVALID"],
+        "no key": ["TableError", "TABLE_MISMATCH"],
+        "null keys": True,
+        "durable": ["DeliveryError", "DURABLE_ACK_UNAVAILABLE"],
+    },
 }
 
 

@@ -31,6 +31,13 @@ RESULTS = {
         "query=[20]",
         "missing=true",
     ],
+    "cfa512c2": [
+        "rows=3",
+        "waited=0",
+        "type=date",
+        "day=[2024-03-12]",
+        "groups=[[v1,10], [v2,20]]",
+    ],
 }
 
 

@@ -43,11 +43,24 @@ PYTHON_RESULTS = {
         "keys": "ts,pair",
         "tables": [True],
     },
+    "cfa512c2": {
+        "drained": True,
+        "acks_rejected": 0,
+        "grouped": [["1969-12-31 00:00:00", 4, 6]],
+        "joined": [2],
+        "chosen": "1970-01-01 00:00:03",
+        "types": [["ts", "timestamp"], ["day", "date"], ["wall", "timestamp_ntz"]],
+        "times": [["2024-03-10", "2024-03-10 02:30:00"], ["2024-07-01", "2024-07-01 12:00:00"]],
+        "not midnight": "VALUE_INVALID",
+        "other zone": "CONFIG_CONFLICT",
+        "unrecorded": "timestamp",
+    },
 }
 SHELL_RESULTS = {
     "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
     "fb678d5": ["questdb-sf", "{}", "true", "0", "13", "status 1", "status 2", '"USAGE"'],
     "3535b3ed": ['"clean"', "true", '"clean"', "true", "0", "13", "status 2"],
+    "cfa512c2": ["true", "true", "0", "13", "status 1"],
 }
 
 

@@ -12,7 +12,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.compat import offers, python_api, releases, writer
+from tests.compat import offers, python_api, recorded_types, releases, writer
 from tests.harness.server import REPOSITORY
 from tests.harness.testserver import TestServer
 
@@ -48,6 +48,9 @@ def _record(name, checkout, work):
         subprocess.run(command, cwd=REPOSITORY, stdout=out, check=True)
         command = [*python, writer.__file__, server.addr, name, work / "data"]
         subprocess.run(command, cwd=work, check=True)
+        server.assert_count(f"types_{name}", writer.BATCH_ROWS)
+        recorded_types.save(server, f"types_{name}", work / "data/types/tables.json")
+    shutil.rmtree(work / "data/types/checkpoint")
     for target in work.glob("data/**/.target"):
         target.write_text(re.sub(r"(?m)^written_on=.*", "written_on=host", target.read_text()))
 

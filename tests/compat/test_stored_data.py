@@ -1,17 +1,19 @@
-"""Slots, dead letters and checkpoints that a release wrote are drained, read and resumed, row by row.
+"""Slots, dead letters, checkpoints and recorded types that a release wrote are drained, read and resumed, row by row.
 
 integration/compat replays the dead letters, which takes several JVMs.
 """
 
 import json
+from datetime import date, datetime
 from ipaddress import IPv4Address
 from uuid import UUID
 
 import pytest
 
 from questdb_sf import cli, dead_letters, slot_commands, slots
-from tests.compat import writer
+from tests.compat import recorded_types, writer
 from tests.compat.releases import DATA, RELEASES, copy_of
+from tests.harness.spark import time_zone
 
 
 def sender_row(x):
@@ -52,6 +54,29 @@ def test_a_stream_resumes_from_its_checkpoint(spark, server, tmp_path, release, 
     first = 0 if commit_on == "store" else 2 * writer.BATCH_ROWS
     rows = map(writer.row, range(first, 3 * writer.BATCH_ROWS))
     server.assert_rows(f"{commit_on}_{release}", writer.VALUES, rows)
+
+
+@pytest.mark.parametrize("kept_in", ["tables", "slot"])
+@pytest.mark.parametrize("release", sorted(types.parent.name for types in DATA.glob("*/types")))
+def test_recorded_types_govern_reads_and_writes(spark, server, tmp_path, release, kept_in):
+    directory, table = copy_of(release, "types", tmp_path), f"types_{release}"
+    if kept_in == "tables":
+        recorded_types.restore(server, table, directory / "tables.json")
+    else:
+        (slot,) = directory.glob("sf/spark-*")
+        connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
+        assert slot_commands.drain(slot, connect_string, any_target=True) == 0
+    options = {"addr": server.addr, "table": table}
+    with time_zone(spark, "Asia/Tokyo"):
+        instants = spark.sql(
+            "SELECT now() ts, TIMESTAMP '2024-03-15' day, TIMESTAMP '2024-03-15 02:30:00' wall"
+        )
+        instants.write.format("questdb-sf").mode("append").save(timestamp="ts", **options)
+        frame = spark.read.format("questdb-sf").load(**options).select("day", "wall")
+        assert frame.dtypes == [("day", "date"), ("wall", "timestamp_ntz")]
+        assert sorted(frame.collect()) == [
+            (date(2024, 3, day), datetime(2024, 3, day, 2, 30)) for day in range(5, 16)
+        ]
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -1,4 +1,4 @@
-"""Leaves dead letters, checkpoints and a slot behind. `record.py` runs it with the Python of a release.
+"""Leaves dead letters, checkpoints, slots and recorded types. `record.py` runs it with the Python of a release.
 
 The tests read what it left with the same source and options, so change nothing that exists here: add.
 """
@@ -18,6 +18,11 @@ COLUMNS = (
     f"timestamp_micros({START} + value) AS ts",
 )
 VALUES = "id, sym, text, eighth, ts::LONG"
+TIMES = (
+    "date_add(DATE '2024-03-05', int(value)) AS day",
+    "timestampadd(DAY, value, TIMESTAMP_NTZ '2024-03-05 02:30:00') AS wall",
+)
+"""Columns whose Spark types are recorded. New York's clocks skip the time of row 5."""
 
 
 def row(n):
@@ -30,9 +35,9 @@ def options(addr, table, **more):
     return {"addr": addr, "table": table, **fixed, **more}
 
 
-def run_one_batch(spark, addr, release, commit_on, directory):
+def run_one_batch(spark, addr, release, commit_on, directory, *more_columns, **more):
     """Starts or resumes the stream that is kept in a directory."""
-    chosen = options(addr, f"{commit_on}_{release}", commit_on=commit_on)
+    chosen = options(addr, f"{commit_on}_{release}", commit_on=commit_on) | more
     if commit_on == "store":
         chosen |= {
             "sf_dir": str(directory / "sf"),
@@ -46,7 +51,7 @@ def run_one_batch(spark, addr, release, commit_on, directory):
     query = (
         source.options(rowsPerBatch=BATCH_ROWS, numPartitions=1)
         .load()
-        .selectExpr(*COLUMNS)
+        .selectExpr(*COLUMNS, *more_columns)
         .writeStream.format("questdb-sf")
         .options(checkpointLocation=str(directory / "checkpoint"), **chosen)
         .trigger(once=True)
@@ -90,6 +95,10 @@ def main(addr, release, directory):
         script(addr, hold_acks=commit_on == "store")
         for _ in range(2):
             run_one_batch(spark, addr, release, commit_on, directory / commit_on)
+    # Acknowledgements are still held, so these rows are both in their table and in a slot.
+    spark.conf.set("spark.sql.session.timeZone", "America/New_York")
+    typed = {"table": f"types_{release}", "ntz_zone": "Europe/Paris"}
+    run_one_batch(spark, addr, release, "store", directory / "types", *TIMES, **typed)
     spark.stop()
 
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 import json
 import os
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -78,6 +79,17 @@ def session(
     for key, value in (settings or {}).items():
         builder = builder.config(key, value)
     return configure(builder).getOrCreate()
+
+
+@contextmanager
+def time_zone(spark: Any, zone: str) -> Iterator[None]:
+    """Sets the session's time zone for a block."""
+    before = spark.conf.get("spark.sql.session.timeZone")
+    spark.conf.set("spark.sql.session.timeZone", zone)
+    try:
+        yield
+    finally:
+        spark.conf.set("spark.sql.session.timeZone", before)
 
 
 class Feed:
