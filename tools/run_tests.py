@@ -130,11 +130,17 @@ def junit(source_set: str, nightly: bool = False) -> Step:
     return step
 
 
-def pytest(name: str, *arguments: str, python: Path = PYTHON, patience: int | None = None) -> Step:
-    """Runs pytest in one virtual environment. ``patience`` is the seconds after which a test's wait fails."""
+def pytest(
+    name: str,
+    *arguments: str,
+    python: Path = PYTHON,
+    patience: int | None = None,
+    module: str = "pytest",
+) -> Step:
+    """Runs pytest, or a module that wraps it. ``patience`` is the seconds after which a test's wait fails."""
     settings = [] if patience is None else ["env", f"QUESTDB_SF_PATIENCE={patience}"]
     options = ["-q", "--timeout=900", f"--junitxml={RESULTS / name}/pytest.xml"]
-    words: list[str | Path] = [*settings, python, "-m", "pytest", *options, *arguments]
+    words: list[str | Path] = [*settings, python, "-m", module, *options, *arguments]
     return lambda tally: suite(name, words, tally)
 
 
@@ -225,12 +231,18 @@ PARTS = {
         ],
         ("package",),
     ),
+    # It waits for the nightly tests only so that fewer JVMs share the cores.
+    "last-release": Part(
+        [pytest("last-release", *TWO_WORKERS, module="integration.compat.last_release")],
+        ("package",),
+        after=("pytest-nightly",),
+    ),
 }
 """A part comes after those that it waits for."""
 TIERS = {
     "fast": ("lint", "junit", "pytest-4.3", "pytest-python"),
     "slow": ("junit-integration", "pytest-integration", "pytest-3.5", "samples"),
-    "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5"),
+    "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
 }
 
 

@@ -1,0 +1,63 @@
+"""Runs the last release's own tests of public behaviour, unchanged from git, against the wheel in ``build/dist``.
+
+``python -m integration.compat.last_release [PYTEST ARGUMENTS]``, where paths are those of the release.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+import zipfile
+from collections.abc import Sequence
+from pathlib import Path
+
+from tests.harness.reports import REPOSITORY
+
+COMMIT = "cfa512c211d38bcb5e91c67c4537bf1fb8f875dc"
+LIKE = "july"
+"""The QuestDB that the release's test server imitated by default, and that its tests assume."""
+PUBLIC = ("tests/sender", "tests/spark", "integration/sender", "integration/sink")
+LEFT_OUT = (
+    # It compares the package's error codes with the release's Java source, so any new code fails it.
+    "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
+)
+"""Each entry needs a reason: the test looks at internals, or the changelog has an upgrade step for it."""
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Returns pytest's exit status."""
+    archive = subprocess.run(
+        ["git", "archive", COMMIT], cwd=REPOSITORY, stdout=subprocess.PIPE, check=False
+    )
+    if archive.returncode:
+        raise SystemExit(
+            f"the last release's tests did not run, because {REPOSITORY} lacks commit {COMMIT}:"
+            " use a full clone, or run `git fetch --unshallow`"
+        )
+    wheel = next(REPOSITORY.glob("build/dist/*.whl"), None)
+    if wheel is None:
+        raise SystemExit("there is no wheel in build/dist: run `make build`")
+    with tempfile.TemporaryDirectory(prefix="last-release-") as scratch:
+        tree, site = Path(scratch, "tree"), Path(scratch, "site")
+        tree.mkdir()
+        # Without the release's own package, no test can import it by mistake.
+        unpack = ["tar", "-xf", "-", "--exclude=python/src"]
+        subprocess.run(unpack, cwd=tree, input=archive.stdout, check=True)
+        with zipfile.ZipFile(wheel) as packed:
+            packed.extractall(site)
+        (server,) = site.glob("questdb_sf/jars/*-testserver-*.jar")
+        environment = os.environ | {
+            "PYTHONPATH": str(site),
+            "QUESTDB_SF_TESTSERVER_JAR": str(server),
+            "QUESTDB_SF_TESTSERVER_LIKE": LIKE,
+        }
+        chosen = ["-o", f"testpaths={' '.join(PUBLIC)}", *(f"--deselect={one}" for one in LEFT_OUT)]
+        print(f"the tests of {COMMIT[:8]} against {wheel.name}", flush=True)
+        command = [sys.executable, "-m", "pytest", *chosen, *arguments]
+        return subprocess.run(command, cwd=tree, env=environment, check=False).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
