@@ -18,9 +18,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, conformance, integration, kills, drops, fit, reads, interop, hostile, torture, mistakes, selftest, audit, docs]
+        target: [test-all, conformance, integration, kills, drops, fit, reads, far, interop, hostile, torture, mistakes, selftest, audit, docs]
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # test-all takes the last release's tests from the history.
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
@@ -61,7 +63,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [conformance, integration, drops, fit, reads, crowd]
+        target: [conformance, integration, drops, fit, reads, crowd, far]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4

@@ -56,5 +56,6 @@ SAMPLES = {
     ),
     "demo": Sample("", "rows_in_questdb"),
     "crowd": Sample("lanes --batches 2", "peak_connections"),
+    "far": Sample("--tables 30 --rounds 3 --frames 200", "rows"),
     "clusters": Sample("--scenario kafka-real-time", "scenarios"),
 }

@@ -44,6 +44,8 @@ OTHERS = {
     *("a_b", "avg_v", "window_start", "window_end"),  # names of columns
     *("descriptor_growth", "heap_bytes", "heap_growth"),  # of make soak
     "predicates_differing",  # of make conformance
+    *("flush_200_tables_vs_released", "requests_batch_200_tables"),  # of make far
+    *("requests_small_write", "requests_small_read", "requests_insert"),
     *("tpch_loaded", "tpch_equal"),  # of make reads
     # the test server's scripts and counters of reads
     *("query_timeout_millis", "read_batch_rows", "read_delay_millis", "read_drop_after_batches"),

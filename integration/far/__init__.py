@@ -1,0 +1,1 @@
+"""``make far``: what is stored, and what it costs, when the server is a region away."""
