@@ -1,6 +1,7 @@
 package org.questdbsf.testserver;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -10,6 +11,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -17,6 +19,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,11 +32,14 @@ final class Backend extends ChannelInboundHandlerAdapter {
 
   private final ChannelHandlerContext client;
   private final ChannelFuture connected;
+  private final Script script;
+  private StringBuilder settings; // the reply to /settings so far; null for other requests
   private boolean head;
   private boolean keepClient;
   private boolean released;
 
-  Backend(ChannelHandlerContext client, int port) {
+  Backend(ChannelHandlerContext client, int port, Script script) {
+    this.script = script;
     this.client = client;
     this.connected =
         new Bootstrap()
@@ -61,6 +67,8 @@ final class Backend extends ChannelInboundHandlerAdapter {
     if (piece instanceof HttpRequest request) {
       head = request.method().equals(HttpMethod.HEAD);
       keepClient = HttpUtil.isKeepAlive(request);
+      request.setUri(script.identity().inUri(request.uri()));
+      settings = !head && request.uri().matches("/settings(\\?.*)?") ? new StringBuilder() : null;
     }
     boolean last = piece instanceof LastHttpContent;
     connected.addListener(
@@ -104,7 +112,7 @@ final class Backend extends ChannelInboundHandlerAdapter {
     }
     boolean last = piece instanceof LastHttpContent;
     client
-        .writeAndFlush(piece)
+        .writeAndFlush(settings == null ? piece : withIdentity(piece))
         .addListener(
             sent -> {
               if (!sent.isSuccess() || last && !keepClient) {
@@ -115,6 +123,20 @@ final class Backend extends ChannelInboundHandlerAdapter {
                 ctx.read();
               }
             });
+  }
+
+  /** Holds the body back until it is whole. Latin-1 leaves all other bytes as they are. */
+  private Object withIdentity(Object piece) {
+    if (piece instanceof HttpResponse response) {
+      HttpUtil.setTransferEncodingChunked(response, true);
+      return piece;
+    }
+    HttpContent chunk = (HttpContent) piece;
+    settings.append(chunk.content().toString(StandardCharsets.ISO_8859_1));
+    chunk.release();
+    String text =
+        chunk instanceof LastHttpContent ? script.identity().inSettings(settings.toString()) : "";
+    return chunk.replace(Unpooled.copiedBuffer(text, StandardCharsets.ISO_8859_1));
   }
 
   @Override

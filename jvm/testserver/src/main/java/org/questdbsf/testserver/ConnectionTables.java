@@ -3,6 +3,7 @@ package org.questdbsf.testserver;
 import io.questdb.cairo.CairoEngine;
 import io.questdb.cairo.CairoException;
 import io.questdb.cairo.TableToken;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -29,6 +30,10 @@ final class ConnectionTables implements AutoCloseable {
   private final Script script;
   private final int maxTables;
   private final Map<String, OpenTable> open = new LinkedHashMap<>();
+  private final Map<String, Reported> reported = new HashMap<>();
+
+  /** The last number reported for a name, and how far it is above the table's own. */
+  private record Reported(int tableId, long shift, long number) {}
 
   ConnectionTables(CairoEngine engine, Script script) {
     this.engine = engine;
@@ -51,7 +56,7 @@ final class ConnectionTables implements AutoCloseable {
   private OpenTable of(DecodedTable block) throws RefusedException {
     String key = block.name().toLowerCase(Locale.ROOT);
     Release like = script.like();
-    if (like == Release.V10_1 && open.containsKey(key)) {
+    if (like != Release.JULY && open.containsKey(key)) {
       refresh(key);
     }
     OpenTable table = open.get(key);
@@ -107,23 +112,37 @@ final class ConnectionTables implements AutoCloseable {
   void commit(ObjLongConsumer<String> committed) throws RefusedException {
     for (Iterator<OpenTable> tables = open.values().iterator(); tables.hasNext(); ) {
       OpenTable table = tables.next();
-      if (!table.hasRows()) {
+      if (!table.hasRows() && (!table.wasForced() || script.like() == Release.JULY)) {
         continue;
       }
       try {
         table.commit();
-        committed.accept(table.name(), table.lastTxn());
+        committed.accept(table.name(), numberOf(table));
       } catch (CairoException e) {
         if (!e.isTableDropped()) {
           throw e;
         }
-        if (script.like() == Release.V10_1) {
+        if (script.like() != Release.JULY) {
           throw discarded("dropped", table);
         }
         tables.remove();
         table.close();
       }
     }
+  }
+
+  /** 10.2 counts on from the last reported number when a name moves to another table. */
+  private long numberOf(OpenTable table) {
+    String key = table.name().toLowerCase(Locale.ROOT);
+    int id = table.token().getTableId();
+    Reported last = reported.get(key);
+    long shift = 0;
+    if (last != null && script.like() == Release.V10_2) {
+      shift = last.tableId() == id ? last.shift() : last.number();
+    }
+    long number = shift + table.lastTxn();
+    reported.put(key, new Reported(id, shift, number));
+    return number;
   }
 
   /** Discards uncommitted rows and closes the writers. */

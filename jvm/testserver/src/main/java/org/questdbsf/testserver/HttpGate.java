@@ -116,7 +116,7 @@ final class HttpGate extends ChannelInboundHandlerAdapter {
     }
     target = Target.BACKEND;
     if (backend == null) {
-      backend = new Backend(ctx, port.httpPort());
+      backend = new Backend(ctx, port.httpPort(), port.script());
       port.counters().httpConnections.incrementAndGet();
     }
     port.counters().httpRequests.incrementAndGet();

@@ -24,7 +24,7 @@ public final class Main {
                               count up from --port, or are any free ports if that is 0
         --host H              address to listen on (default 127.0.0.1)
         --ack-delay-millis N  delay every acknowledgement by N ms (default 0)
-        --like july|10.1      the QuestDB to imitate when a table is dropped or altered
+        --like RELEASE        the QuestDB to imitate: july, 10.1 or 10.2
                               (default: QUESTDB_SF_TESTSERVER_LIKE, or july;
                               `questdb-sf server` uses 10.1 in place of july)
         --max-uncommitted-rows N                 as qwp.max.uncommitted.rows

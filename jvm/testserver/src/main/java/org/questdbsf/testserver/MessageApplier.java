@@ -6,8 +6,8 @@ import org.questdbsf.qwp.decode.DecodedTable;
 import org.questdbsf.qwp.decode.QwpMessage;
 
 /**
- * Applies one connection's messages to WAL tables, with one commit per table and message. Deferred
- * rows commit with the next non-deferred message. Not thread-safe.
+ * Applies one connection's messages to WAL tables, and turns QuestDB's errors into refusals. After
+ * a refusal the caller must {@link #close} it. Not thread-safe.
  */
 final class MessageApplier implements AutoCloseable {
   private final ConnectionTables tables;
@@ -16,31 +16,13 @@ final class MessageApplier implements AutoCloseable {
     this.tables = tables;
   }
 
-  /**
-   * Appends the rows and, unless the message is deferred, commits all pending rows.
-   *
-   * @param committed called for each committed table, even if a later table fails
-   * @throws RefusedException if the message is refused; all pending rows are rolled back
-   */
-  void apply(QwpMessage message, ObjLongConsumer<String> committed) throws RefusedException {
-    try {
-      append(message);
-      if (!message.deferred()) {
-        commit(committed);
-      }
-    } catch (RefusedException e) {
-      close();
-      throw e;
-    }
-  }
-
   /** Discards uncommitted rows. */
   @Override
   public void close() {
     tables.close();
   }
 
-  private void append(QwpMessage message) throws RefusedException {
+  void append(QwpMessage message) throws RefusedException {
     try {
       for (DecodedTable block : message.tables()) {
         tables.write(block);
@@ -53,7 +35,8 @@ final class MessageApplier implements AutoCloseable {
     }
   }
 
-  private void commit(ObjLongConsumer<String> committed) throws RefusedException {
+  /** Calls {@code committed} for each committed table, even if a later table fails. */
+  void commit(ObjLongConsumer<String> committed) throws RefusedException {
     try {
       tables.commit(committed);
     } catch (CairoException e) {

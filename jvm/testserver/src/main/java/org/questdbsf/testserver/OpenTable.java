@@ -19,6 +19,7 @@ final class OpenTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenTable.class);
 
   private final WalWriter writer;
+  private boolean forced;
 
   OpenTable(WalWriter writer) {
     this.writer = writer;
@@ -52,15 +53,22 @@ final class OpenTable implements AutoCloseable {
     return writer.getUncommittedRowCount() > 0;
   }
 
-  /** Appends a block. Reaching the limit forces a commit that no OK names, even if deferred. */
+  /** Appends a block. Reaching the limit forces a commit, even if deferred. */
   void write(DecodedTable block, int maxUncommittedRows) throws RefusedException {
     BlockWriter.write(block, writer);
     if (writer.getUncommittedRowCount() >= maxUncommittedRows) {
       writer.commit();
+      forced = true;
     }
   }
 
+  /** Whether the limit has forced a commit since the last {@link #commit}. */
+  boolean wasForced() {
+    return forced;
+  }
+
   void commit() {
+    forced = false;
     writer.commit();
   }
 

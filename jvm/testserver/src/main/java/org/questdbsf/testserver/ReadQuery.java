@@ -55,7 +55,7 @@ final class ReadQuery {
     this.port = port;
     this.connection = connection;
     this.id = id;
-    this.sql = sql;
+    this.sql = port.script().identity().inStatement(sql);
     this.metered = credit != 0;
     this.credit = credit;
     this.breaker = new Breaker();

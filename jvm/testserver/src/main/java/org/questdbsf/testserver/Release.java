@@ -1,20 +1,29 @@
 package org.questdbsf.testserver;
 
-/** The QuestDB that the test server imitates when a table changes under a connection. */
+/** The QuestDB that the test server imitates. */
 public enum Release {
   /** The development version of July 2026, as observed: it acknowledges rows that it discards. */
-  JULY("july"),
+  JULY("july", "9.4.4-SNAPSHOT"),
 
   /** Version 10.1, as read from its source and never observed: it replaces stale writers. */
-  V10_1("10.1");
+  V10_1("10.1", "10.1.0"),
+
+  /** Version 10.2, likewise only read: it also shares commits and has tiers of durability. */
+  V10_2("10.2", "10.2.0");
 
   /** The environment variable that selects the default. */
   public static final String VARIABLE = "QUESTDB_SF_TESTSERVER_LIKE";
 
   private final String word;
+  private final String version;
 
-  Release(String word) {
+  Release(String word, String version) {
     this.word = word;
+    this.version = version;
+  }
+
+  Identity identity() {
+    return new Identity("QuestDB", version);
   }
 
   /** The release that {@link #VARIABLE} names, or July's. */
@@ -30,6 +39,6 @@ public enum Release {
         return release;
       }
     }
-    throw new IllegalArgumentException(source + " " + word + ": neither july nor 10.1");
+    throw new IllegalArgumentException(source + " " + word + ": not july, 10.1 or 10.2");
   }
 }

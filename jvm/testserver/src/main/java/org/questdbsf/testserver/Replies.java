@@ -9,6 +9,7 @@ import java.util.Map;
 final class Replies {
   private static final byte OK = 0x00;
   private static final byte DURABLE_ACK = 0x02;
+  private static final byte LOCAL_DURABLE_ACK = 0x0e;
   private static final int MAX_TEXT_BYTES = 1024;
 
   private Replies() {}
@@ -19,9 +20,9 @@ final class Replies {
     return putTables(out, tables);
   }
 
-  static byte[] durable(Map<String, Long> tables) {
+  static byte[] durable(boolean local, Map<String, Long> tables) {
     ByteBuffer out = buffer(1 + tablesBytes(tables));
-    out.put(DURABLE_ACK);
+    out.put(local ? LOCAL_DURABLE_ACK : DURABLE_ACK);
     return putTables(out, tables);
   }
 

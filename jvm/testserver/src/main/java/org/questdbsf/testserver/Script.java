@@ -46,6 +46,8 @@ public final class Script {
   private int maxUncommittedRows = OpenTable.MAX_UNCOMMITTED_ROWS;
   private boolean denySuspendedWrites;
   private Release like;
+  private boolean tellRelease = true;
+  private boolean adaptiveCommits;
   private Cut readDrop;
   private long readDelayMillis;
   private int readBatchRows = ResultBatches.MAX_ROWS;
@@ -126,7 +128,12 @@ public final class Script {
     return change(() -> grantDurableAcks = grant);
   }
 
-  /** Withholds durable acknowledgements on connections that were granted them, or releases them. */
+  /** Grants only the tier {@code local}, like 10.2 with {@code cairo.commit.mode=adaptive}. */
+  public Script adaptiveCommits(boolean adaptive) {
+    return change(() -> adaptiveCommits = adaptive);
+  }
+
+  /** Withholds the durable acknowledgements of a connection's strongest tier, or releases them. */
   public Script holdDurableAcks(boolean hold) {
     return change(() -> holdDurableAcks = hold);
   }
@@ -165,7 +172,7 @@ public final class Script {
     return change(() -> maxTables = tables);
   }
 
-  /** Imitates {@code qwp.max.uncommitted.rows}: so many rows commit without an entry in the OK. */
+  /** Imitates {@code qwp.max.uncommitted.rows}: July's OK omits the commit that it forces. */
   public Script maxUncommittedRows(int rows) {
     return change(() -> maxUncommittedRows = rows);
   }
@@ -178,6 +185,11 @@ public final class Script {
   /** Imitates this release. {@link #reset} returns to the one that the server started with. */
   public Script like(Release release) {
     return change(() -> like = release);
+  }
+
+  /** Whether {@code build()} and {@code /settings} name the imitated release, as by default. */
+  public Script tellRelease(boolean tell) {
+    return change(() -> tellRelease = tell);
   }
 
   /**
@@ -222,9 +234,9 @@ public final class Script {
    *  "drop_after_messages": 3, "drop_times": 1,
    *  "refuse_status": 421, "refuse_headers": {"X-QuestDB-Role": "REPLICA"}, "refuse_times": 2,
    *  "role": "PRIMARY", "max_batch_bytes": 131072,
-   *  "durable_acks": {"grant": true, "hold": true},
+   *  "durable_acks": {"grant": true, "hold": true}, "adaptive_commits": true,
    *  "silent": true, "upgrade_delay_millis": 100, "http_status": 405,
-   *  "idle_timeout_millis": 1000, "max_tables": 3,
+   *  "idle_timeout_millis": 1000, "max_tables": 3, "tell_release": false,
    *  "max_uncommitted_rows": 50000, "deny_suspended_writes": true, "like": "10.1",
    *  "read_drop_after_batches": 2, "read_drop_times": 1, "read_delay_millis": 100,
    *  "read_batch_rows": 100, "query_timeout_millis": 500}
@@ -300,8 +312,19 @@ public final class Script {
     return advertiseMaxBatch;
   }
 
-  synchronized boolean durableAcksGranted() {
-    return grantDurableAcks;
+  /** The answer to a request for durable acks: all that was asked for, or null. */
+  synchronized String durableGrant(String asked) {
+    boolean tiers = like == Release.V10_2;
+    return switch (asked) {
+      case "true" -> grantDurableAcks ? "enabled" : null;
+      case "local" -> tiers && (grantDurableAcks || adaptiveCommits) ? asked : null;
+      case "replicated", "local,replicated" -> tiers && grantDurableAcks ? asked : null;
+      default -> null;
+    };
+  }
+
+  synchronized Identity identity() {
+    return tellRelease ? like.identity() : Identity.UNTOLD;
   }
 
   synchronized boolean durableAcksHeld() {
@@ -379,6 +402,8 @@ public final class Script {
     maxUncommittedRows = OpenTable.MAX_UNCOMMITTED_ROWS;
     denySuspendedWrites = false;
     like = likeAtStart;
+    tellRelease = true;
+    adaptiveCommits = false;
     readDrop = null;
     readDelayMillis = 0;
     readBatchRows = ResultBatches.MAX_ROWS;

@@ -40,6 +40,8 @@ final class ScriptJson {
     if (readDropAfter != null || readDropTimes != null) {
       assignments.add(() -> script.readDrop(orElse(readDropAfter, 0L), readDropTimes));
     }
+    set(keys.bool("tell_release"), script::tellRelease);
+    set(keys.bool("adaptive_commits"), script::adaptiveCommits);
     String like = keys.text("like");
     set(like == null ? null : Release.parse("script.like", like), script::like);
     readNack(keys.object("nack"));

@@ -1,8 +1,11 @@
 package org.questdbsf.testserver;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * reply, messages are discarded until the client closes.
  */
 final class Session {
-  /** A healthy server sends an ack after at most this many committed messages. */
+  /** A healthy server sends an ack as soon as this many messages are committed. */
   static final int MESSAGES_AN_ACK = 8;
 
   private static final int MAX_SYMBOLS = 1_000_000;
@@ -36,7 +39,7 @@ final class Session {
   private final PortCounters counters;
   private final Executor executor;
   private final SessionOutput output;
-  private final boolean durableGranted;
+  private final String durableGrant; // null for none
   private final MessageDecoder decoder = new MessageDecoder(new ConnectionSymbols());
   private final MessageApplier applier;
 
@@ -48,6 +51,7 @@ final class Session {
   // The fields below are confined to the thread that runs the inbox.
   private long nextSequence;
   private long committedSequence = -1;
+  private CommitBatch batch = new CommitBatch();
   private Tally group = Tally.NONE;
   private Tally pending = Tally.NONE;
   // The latest number, not the highest: a table that was dropped and recreated restarts its count.
@@ -64,12 +68,12 @@ final class Session {
       Executor executor,
       SessionOutput output,
       ConnectionTables tables,
-      boolean durableGranted) {
+      String durableGrant) {
     this.script = script;
     this.counters = counters;
     this.executor = executor;
     this.output = output;
-    this.durableGranted = durableGranted;
+    this.durableGrant = durableGrant;
     this.applier = new MessageApplier(tables);
     this.close = new CutWatch(script.close(), 0);
     this.drop = new CutWatch(script.drop(), 0);
@@ -91,7 +95,14 @@ final class Session {
 
   /** Called when all available input has been read. */
   void endOfRead() {
-    post(() -> acknowledge(false));
+    post(
+        () -> {
+          // What arrived while a real server was busy would all come in its next read.
+          if (batch.messages().isEmpty() || queuedBytes.get() == 0) {
+            applyBatch();
+            acknowledge(false);
+          }
+        });
   }
 
   /** Handles a PING: sends the pending ack, then the PONG. */
@@ -99,6 +110,7 @@ final class Session {
     post(
         () -> {
           counters.pings.incrementAndGet();
+          applyBatch();
           acknowledge(true);
           output.pong(payload);
         });
@@ -108,6 +120,7 @@ final class Session {
   void close(int code, String reason) {
     post(
         () -> {
+          applyBatch();
           acknowledge(true);
           output.close(code, reason);
           ended = true;
@@ -174,22 +187,88 @@ final class Session {
     if (failed || ended) {
       return;
     }
-    long sequence = nextSequence++;
+    nextSequence++;
     try {
       QwpMessage message = decode(bytes);
       NackRule refusal = script.refusalOf(message);
       if (refusal != null) {
         throw new RefusedException(refusal.status(), refusal.message());
       }
-      boolean closesGroup = group.messages() > 0;
-      group = group.plus(Tally.of(message));
-      applier.apply(message, pendingTables::put);
-      if (!message.deferred()) {
-        committed(sequence, closesGroup);
+      if (!batch.messages().isEmpty() && !batch.takes(message, bytes.length, script)) {
+        applyBatch();
+        acknowledge(false);
       }
-      cutIfDue();
+      batch.add(message, bytes.length);
+      if (message.deferred() || !batchMayGrow()) {
+        applyBatch();
+      }
+      if (!failed) {
+        cutIfDue();
+      }
     } catch (RefusedException e) {
-      refuse(sequence, e);
+      applyBatch();
+      refuse(e);
+    }
+  }
+
+  /** A script that counts messages gets its acks at the same counts from every release. */
+  private boolean batchMayGrow() {
+    boolean counts = script.ackEvery() > 0 || script.close() != null || script.drop() != null;
+    long unacknowledged = pending.messages() + batch.messages().size();
+    return script.like() == Release.V10_2
+        && group.messages() == 0
+        && (!counts || unacknowledged < Math.max(MESSAGES_AN_ACK, script.ackEvery()));
+  }
+
+  private void applyBatch() {
+    List<QwpMessage> messages = batch.messages();
+    batch = new CommitBatch();
+    apply(messages);
+  }
+
+  private void apply(List<QwpMessage> messages) {
+    if (messages.isEmpty() || failed || ended) {
+      return;
+    }
+    for (int i = 0; i < messages.size(); i++) {
+      try {
+        applier.append(messages.get(i));
+      } catch (RefusedException e) {
+        // A writer can only roll back all its rows, so the good messages are appended again.
+        applier.close();
+        apply(messages.subList(0, i));
+        refuse(e);
+        return;
+      }
+    }
+    if (messages.get(0).deferred()) {
+      group = group.plus(Tally.of(messages.get(0)));
+    } else {
+      commit(messages);
+    }
+  }
+
+  /** If a table fails, refuses the first message that has rows left uncommitted. */
+  private void commit(List<QwpMessage> messages) {
+    boolean closesGroup = group.messages() > 0;
+    Set<String> done = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    try {
+      applier.commit(
+          (table, txn) -> {
+            pendingTables.put(table, txn);
+            done.add(table);
+          });
+    } catch (RefusedException e) {
+      messages.stream()
+          .limit(messages.size() - 1L)
+          .takeWhile(message -> done.containsAll(Tally.of(message).rowsByTable().keySet()))
+          .forEach(this::committed);
+      refuse(e);
+      return;
+    }
+    messages.forEach(this::committed);
+    if (closesGroup || pending.messages() >= MESSAGES_AN_ACK) {
+      acknowledge(false);
     }
   }
 
@@ -211,18 +290,21 @@ final class Session {
     }
   }
 
-  private void committed(long sequence, boolean closesGroup) {
-    committedSequence = sequence;
+  private void committed(QwpMessage message) {
+    group = group.plus(Tally.of(message));
+    committedSequence += group.messages();
     counters.received(group);
     unackedRows.addAndGet(group.rows());
     pending = pending.plus(group);
     group = Tally.NONE;
-    if (closesGroup || pending.messages() >= MESSAGES_AN_ACK) {
-      acknowledge(false);
-    }
   }
 
-  private void refuse(long sequence, RefusedException e) {
+  /** Refuses the first message that is neither committed nor deferred. */
+  private void refuse(RefusedException e) {
+    if (failed) {
+      return;
+    }
+    long sequence = committedSequence + group.messages() + 1;
     acknowledge(true);
     failed = true;
     applier.close();
@@ -237,14 +319,17 @@ final class Session {
     }
     if (pending.messages() > 0 && (now || pending.messages() >= script.ackEvery())) {
       output.reply(Replies.ok(committedSequence, pendingTables), pending);
-      if (durableGranted) {
+      if ("local,replicated".equals(durableGrant)) {
+        output.reply(Replies.durable(true, pendingTables), Tally.NONE);
+      }
+      if (durableGrant != null) {
         pendingTables.forEach((table, txn) -> durableTables.merge(table, txn, Math::max));
       }
       pending = Tally.NONE;
       pendingTables = new LinkedHashMap<>();
     }
     if (!durableTables.isEmpty() && !script.durableAcksHeld()) {
-      output.reply(Replies.durable(durableTables), Tally.NONE);
+      output.reply(Replies.durable("local".equals(durableGrant), durableTables), Tally.NONE);
       durableTables = new LinkedHashMap<>();
     }
   }
@@ -256,9 +341,11 @@ final class Session {
       return;
     }
     if (drop.isDue(nextSequence)) {
+      applyBatch();
       ended = true;
       output.reset();
     } else if (close.isDue(nextSequence)) {
+      applyBatch();
       ended = true;
       CutRule rule = close.cut.rule();
       output.close(rule.code(), rule.reason());

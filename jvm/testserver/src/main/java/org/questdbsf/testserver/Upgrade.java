@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.timeout.IdleStateHandler;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -109,10 +110,8 @@ final class Upgrade {
   private void accept() {
     Script script = port.script();
     boolean reads = READ_PATH.matcher(request.uri()).matches();
-    boolean durable =
-        !reads
-            && script.durableAcksGranted()
-            && "true".equalsIgnoreCase(request.headers().get("X-QWP-Request-Durable-Ack"));
+    String asked = request.headers().get("X-QWP-Request-Durable-Ack", "");
+    String durable = reads ? null : script.durableGrant(asked.toLowerCase(Locale.ROOT));
     HttpHeaders answer = new DefaultHttpHeaders();
     answer.set("X-QWP-Version", "1");
     if (!reads && script.maxBatchAdvertised()) {
@@ -121,8 +120,8 @@ final class Upgrade {
     if (!reads && script.role() != null) {
       answer.set("X-QuestDB-Role", script.role());
     }
-    if (durable) {
-      answer.set("X-QWP-Durable-Ack", "enabled");
+    if (durable != null) {
+      answer.set("X-QWP-Durable-Ack", durable);
     }
     WebSocketServerHandshaker13 handshaker =
         new WebSocketServerHandshaker13("", null, false, script.maxBatchBytes()) {
@@ -168,7 +167,7 @@ final class Upgrade {
     pipeline.remove(FlowControlHandler.class);
   }
 
-  private void speakQwp(boolean durable) {
+  private void speakQwp(String durable) {
     QwpHandler handler =
         new QwpHandler(
             port.script(),

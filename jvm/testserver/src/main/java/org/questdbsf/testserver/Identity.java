@@ -1,0 +1,58 @@
+package org.questdbsf.testserver;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a port says that it is. All ports share one embedded QuestDB, which computes {@code build()}
+ * only once, so the name is put into statements and replies on their way.
+ *
+ * @param name the product
+ * @param version its release
+ */
+record Identity(String name, String version) {
+  /** What a QuestDB says whose jar has no manifest. */
+  static final Identity UNTOLD = new Identity("unknown", "[DEVELOPMENT]");
+
+  private static final Pattern QUERY = Pattern.compile("(?<=[?&]query=)[^&]*+");
+
+  /** Quoted text and comments match too, so that no call is found inside them. */
+  private static final Pattern CALL =
+      Pattern.compile("(?is)'[^']*+'|\"[^\"]*+\"|--[^\n]*+|/\\*.*?\\*/|(\\bbuild\\s*+\\(\\s*+\\))");
+
+  /** Replaces each call of {@code build()} with its value. Only a lone call keeps its heading. */
+  String inStatement(String sql) {
+    String value =
+        "cast('Build Information: %s %s, JDK %s, Commit Hash imitated' AS STRING)%s"
+            .formatted(
+                name,
+                version,
+                Runtime.version().feature(),
+                sql.matches("(?i)\\s*select\\s+build\\(\\)[\\s;]*") ? " \"build()\"" : "");
+    return CALL.matcher(sql)
+        .replaceAll(found -> found.group(1) == null ? "$0" : Matcher.quoteReplacement(value));
+  }
+
+  /** Applies {@link #inStatement} to the parameter {@code query}. */
+  String inUri(String uri) {
+    return QUERY.matcher(uri).replaceFirst(q -> Matcher.quoteReplacement(inParameter(q.group())));
+  }
+
+  private String inParameter(String encoded) {
+    try {
+      String sql = URLDecoder.decode(encoded, StandardCharsets.UTF_8);
+      String told = inStatement(sql);
+      return told.equals(sql) ? encoded : URLEncoder.encode(told, StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      return encoded; // QuestDB refuses a bad escape in its own words
+    }
+  }
+
+  /** Replaces the version in the reply to {@code /settings}. */
+  String inSettings(String json) {
+    return json.replaceFirst("(?<=\"release\\.version\":\")[^\"]*+", version);
+  }
+}
