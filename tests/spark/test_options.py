@@ -57,3 +57,15 @@ def test_an_explicit_on_missing_table_needs_sql(spark: Any, server: Any, table: 
     found = failure(refused.value)
     assert found is not None, refused.value
     assert found.code == "TABLE_MISMATCH"
+
+
+@pytest.mark.scripted
+def test_an_open_source_server_grants_only_local(spark: Any, server: Any, table: str) -> None:
+    server.script(like="10.2", adaptive_commits=True)
+    frame = spark.range(10, numPartitions=1).selectExpr("timestamp_seconds(id) AS ts", "id")
+    writer = frame.write.format("questdb-sf").mode("append")
+    writer.options(addr=server.addr, table=table, timestamp="ts", create_table=True)
+    with pytest.raises(Exception, match="DURABLE_ACK_UNAVAILABLE"):
+        writer.save(request_durable_ack="local,replicated")
+    writer.save(request_durable_ack="local")
+    server.await_count(table, 10)

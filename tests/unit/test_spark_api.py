@@ -247,6 +247,8 @@ RIGHT: list[dict[str, str]] = [
     {"connect_string": "${env:ANYTHING}", "table": "t"},
     {"connect_string": "ws::addr=h;sender_id=a;sf_durability=memory;", "table": "t"},
     {"connect_string": "ws::addr=h;sf_dir=/x;request_durable_ack=on;", "table": "t"},
+    {"connect_string": "ws::addr=h;sf_dir=/x;request_durable_ack=local;", "table": "t"},
+    {**BASE, "request_durable_ack": "Local,Replicated"},
     {**BASE, "on_write_error": "retriable", "ack_timeout_millis": str(2**63 - 1)},
 ]
 

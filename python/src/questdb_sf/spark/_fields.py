@@ -196,8 +196,10 @@ class OptionFields:
     Must be set explicitly if sf_dir is set. Default: ack.
     """
 
-    request_durable_ack: bool | None = None
-    """If on, it means commit_on=durable. Default: off."""
+    request_durable_ack: bool | str | None = None
+    """Unless off, it means commit_on=durable. local waits for the server's disk; the other
+    values, and commit_on=durable alone, wait for replication. Default: off.
+    """
 
     sf_dir: str | os.PathLike[str] | None = None
     """Directory for slots, on each executor's local disk. Required for commit_on=store. In the

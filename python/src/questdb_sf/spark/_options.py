@@ -178,10 +178,9 @@ def _typed(option: dict[str, Any], value: Any) -> Any:
         raise _invalid(name, text, f"is empty; use {option['takes']} or remove the key")
     if kind == "BOOL":
         switch = {"on": True, "true": True, "off": False, "false": False}.get(text.lower())
-        if switch is None:
-            raise _invalid(name, text, "is not valid; use on or off")
-        return switch
-    if kind == "ENUM":
+        if switch is not None:
+            return switch
+    if kind in ("BOOL", "ENUM"):
         for word in option["words"]:
             if word.lower() == text.lower():
                 return word
@@ -265,7 +264,7 @@ def _check_combinations(given: dict[str, str], lenient: Collection[str]) -> None
         return  # only the JVM resolves the reference
     words = {name: "on" if text.lower() == "true" else text.lower() for name, text in given.items()}
     is_set = {*given, *(f"{name}={word}" for name, word in words.items())}
-    if "request_durable_ack=on" in is_set:
+    if words.get("request_durable_ack", "off") not in ("off", "false"):
         is_set.add("commit_on")
     if "addr" not in is_set:
         raise _missing(f"addr must be set. {table()['addr']['doc']}")

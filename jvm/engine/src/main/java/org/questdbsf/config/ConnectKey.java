@@ -96,7 +96,10 @@ public enum ConnectKey {
       "How to make the first connection. off: try each server once. on: block and retry. async:"
           + " connect in the background. If it is not set, lazy_connect=on means async, and any"
           + " reconnect_ key means on."),
-  REQUEST_DURABLE_ACK(bool(), is("off"), "Keep frames until the server confirms they are durable."),
+  REQUEST_DURABLE_ACK(
+      bool("local", "replicated", "local,replicated", "replicated,local=local,replicated"),
+      is("off"),
+      "Keep frames until they are on the server's disk (local) or replicated (on, replicated)."),
   DURABLE_ACK_KEEPALIVE_INTERVAL_MILLIS(
       millis(Integer.MIN_VALUE),
       is("200"),

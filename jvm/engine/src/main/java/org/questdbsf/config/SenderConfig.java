@@ -215,7 +215,7 @@ public class SenderConfig implements Serializable {
         credentials(),
         connectTimeoutMillis(),
         authTimeoutMillis(),
-        requestDurableAck(),
+        value(ConnectKey.REQUEST_DURABLE_ACK).toString(),
         string(ConnectKey.CLIENT_ID),
         string(ConnectKey.SQL_PATH));
   }
@@ -265,7 +265,7 @@ public class SenderConfig implements Serializable {
   }
 
   public boolean requestDurableAck() {
-    return bool(ConnectKey.REQUEST_DURABLE_ACK);
+    return !value(ConnectKey.REQUEST_DURABLE_ACK).equals(false);
   }
 
   /** The PING interval while durable acks are pending; 0 or less disables it. */

@@ -23,7 +23,7 @@ import org.questdbsf.runtime.UserText;
 public record ValueType(Kind kind, long min, long max, Map<String, String> choices) {
   /** The kinds of values. Brackets show the Java type that {@link #parse} returns. */
   public enum Kind {
-    /** on, off, true, false [Boolean]. */
+    /** on, off, true, false [Boolean], or one of its choices, which say how it is on [String]. */
     BOOL,
     /** A whole number [Integer]. */
     INT,
@@ -54,8 +54,8 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   private static final String SIZE_HELP =
       "bytes or a whole number with k, m, g or t (1024-based), for example 64m";
 
-  public static ValueType bool() {
-    return new ValueType(Kind.BOOL, 0, 0, Map.of());
+  public static ValueType bool(String... choices) {
+    return new ValueType(Kind.BOOL, 0, 0, oneOf(choices).choices);
   }
 
   public static ValueType ints(int min, int max) {
@@ -115,7 +115,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
       throw invalid(name, text, "is empty; use " + describe() + " or remove the key");
     }
     return switch (kind) {
-      case BOOL -> bool(name, text);
+      case BOOL -> onOrOff(name, text);
       case INT, INT_OR_OFF -> (int) number(name, text, Long::parseLong, "a whole number");
       case MILLIS, MILLIS_OR_OFF ->
           number(name, text, Long::parseLong, "a whole number of milliseconds");
@@ -131,7 +131,7 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
   /** Describes the accepted values, for messages and docs. */
   public String describe() {
     return switch (kind) {
-      case BOOL -> "on or off";
+      case BOOL -> choices.isEmpty() ? "on or off" : "on, off, " + String.join(" or ", accepted());
       case INT -> "a whole number" + range();
       case MILLIS -> "milliseconds" + range();
       case SIZE -> SIZE_HELP + range();
@@ -168,11 +168,11 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
     return text;
   }
 
-  private static Boolean bool(String name, String text) {
+  private Object onOrOff(String name, String text) {
     return switch (text.toLowerCase(Locale.ROOT)) {
       case "on", "true" -> Boolean.TRUE;
       case "off", "false" -> Boolean.FALSE;
-      default -> throw invalid(name, text, "is not valid; use on or off");
+      default -> choice(name, text);
     };
   }
 

@@ -92,7 +92,7 @@ public enum ErrorCode {
       "Check `username` and `password`, or `token`, and the user's permissions."),
   DURABLE_ACK_UNAVAILABLE(
       "No server grants durable acknowledgements.",
-      "Use `commit_on=ack`, or servers with replication to an object store."),
+      "Set `request_durable_ack` to a tier that the servers grant, or use `commit_on=ack`."),
   OUTAGE_BUDGET_EXHAUSTED(
       "No server was reachable or accepted the next frame within `reconnect_max_duration_millis`.",
       "Restore a server or fix the error that it reported, then restart. Rows in a slot are kept."),

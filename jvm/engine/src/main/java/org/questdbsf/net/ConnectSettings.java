@@ -13,7 +13,7 @@ import java.util.Objects;
  * @param connectTimeoutMillis for the look-up of the name and the TCP connect together; above 0
  * @param authTimeoutMillis for the TLS handshake and the upgrade together, and for the answer to an
  *     SQL request; above 0
- * @param requestDurableAck ask for durable acknowledgements
+ * @param tiers the durable acknowledgements to ask for, as the header spells them, or "false"
  * @param clientId value of {@code X-QWP-Client-Id}: language/version
  * @param sqlPath where the server takes SQL, or {@link #SQL_OFF}
  */
@@ -24,7 +24,7 @@ public record ConnectSettings(
     Credentials credentials,
     int connectTimeoutMillis,
     int authTimeoutMillis,
-    boolean requestDurableAck,
+    String tiers,
     String clientId,
     String sqlPath) {
   public static final String DEFAULT_SQL_PATH = "/exec";
@@ -67,9 +67,13 @@ public record ConnectSettings(
         credentials,
         connectTimeoutMillis,
         authTimeoutMillis,
-        requestDurableAck,
+        String.valueOf(requestDurableAck),
         clientId,
         DEFAULT_SQL_PATH);
+  }
+
+  public boolean requestDurableAck() {
+    return !tiers.equals("false");
   }
 
   /** Returns a copy with timeouts capped at {@code millis}, which must be at least 1. */
@@ -77,15 +81,7 @@ public record ConnectSettings(
     int connect = (int) Math.min(millis, connectTimeoutMillis);
     int auth = (int) Math.min(millis, authTimeoutMillis);
     return new ConnectSettings(
-        endpoints,
-        tls,
-        tlsSettings,
-        credentials,
-        connect,
-        auth,
-        requestDurableAck,
-        clientId,
-        sqlPath);
+        endpoints, tls, tlsSettings, credentials, connect, auth, tiers, clientId, sqlPath);
   }
 
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */
@@ -97,7 +93,7 @@ public record ConnectSettings(
         Credentials.NONE,
         connectTimeoutMillis,
         authTimeoutMillis,
-        requestDurableAck,
+        tiers,
         clientId,
         sqlPath);
   }
@@ -105,15 +101,8 @@ public record ConnectSettings(
   /** Omits the credentials. */
   @Override
   public String toString() {
-    return ("ConnectSettings[%s%s%s, connectTimeoutMillis=%s, authTimeoutMillis=%s,"
-            + " requestDurableAck=%s, clientId=%s]")
-        .formatted(
-            tls ? "wss " : "ws ",
-            endpoints,
-            tls ? ", " + tlsSettings : "",
-            connectTimeoutMillis,
-            authTimeoutMillis,
-            requestDurableAck,
-            clientId);
+    String scheme = tls ? "wss " + endpoints + ", " + tlsSettings : "ws " + endpoints;
+    return "ConnectSettings[%s, connectTimeoutMillis=%s, authTimeoutMillis=%s, tiers=%s, %s]"
+        .formatted(scheme, connectTimeoutMillis, authTimeoutMillis, tiers, clientId);
   }
 }

@@ -167,7 +167,7 @@ final class PythonTables {
 
   private static String type(ValueType type) {
     return switch (type.kind()) {
-      case BOOL -> "bool";
+      case BOOL -> type.choices().isEmpty() ? "bool" : "bool | str";
       case INT, MILLIS -> "int";
       case SIZE -> "int | str";
       case ENUM -> "Literal[\"" + String.join("\", \"", type.accepted()) + "\"]";

@@ -145,7 +145,7 @@ public final class ReferencePages {
         | `reconnect_max_duration_millis` | It limits only the first connect. | It also limits each later outage, after which the sender or query fails. With 0, they never give up. |
         | `on_*_error` | They have no effect in Java, Rust and Python. | They take effect. |
         | `sf_dir` | A frame that does not fit its table stops the client. | `Sender` moves such a frame to `.rejected`, unless `on_schema_error=terminal`. The sink also needs `commit_on`. |
-        | `request_durable_ack=on` | Frames stay in `sf_dir` until they are durable. | The sink's tasks wait until their frames are durable, and store nothing new in `sf_dir`. |
+        | `request_durable_ack` | Frames stay in `sf_dir` until they are durable. | The sink's tasks wait until their frames are durable, and store nothing new in `sf_dir`. |
         | `sender_id` | A pool names its slots `ID-N` or `ID-ingest-N`. | If the key comes from a string, the sink names its slots `ID.spark-N`. |
         | `drain_orphans=on` | The client drains every slot. | The sink leaves other clients' slots alone. |
         | `drain_orphans=off` | The client still sends its own slot. | In a string it means `own`. Only the sink's option turns all draining off. |
@@ -181,7 +181,8 @@ public final class ReferencePages {
 
   private static String value(ValueType type) {
     return switch (type.kind()) {
-      case BOOL -> "switch";
+      case BOOL ->
+          type.accepted().stream().reduce("switch", (all, word) -> all + ", `" + word + "`");
       case INT -> "number" + range(type, Integer.MIN_VALUE, Integer.MAX_VALUE);
       case MILLIS -> "milliseconds" + range(type, Integer.MIN_VALUE, Long.MAX_VALUE);
       case SIZE -> "size" + range(type, 0, Long.MAX_VALUE);

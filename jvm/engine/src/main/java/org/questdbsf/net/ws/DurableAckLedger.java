@@ -67,9 +67,7 @@ public final class DurableAckLedger {
    * @return the highest sequence that is durable, −1 for none
    */
   public long onDurableAck(List<TableTxn> tables) {
-    for (TableTxn table : tables) {
-      watermarks.merge(fold(table), table.seqTxn(), Math::max);
-    }
+    tables.forEach(table -> watermarks.merge(fold(table), table.seqTxn(), Math::max));
     return release();
   }
 
@@ -95,11 +93,7 @@ public final class DurableAckLedger {
 
   private boolean isDurable(PendingOk ok) {
     return ok.tables().entrySet().stream()
-        .allMatch(table -> isDurable(table.getKey(), table.getValue()));
-  }
-
-  private boolean isDurable(String table, long transaction) {
-    Long watermark = watermarks.get(table);
-    return watermark != null && watermark >= transaction;
+        .allMatch(
+            t -> watermarks.containsKey(t.getKey()) && watermarks.get(t.getKey()) >= t.getValue());
   }
 }

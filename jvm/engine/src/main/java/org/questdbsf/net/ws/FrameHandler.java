@@ -32,6 +32,7 @@ final class FrameHandler extends ChannelDuplexHandler {
   private final QwpConnection connection;
   private final ConnectionEvents events;
   private final ResponseSanitizer sanitizer;
+  private final String tiers;
   private final ChannelFutureListener written = this::onWritten;
   private final ChannelFutureListener messageWritten = this::onMessageWritten;
   private ChannelHandlerContext context;
@@ -43,10 +44,15 @@ final class FrameHandler extends ChannelDuplexHandler {
   private Throwable failure;
   private boolean ended;
 
-  FrameHandler(QwpConnection connection, ConnectionEvents events, ResponseSanitizer sanitizer) {
+  FrameHandler(
+      QwpConnection connection,
+      ConnectionEvents events,
+      ResponseSanitizer sanitizer,
+      String tiers) {
     this.connection = connection;
     this.events = events;
     this.sanitizer = sanitizer;
+    this.tiers = tiers;
   }
 
   @Override
@@ -78,21 +84,22 @@ final class FrameHandler extends ChannelDuplexHandler {
 
   private void onBinary(BinaryWebSocketFrame frame) throws MalformedReplyException {
     int bytes = frame.content().readableBytes();
-    ServerReply reply = validate(ReplyDecoder.decode(frame.content()));
-    connection.replyReceived(bytes);
-    events.onReply(reply, bytes);
-  }
-
-  /** Checks the sequence of a reply and sanitizes its text. */
-  private ServerReply validate(ServerReply reply) throws MalformedReplyException {
+    ServerReply reply = ReplyDecoder.decode(frame.content());
     if (reply instanceof ServerReply.Ok ok) {
       checkSent(ok.sequence());
     } else if (reply instanceof ServerReply.Nack nack) {
       checkSent(nack.sequence());
       String raw = nack.rawMessage();
-      return new ServerReply.Nack(nack.status(), nack.sequence(), raw, sanitizer.clean(raw));
+      reply = new ServerReply.Nack(nack.status(), nack.sequence(), raw, sanitizer.clean(raw));
+    } else if (reply instanceof ServerReply.DurableAck ack) {
+      if (ack.local() && !tiers.contains("local")) {
+        throw new MalformedReplyException("unrequested local durable acknowledgement (0x0e)");
+      } else if (ack.local() != tiers.equals("local")) {
+        return; // only the strongest tier that was asked for releases frames
+      }
     }
-    return reply;
+    connection.replyReceived(bytes);
+    events.onReply(reply, bytes);
   }
 
   private void checkSent(long sequence) throws MalformedReplyException {

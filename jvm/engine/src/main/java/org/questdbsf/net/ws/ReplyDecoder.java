@@ -13,7 +13,7 @@ import org.questdbsf.net.ws.ServerReply.TableTxn;
  *
  * <pre>
  * OK           00 | i64 sequence | u16 n | n × (u16 length, name, i64 seqTxn)
- * durable ack  02 |                u16 n | n × (u16 length, name, i64 seqTxn)
+ * durable ack  02, or 0e if local | u16 n | n × (u16 length, name, i64 seqTxn)
  * error        ss | i64 sequence | u16 length | text
  * </pre>
  *
@@ -36,9 +36,8 @@ final class ReplyDecoder {
     ServerReply reply;
     switch (status) {
       case OK -> reply = new ServerReply.Ok(readSequence(in), readTables(in));
-      case DURABLE_ACK -> reply = new ServerReply.DurableAck(readTables(in));
-      case LOCAL_DURABLE_ACK ->
-          throw new MalformedReplyException("unrequested local durable acknowledgement (0x0e)");
+      case DURABLE_ACK -> reply = new ServerReply.DurableAck(false, readTables(in));
+      case LOCAL_DURABLE_ACK -> reply = new ServerReply.DurableAck(true, readTables(in));
       default -> {
         long sequence = readSequence(in);
         String text = readText(in);

@@ -18,8 +18,9 @@ public sealed interface ServerReply {
    * A durable acknowledgement, cumulative per table.
    *
    * @param tables highest durable transaction of each table named
+   * @param local whether it is only on the server's disk, and not replicated
    */
-  record DurableAck(List<TableTxn> tables) implements ServerReply {}
+  record DurableAck(boolean local, List<TableTxn> tables) implements ServerReply {}
 
   /**
    * The server refused frame {@code sequence} and ignored all later ones.

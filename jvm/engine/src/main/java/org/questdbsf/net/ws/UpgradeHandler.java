@@ -29,7 +29,7 @@ final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
   @Override
   protected ChannelFuture sendRequest(ChannelHandlerContext ctx, HttpHeaders headers) {
     if (settings.requestDurableAck()) {
-      headers.set("X-QWP-Request-Durable-Ack", "true");
+      headers.set("X-QWP-Request-Durable-Ack", settings.tiers());
     }
     return super.sendRequest(ctx, headers);
   }
@@ -37,17 +37,20 @@ final class UpgradeHandler extends WebSocketUpgrade<QwpConnection> {
   @Override
   protected void onUpgraded(ChannelHandlerContext ctx, HttpHeaders headers) {
     boolean durableAck = settings.requestDurableAck();
-    if (durableAck && !"enabled".equalsIgnoreCase(headers.get("X-QWP-Durable-Ack"))) {
+    String grant = settings.tiers().equals("true") ? "enabled" : settings.tiers();
+    if (durableAck && !grant.equalsIgnoreCase(headers.get("X-QWP-Durable-Ack"))) {
       String what =
-          "the server does not grant durable acknowledgements (request_durable_ack); only"
-              + " QuestDB Enterprise with replication does";
+          "the server does not grant durable acknowledgements (request_durable_ack="
+              + settings.tiers().replace("true", "on")
+              + "); local needs QuestDB 10.2 with cairo.commit.mode=adaptive, on needs QuestDB"
+              + " Enterprise with replication, and replicated needs that from 4.2";
       fail(failure(Kind.DURABLE_NOT_GRANTED, 101, what, null));
       return;
     }
     int cap = number(headers.get("X-QWP-Max-Batch-Size", "0"));
     QwpConnection connection =
         new QwpConnection(ctx.channel(), buffers, endpoint, cap, durableAck, role(headers));
-    FrameHandler frames = new FrameHandler(connection, events, sanitizer);
+    FrameHandler frames = new FrameHandler(connection, events, sanitizer, settings.tiers());
     connection.handledBy(frames);
     handOver(ctx, connection, frames);
   }

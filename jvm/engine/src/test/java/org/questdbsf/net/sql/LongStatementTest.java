@@ -29,7 +29,7 @@ class LongStatementTest extends WithTestServer {
             Credentials.NONE,
             5000,
             30_000,
-            false,
+            "false",
             "t/1",
             path));
   }

@@ -71,8 +71,9 @@ class FramesTest {
               peer.readFrame();
             })) {
       QwpConnection c = open(server);
-      assertEquals(new ServerReply.DurableAck(List.of(new TableTxn("t", 7))), events.reply());
-      assertEquals(new ServerReply.DurableAck(List.of()), events.reply());
+      assertEquals(
+          new ServerReply.DurableAck(false, List.of(new TableTxn("t", 7))), events.reply());
+      assertEquals(new ServerReply.DurableAck(false, List.of()), events.reply());
       c.close(0);
     }
   }
@@ -92,7 +93,8 @@ class FramesTest {
               peer.readFrame();
             })) {
       QwpConnection c = open(server);
-      assertEquals(new ServerReply.DurableAck(List.of(new TableTxn("trades", 12))), events.reply());
+      assertEquals(
+          new ServerReply.DurableAck(false, List.of(new TableTxn("trades", 12))), events.reply());
       c.close(0);
     }
   }
@@ -109,7 +111,8 @@ class FramesTest {
               peer.readFrame();
             })) {
       QwpConnection c = open(server);
-      assertEquals(new ServerReply.DurableAck(List.of(new TableTxn("t", 1))), events.reply());
+      assertEquals(
+          new ServerReply.DurableAck(false, List.of(new TableTxn("t", 1))), events.reply());
       c.close(0);
     }
   }
@@ -128,7 +131,7 @@ class FramesTest {
               peer.readFrame();
             })) {
       QwpConnection c = open(server);
-      assertEquals(new ServerReply.DurableAck(List.of(tables)), events.reply());
+      assertEquals(new ServerReply.DurableAck(false, List.of(tables)), events.reply());
       c.close(0);
     }
   }

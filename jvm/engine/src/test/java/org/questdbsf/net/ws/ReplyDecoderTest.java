@@ -33,7 +33,7 @@ class ReplyDecoderTest {
   @Test
   void readsTheExamplesOfTheSpecification() throws Exception {
     assertEquals(new ServerReply.Ok(5, List.of(new TableTxn("t", 9))), decode(OK));
-    assertEquals(new ServerReply.DurableAck(List.of(new TableTxn("t", 9))), decode(DURABLE));
+    assertEquals(new ServerReply.DurableAck(false, List.of(new TableTxn("t", 9))), decode(DURABLE));
     assertEquals(new ServerReply.Nack(3, 6, "bad", "bad"), decode(NACK));
     assertEquals(new ServerReply.Ok(0, List.of()), decode("0000000000000000000000"));
   }
@@ -73,7 +73,7 @@ class ReplyDecoderTest {
         "0201000100ff0900000000000000", // name not UTF-8
         "0201000300eda0800900000000000000", // name with a lone surrogate
         "02ffff", // more tables than bytes
-        "0e0000", // local durable acknowledgement
+        "0e0100", // a local durable acknowledgement without its table
       })
   void refusesOtherMalformedReplies(String hex) {
     assertThrows(MalformedReplyException.class, () -> decode(hex));

@@ -120,7 +120,7 @@ final class FirstConnect {
           ErrorCode.DURABLE_ACK_UNAVAILABLE,
           "commit_on=durable, but no server grants durable acknowledgements: "
               + failures()
-              + ". Use commit_on=ack, or a server with replication.");
+              + ". Set request_durable_ack to what the server grants, or use commit_on=ack.");
     }
     if (round.only(Kind.MISCONFIGURED, Kind.VERSION, Kind.WRONG_PORT) && !waits) {
       throw misconfigured();

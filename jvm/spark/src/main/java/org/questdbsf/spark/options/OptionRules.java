@@ -132,8 +132,8 @@ public final class OptionRules {
   private static void durable(SfOptions options) {
     if (options.on(SfOption.REQUEST_DURABLE_ACK) && options.commitOn() != CommitOn.DURABLE) {
       throw conflict(
-          "request_durable_ack=on means commit_on=durable, but commit_on=%s is set; keep one."
-              .formatted(options.commitOn().text()));
+          "request_durable_ack=%s means commit_on=durable, but commit_on=%s is set; keep one."
+              .formatted(options.get(SfOption.REQUEST_DURABLE_ACK), options.commitOn().text()));
     }
   }
 

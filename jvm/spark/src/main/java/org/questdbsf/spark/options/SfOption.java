@@ -176,7 +176,10 @@ public enum SfOption {
       "When a task commits. ack: once the server has acknowledged its rows. store: once they are"
           + " synced to a slot in sf_dir. durable: once the server has confirmed that they are"
           + " durable. Must be set explicitly if sf_dir is set."),
-  REQUEST_DURABLE_ACK(ConnectKey.REQUEST_DURABLE_ACK, "If on, it means commit_on=durable."),
+  REQUEST_DURABLE_ACK(
+      ConnectKey.REQUEST_DURABLE_ACK,
+      "Unless off, it means commit_on=durable. local waits for the server's disk; the other values,"
+          + " and commit_on=durable alone, wait for replication."),
   SF_DIR(
       ConnectKey.SF_DIR,
       "Directory for slots, on each executor's local disk. Required for commit_on=store. In the"

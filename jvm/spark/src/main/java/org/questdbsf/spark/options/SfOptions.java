@@ -348,7 +348,7 @@ public final class SfOptions implements Serializable {
 
   /** The value of a boolean option. */
   public boolean on(SfOption option) {
-    return (Boolean) setting(option).orElseThrow().value();
+    return !setting(option).orElseThrow().value().equals(false);
   }
 
   /** The value of a number, size or time; empty if it is not set and has no default. */

@@ -59,10 +59,12 @@ public final class SenderSettings {
     Map<ConnectKey, Setting> keys = options.connectKeys();
     put(keys, ConnectKey.INITIAL_CONNECT_RETRY, "async");
     put(keys, ConnectKey.CLOSE_FLUSH_TIMEOUT_MILLIS, 0); // lanes are closed when drained
-    put(
-        keys,
-        ConnectKey.REQUEST_DURABLE_ACK,
-        options.commitOn() == CommitOn.DURABLE ? "on" : "off");
+    if (!options.on(SfOption.REQUEST_DURABLE_ACK)) {
+      put(
+          keys,
+          ConnectKey.REQUEST_DURABLE_ACK,
+          options.commitOn() == CommitOn.DURABLE ? "on" : "off");
+    }
     if (!streaming && !options.isSet(SfOption.RECONNECT_MAX_DURATION_MILLIS)) {
       put(keys, ConnectKey.RECONNECT_MAX_DURATION_MILLIS, BATCH_OUTAGE_MILLIS);
     }

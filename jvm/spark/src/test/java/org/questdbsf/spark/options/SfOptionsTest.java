@@ -213,6 +213,22 @@ class SfOptionsTest {
   }
 
   @Test
+  void aTierReachesTheConnectionAndIsNeverReplaced() {
+    for (String tier : List.of("local", "replicated", "local,replicated")) {
+      String key = "request_durable_ack=" + tier;
+      for (SfOptions options :
+          List.of(of("request_durable_ack", tier), pasted(key + ";", "commit_on", "durable"))) {
+        assertEquals(CommitOn.DURABLE, options.commitOn());
+        assertEquals(tier, SenderSettings.of(options, true, "s", 2).connectSettings().tiers());
+      }
+      Errors.of(
+          ErrorCode.CONFIG_CONFLICT, () -> pasted(key + ";", "request_durable_ack", "on"), key);
+      Errors.of(
+          ErrorCode.CONFIG_CONFLICT, () -> pasted(key + ";sf_dir=/d;", "commit_on", "store"), key);
+    }
+  }
+
+  @Test
   void aRequestForDurableAcksIsTheMode() {
     for (SfOptions options :
         List.of(
