@@ -50,7 +50,7 @@ class PackagesTest {
       reject         config error net net.ws runtime slot.io
       status         config error reject runtime
       replay         error qwp qwp.encode qwp.frame slot.log
-      ack            net.ws qwp qwp.frame
+      ack            metadata net.ws qwp qwp.frame
       deliver        ack config error convert metadata net net.sql net.ws qwp qwp.encode qwp.frame reject replay runtime slot.dir slot.log slot.recovery status table target
       orphan         config deliver error convert net net.sql reject runtime slot.dir slot.io slot.log slot.recovery status table target
       sender         config deliver error convert metadata net.sql orphan qwp qwp.encode qwp.frame reject replay runtime status table target

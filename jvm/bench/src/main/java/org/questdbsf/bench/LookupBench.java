@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
@@ -63,20 +64,18 @@ public final class LookupBench {
 
   private void answer(HttpExchange exchange) throws IOException {
     queries.incrementAndGet();
-    String sql = exchange.getRequestURI().getQuery();
+    String sql = exchange.getRequestURI().getQuery().replace('+', ' ');
     StringJoiner rows = new StringJoiner(",", "],\"dataset\":[", "]}");
-    String columns;
-    if (sql.contains("table_columns")) {
-      columns = columns("column", "type", "designated", "upsertKey");
-      rows.add("[\"ts\",\"TIMESTAMP\",true,false]");
-    } else {
-      columns = columns("table_name", "id", "directoryName", "table_suspended");
-      for (int i = 0; i < TABLES; i++) {
-        if (sql.contains("'" + table(i) + "'")) {
-          rows.add("[\"" + table(i) + "\"," + i + ",\"" + table(i) + "~1\",false]");
-        }
+    String[] questions = sql.split(" UNION ALL ");
+    for (int n = 0; n < questions.length; n++) {
+      if (questions[n].contains("table_columns")) {
+        rows.add("[" + n + ",\"ts\",\"TIMESTAMP\",false]");
+      }
+      for (int i = 0; questions[n].contains("FROM tables()") && i < TABLES; i++) {
+        rows.add("[%s,\"%s\",\"%s/d/T/DAY/true/0/HOUR/ts/false\",false]".formatted(n, table(i), i));
       }
     }
+    String columns = columns("question", "name", "value", "flag");
     byte[] body = ("{\"columns\":[" + columns + rows).getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(200, body.length);
     exchange.getResponseBody().write(body);
@@ -95,26 +94,25 @@ public final class LookupBench {
     return "table_" + i + "_";
   }
 
-  private TableCheck admitted() throws Exception {
+  private TableWatch admitted() throws Exception {
     SenderConfig config = SenderConfig.parse("ws::addr=" + endpoint);
     TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings()));
     for (int i = 0; i < TABLES; i++) {
       check.require(TableSpec.builder(table(i)).designated("ts", QwpType.TIMESTAMP).build());
     }
-    check.admit(endpoint);
-    return check;
+    return check.admit(endpoint);
   }
 
   /** Returns the total queries per second for the given number of lanes. */
   private double run(int lanes, Load load) throws Exception {
-    List<TableCheck> checks = new ArrayList<>();
+    List<TableWatch> checks = new ArrayList<>();
     for (int i = 0; i < lanes; i++) {
       checks.add(admitted());
     }
     final long end = System.nanoTime() + SETTLING_NANOS + NANOS;
     ExecutorService threads = Executors.newFixedThreadPool(lanes);
     List<Callable<Void>> all = new ArrayList<>();
-    for (TableCheck check : checks) {
+    for (TableWatch check : checks) {
       all.add(
           () -> {
             while (System.nanoTime() - end < 0) {
@@ -135,17 +133,12 @@ public final class LookupBench {
     return (queries.get() - before) * 1e9 / NANOS;
   }
 
-  private void lookUp(TableCheck check, Load load) throws Exception {
+  private void lookUp(TableWatch watch, Load load) throws Exception {
     long now = System.nanoTime();
     boolean quiet = load == Load.QUIET;
-    TableWatch watch = check.watch();
-    if (load == Load.OPEN) {
-      watch.lookUp(endpoint, new TableWatch.Query(now, true, Set.of()));
-    } else if (watch.isDue(quiet, now)) {
-      watch.lookUp(endpoint, new TableWatch.Query(now - watch.maxLookupAge(quiet), true, Set.of()));
-    }
-    if (watch.hasOldColumns(null)) {
-      watch.followColumns(endpoint, null);
+    OptionalLong since = load == Load.OPEN ? OptionalLong.of(now) : watch.dueSince(quiet, now);
+    if (since.isPresent()) {
+      watch.lookUp(new TableWatch.Query(since.getAsLong(), true, Set.of(), null));
     }
   }
 

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.Names;
 
@@ -13,13 +15,14 @@ import org.questdbsf.qwp.Names;
  * rows and discard them: after a table is dropped, each connection that has written to it loses its
  * next commit. The OK then omits the table or reports fewer transactions than there were commits.
  * So an OK counts only if it names every table committed to since the last OK, and each table's
- * transaction number has advanced by at least one per commit.
+ * transaction number has advanced: by one for each commit if the {@link ServerRelease} promises
+ * that, and otherwise at all, since frames may share a transaction.
  *
  * <p>Transactions of other writers can hide the shortfall. However, a replacement table must have
  * been created after the old table was last verified, and no server commits more than {@link
  * #MAX_TRANSACTIONS_PER_MILLI} transactions per millisecond. A number too high for that interval
  * must belong to the old table. A lower one is {@link Verdict#UNDECIDED} and needs a check of the
- * table's identity.
+ * table's identity, unless the release refuses the rows that it discards.
  *
  * <p>A shortfall need not be a loss. A server also omits the commit of a frame that reaches its
  * {@code qwp.max.uncommitted.rows}, and newer servers put the frame after a drop into the new
@@ -58,6 +61,9 @@ public final class OkAudit {
     /** Whether an OK was {@link Verdict#DOUBTFUL} for it. */
     boolean doubted;
 
+    /** Whether it got more commits than {@link #shouldWait} allows. */
+    boolean overrun;
+
     /** The highest transaction number reported so far. */
     long transaction;
 
@@ -81,6 +87,7 @@ public final class OkAudit {
   private final List<Table> touched = new ArrayList<>();
   private final Set<String> suspects = new HashSet<>();
   private UnaryOperator<String> identities;
+  private Supplier<ServerRelease> release;
   private boolean exact;
   private long audited;
   private long beganNanos;
@@ -94,8 +101,9 @@ public final class OkAudit {
    * @param now the clock's time in nanoseconds
    * @param identities returns a table's identity as of the last lookup, or null
    */
-  public void begin(long now, UnaryOperator<String> identities) {
+  public void begin(long now, UnaryOperator<String> identities, Supplier<ServerRelease> release) {
     this.identities = identities;
+    this.release = release;
     beganNanos = now;
     audited = -1;
     lastLookup = 0;
@@ -116,29 +124,37 @@ public final class OkAudit {
   }
 
   /**
-   * Whether the next frame should wait for the OKs of earlier frames. If one OK covers the first
-   * several commits to a table on this connection, there is no baseline transaction number to
-   * reveal a loss of the later ones.
+   * Whether the next frame should wait for the OKs of earlier frames, where no lookup can help. A
+   * table may have no more commits in flight than it has had transactions. A new table in its place
+   * then cannot reach its number, so the OK reveals a drop even if frames share transactions.
    */
   public boolean shouldWait() {
     int number = inFlight.tableOfNext();
     if (number != FrameCommits.SEVERAL) {
-      return number >= 0 && isFirstInFlight(number);
+      return number >= 0 && isWindowFull(number);
     }
     if (inFlight.isInGroup()) {
       return false; // the server acknowledges nothing until the group ends
     }
     for (int i = 0; i < inFlight.tables().size(); i++) {
-      if (isFirstInFlight(i)) {
+      if (isWindowFull(i)) {
         return true;
       }
     }
     return false;
   }
 
-  private boolean isFirstInFlight(int number) {
-    boolean reported = number < tables.size() && tables.get(number).transaction > 0;
-    return !reported && inFlight.commitsOf(number) > 0;
+  /** Records that the next frame is sent although it {@link #shouldWait}. */
+  public void overrun() {
+    int number = inFlight.tableOfNext();
+    if (number >= 0) {
+      tables.get(number).overrun |= tables.get(number).transaction > 0;
+    }
+  }
+
+  private boolean isWindowFull(int number) {
+    long reported = number < tables.size() ? tables.get(number).transaction : 0;
+    return inFlight.commitsOf(number) >= Math.max(1, reported);
   }
 
   /** Whether the last frame sent belongs to an unfinished deferred group. */
@@ -201,7 +217,7 @@ public final class OkAudit {
     Verdict worst = Verdict.PROVEN;
     exact = inFlight.areAllSimple();
     for (Table table : touched) {
-      exact &= table.commits == 1 && table.reported > 0;
+      exact &= namesEachCommit(table) && table.reported > 0;
       Verdict verdict = validate(table, millis(now));
       worst = verdict.compareTo(worst) > 0 ? verdict : worst;
       table.commits = 0;
@@ -220,7 +236,13 @@ public final class OkAudit {
   }
 
   private Verdict validate(Table table, long now) {
-    long least = table.transaction + table.commits;
+    long least = table.transaction + (release.get().commitsEachFrame() ? table.commits : 1);
+    least = table.overrun ? Math.max(least, table.commits) : least; // a new table could have fewer
+    boolean movedUnseen = table.reported > 0 && table.identity == null;
+    if (release.get().refusesDiscardedRows() && (table.reported >= least || movedUnseen)) {
+      table.transaction = table.reported;
+      return Verdict.PROVEN;
+    }
     if (table.reported < least) {
       unprovenTable = table.name;
       suspects.add(Names.fold(table.name));
@@ -246,15 +268,21 @@ public final class OkAudit {
     return Verdict.PROVEN;
   }
 
+  /** Whether a transaction that the OK names stands for all of the table's commits. */
+  private boolean namesEachCommit(Table table) {
+    return table.commits == 1 || release.get().refusesDiscardedRows();
+  }
+
   private Verdict auditShortfall(Table table, long least) {
     if (table.reported == 0 || table.reported > table.transaction) {
       table.doubted = true;
       // Assume that the commits happened, as they did if the lookup confirms the rows. An unknown
       // transaction number (0) stays unknown.
-      table.transaction = table.transaction == 0 ? 0 : least;
+      table.transaction =
+          table.transaction == 0 || !release.get().commitsEachFrame() ? table.transaction : least;
       return Verdict.DOUBTFUL;
     }
-    if (table.commits == 1 && table.reported < table.transaction) {
+    if (namesEachCommit(table) && table.reported < table.transaction) {
       table.transaction = table.reported;
       return Verdict.MOVED;
     }

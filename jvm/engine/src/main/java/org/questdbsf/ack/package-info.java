@@ -4,7 +4,7 @@
  * {@code TableNumbers}.
  *
  * <p>Bookkeeping for one connection, on the loop's thread. May depend on: {@code qwp}, {@code
- * qwp.frame}, values of {@code net.ws}. Must not depend on: a ring, a socket.
+ * qwp.frame}, values of {@code net.ws} and {@code metadata}. Must not depend on: a ring, a socket.
  */
 @org.questdbsf.Internal
 package org.questdbsf.ack;

@@ -6,6 +6,7 @@ import java.util.StringJoiner;
 import org.questdbsf.config.EditDistance;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
@@ -124,8 +125,9 @@ public final class ServerCheck {
   private boolean queryVersion(Endpoint endpoint) throws InterruptedException {
     String about = "server " + endpoint;
     try {
-      SqlResult build = sql.query(endpoint, "SELECT build()");
-      report.ok(about, String.valueOf(build.rows().get(0).get(0)));
+      String build = String.valueOf(sql.query(endpoint, "SELECT build()").rows().get(0).get(0));
+      report.ok(about, build);
+      report.ok(about, ServerRelease.of(build).consequences());
       return true;
     } catch (SqlFailure failure) {
       report.warning(

@@ -2,12 +2,16 @@ package org.questdbsf.convert;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.MessageHeader;
@@ -33,13 +37,17 @@ public final class ConvertedFrame {
    * @param nullFault why a row must have a value, or null
    * @param nullIsAbsent whether a null only means that the row did not set the column
    * @param becomesDesignated whether an ordinary column is sent as the designated timestamp
+   * @param cast changes each time before it is converted, or null
+   * @param timeCheck throws for a time, in microseconds, that the table does not take; or null
    */
   public record Step(
       ColumnConverter converter,
       String nullFault,
       boolean nullIsAbsent,
-      boolean becomesDesignated) {
-    public static final Step COPY = new Step(null, null, false, false);
+      boolean becomesDesignated,
+      UnaryOperator<Instant> cast,
+      LongConsumer timeCheck) {
+    public static final Step COPY = new Step(null, null, false, false, null, null);
   }
 
   /**
@@ -55,6 +63,7 @@ public final class ConvertedFrame {
   private final StoredFrame frame;
   private final TableBlock block;
   private final int[] sourceRows;
+  private List<Step> steps; // null if no column is converted
   private final BitSet refused = new BitSet();
   private final Map<String, Fault> faults = new LinkedHashMap<>();
 
@@ -72,8 +81,9 @@ public final class ConvertedFrame {
   }
 
   /** Refuses all rows. */
-  public static ConvertedFrame refusing(StoredFrame frame, SfException error) {
+  public static ConvertedFrame refusing(StoredFrame frame, List<Step> steps, SfException error) {
     ConvertedFrame converted = new ConvertedFrame(frame);
+    converted.steps = steps;
     converted.refuse(0, null, error);
     converted.refused.set(0, frame.rows());
     return converted;
@@ -89,6 +99,7 @@ public final class ConvertedFrame {
   }
 
   private void convert(List<Step> steps) {
+    this.steps = steps;
     List<Cells> columns = new ArrayList<>();
     for (int i = 0; i < steps.size(); i++) {
       columns.add(new Cells(frame.columns().get(i), steps.get(i), block));
@@ -182,13 +193,18 @@ public final class ConvertedFrame {
         .array();
   }
 
-  /** Encodes some of the frame's rows as they were given, in a message with its own symbols. */
+  /**
+   * Encodes some of the frame's rows as they were given, in a message with its own symbols. Times
+   * are cast where they can be, because a dead letter does not record their zone.
+   */
   public byte[] original(BitSet rows) {
     TableBlock kept = newBlock();
     List<Cells> columns = frame.columns().stream().map(c -> new Cells(c, Step.COPY, kept)).toList();
     for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
-      for (Cells cells : columns) {
-        cells.put(row, false);
+      for (int i = 0; i < columns.size(); i++) {
+        if (steps == null || !columns.get(i).putCast(row, steps.get(i).cast)) {
+          columns.get(i).put(row, false);
+        }
       }
       kept.endRow();
     }
@@ -223,14 +239,43 @@ public final class ConvertedFrame {
       if (!in.isNull(row)) {
         if (step.converter == null) {
           copy(row, keepsSymbolIds);
+        } else if (step.cast != null) {
+          step.converter.putTime(step.cast.apply(instant(row)), out);
         } else {
           convert(row, step.converter);
+        }
+        if (step.timeCheck != null) {
+          step.timeCheck.accept(out.microsAt(block.rows()));
         }
       } else if (step.nullFault != null) {
         throw new SfException(ErrorCode.TABLE_MISMATCH, step.nullFault);
       } else if (step.converter != null && !step.nullIsAbsent) {
         step.converter.putNull();
       }
+    }
+
+    /** Puts a cast time in the column's own type. Returns false if there is none. */
+    boolean putCast(int row, UnaryOperator<Instant> cast) {
+      if (cast == null || in.isNull(row)) {
+        return false;
+      }
+      try {
+        Instant time = cast.apply(instant(row));
+        if (ValueKind.of(in.type()) == ValueKind.TEXT) {
+          out.putText(time.toString());
+        } else {
+          out.putUnchecked(TimeValues.convert(time, TimeValues.unit(in.type())));
+        }
+        return true;
+      } catch (SfException e) {
+        return false; // the letter names this fault
+      }
+    }
+
+    private Instant instant(int row) {
+      return ValueKind.of(in.type()) == ValueKind.TEXT
+          ? ColumnConverter.instantOfText(text(row))
+          : TimeValues.instant(in.integer(row), TimeValues.unit(in.type()));
     }
 
     private void copy(int row, boolean keepsSymbolIds) {

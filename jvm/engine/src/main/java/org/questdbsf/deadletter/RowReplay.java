@@ -117,7 +117,8 @@ public final class RowReplay implements AutoCloseable {
       if (check.facts(name).isPresent()) {
         TableDescription facts = check.facts(name).get();
         try {
-          return new LiveTable(facts, RecordedTypes.visible(sql, endpoint, facts));
+          return new LiveTable(
+              facts, RecordedTypes.forWrite(sql, endpoint, check.known().get(name)));
         } catch (SqlFailure e) {
           String why = "the types of table %s cannot be read: %s".formatted(name, e.describe());
           error = new SfException(ErrorCode.CONNECT_FAILED, why, e);

@@ -6,6 +6,7 @@ import org.questdbsf.ack.OkAudit;
 import org.questdbsf.config.Policy;
 import org.questdbsf.deliver.SendLoopContext.Frames;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.DurableAckLedger;
 import org.questdbsf.net.ws.ServerReply;
@@ -17,9 +18,9 @@ import org.questdbsf.reject.TableActivity;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.AdmissionCheck.LookupResult;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableWatch;
+import org.questdbsf.table.TableWatch.LookupResult;
 import org.slf4j.Logger;
 
 /**
@@ -42,7 +43,7 @@ final class AckTracker {
   private final OkAudit audit;
   private final RefusalHandler refusals;
   private final TableActivity activity;
-  private final TableWatch watch;
+  private TableWatch watch;
   private final UndecidedOks undecided;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
 
@@ -61,7 +62,7 @@ final class AckTracker {
     this.context = context;
     this.clock = context.clock();
     this.ring = context.ring();
-    this.watch = context.admission().watch();
+
     this.inFlight = inFlight;
     this.audit = audit;
     this.undecided = undecided;
@@ -72,12 +73,16 @@ final class AckTracker {
   /** Resets the state for a new connection. */
   void begin(AdmittedConnection next) {
     admitted = next;
+    watch = next.watch();
     durable = next.connection().durableAck();
     durableAcks.reset();
     undecided.begin(next);
     // In durable mode the audit gets no table identities. A lookup could not explain a shortfall
     // there, because SQL cannot say which transaction must become durable.
-    audit.begin(clock.nanoTime(), table -> durable ? null : watch.identity(next.endpoint(), table));
+    audit.begin(
+        clock.nanoTime(),
+        table -> durable || watch.match(table) == null ? null : watch.match(table).identity(),
+        () -> watch.release().orElse(ServerRelease.UNKNOWN));
   }
 
   /** Whether durable acks are pending. */
@@ -193,7 +198,7 @@ final class AckTracker {
       }
       return OkAudit.Verdict.PROVEN;
     }
-    return watch.identifiesTables(endpoint) ? OkAudit.Verdict.UNDECIDED : OkAudit.Verdict.UNPROVEN;
+    return watch.release().isPresent() ? OkAudit.Verdict.UNDECIDED : OkAudit.Verdict.UNPROVEN;
   }
 
   private int rejectionsOfHead() {
@@ -218,7 +223,7 @@ final class AckTracker {
    *     budget
    */
   private Disconnect reject(ServerReply.Ok ok) throws TerminalFailure {
-    watch.unproven(admitted.endpoint(), audit.unprovenTable());
+    watch.unproven(audit.unprovenTable());
     SenderError error = countRejection(ok);
     if (headRejections > EXPLAINED_BY_DROPS) {
       return refusals.refused(error, Retryability.UNCLEAR);

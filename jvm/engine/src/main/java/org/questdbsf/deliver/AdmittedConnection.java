@@ -2,15 +2,16 @@ package org.questdbsf.deliver;
 
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.table.TableWatch;
 
 /**
  * A connection that has passed the admission check.
  *
  * @param connection the connection
  * @param number identifies its events in the mailbox
- * @param admissionVersion version of the admission check that admitted it
+ * @param watch follows its tables
  */
-record AdmittedConnection(QwpConnection connection, int number, long admissionVersion) {
+record AdmittedConnection(QwpConnection connection, int number, TableWatch watch) {
   Endpoint endpoint() {
     return connection.endpoint();
   }

@@ -27,6 +27,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.TableWatch;
 import org.slf4j.Logger;
 
 /**
@@ -249,8 +250,8 @@ final class Connector {
   private AdmittedConnection admit(int next, QwpConnection connection, HostRound round)
       throws InterruptedException, TerminalFailure {
     context.sizeLimit().seen(connection.endpoint(), connection.maxBatchBytes());
-    long version = context.admission().version();
-    AdmittedConnection admitted = new AdmittedConnection(connection, number, version);
+
+    AdmittedConnection admitted = new AdmittedConnection(connection, number, TableWatch.NONE);
     int head = context.ring().frameLength(context.head());
     if (admitted.tooLarge(head)) {
       cause = tooLarge(head, connection.maxBatchBytes());
@@ -260,12 +261,10 @@ final class Connector {
       return null;
     }
     try {
-      stopSignal.interruptibly(
-          () -> {
-            context.admission().admit(connection.endpoint(), lostAt);
-            return null;
-          });
-      return admitted;
+      TableWatch watch =
+          stopSignal.interruptibly(
+              () -> context.admission().admit(connection.endpoint(), lostAt, context::notice));
+      return new AdmittedConnection(connection, number, watch);
     } catch (AdmissionDenied denied) {
       if (denied.terminal()) {
         throw context.admissionDenied(denied, admitted.host());

@@ -62,8 +62,7 @@ final class FrameConverter {
   Replacement convert(long fsn, byte[] bytes, int offset, int length, AdmittedConnection admitted) {
     peek.read(bytes, offset, length);
     String table = peek.table();
-    SchemaMatch match =
-        table == null ? null : context.admission().match(admitted.endpoint(), table);
+    SchemaMatch match = table == null ? null : admitted.watch().match(table);
     if (match == null
         || peek.rows() == 0
         || isTaken(taken.get(table), match, bytes, offset + length)) {
@@ -74,7 +73,7 @@ final class FrameConverter {
     if (frame == null) {
       return null; // another client's frame: the server checks it
     }
-    if (match.takesAnyLike(frame)) {
+    if (match.takesAnyLike(frame) && match.takesTimes(frame)) {
       taken.put(
           table, new Taken(match, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
       return null;
@@ -90,8 +89,20 @@ final class FrameConverter {
         fsn, table, converted, messages, !converted.faults().isEmpty() && !drops(match));
   }
 
+  /** Returns a self-contained frame with the casts that its times still lack. */
+  static byte[] asLetter(byte[] bytes, AdmittedConnection admitted) {
+    StoredFrame frame = StoredFrame.of(bytes, 0, bytes.length, id -> null).orElse(null);
+    SchemaMatch match = frame == null ? null : admitted.watch().match(frame.table());
+    if (match == null || !match.casts()) {
+      return bytes;
+    }
+    BitSet all = new BitSet();
+    all.set(0, frame.rows());
+    return match.convert(frame).map(converted -> converted.original(all)).orElse(bytes);
+  }
+
   private boolean isTaken(Taken last, SchemaMatch match, byte[] bytes, int end) {
-    if (last == null || !last.match.equals(match)) {
+    if (last == null || !last.match.equals(match) || match.readOnly().writableFrom() > 0) {
       return false;
     }
     int to = Math.min(end, peek.schemaAt() + last.schema.length);

@@ -163,11 +163,14 @@ final class FrameTransmitter {
 
   private void read(ServerReply reply) throws Disconnect, TerminalFailure {
     if (reply instanceof ServerReply.Nack nack) {
-      throw refusals.onNack(nack, admitted.host(), acks::drop);
+      throw refusals.onNack(
+          nack, admitted.host(), acks::drop, frame -> FrameConverter.asLetter(frame, admitted));
     } else if (reply instanceof ServerReply.DurableAck durable) {
       acks.onDurableAck(durable);
     } else if (reply instanceof ServerReply.Ok ok) {
       acks.onOk(ok);
+      waitFor = -1; // the next frame looks again
+      mayWaitForOk |= !ok.tables().isEmpty();
     }
     noteProgress();
   }
@@ -189,8 +192,8 @@ final class FrameTransmitter {
   /** A loop leaves only when all that it has sent is acknowledged, so nothing is sent twice. */
   private boolean mustLeave() {
     boolean settled = inFlight.nextFsn() <= context.head();
-    boolean drained = context.head() > ring.publishedFsn();
-    return !audit.isInGroup() && turn.endIfDue(drained) && settled;
+
+    return !audit.isInGroup() && turn.endIfDue(!context.hasRows()) && settled;
   }
 
   private boolean hasWork() {
@@ -220,16 +223,32 @@ final class FrameTransmitter {
     return waits && fsn > ring.ackedFsn() + 1;
   }
 
+  /**
+   * A frame is not sent on a guess. If its lookup has failed, it waits for the earlier frames, and
+   * then a new connection treats the failure as any outage.
+   */
+  private boolean waitsForLookup(long fsn) throws Disconnect {
+    if (undecided.failure() == null) {
+      return false;
+    }
+    if (fsn == context.head()) {
+      throw Disconnect.transport(undecided.failure());
+    }
+    // The server acknowledges a deferred group only at its end.
+    alone = audit.isInGroup() ? alone : fsn;
+    return alone == fsn;
+  }
+
   private void sendFrames() throws Disconnect, TerminalFailure, InterruptedException {
     skipRetired();
     for (int sent = 0; sent < FRAMES_PER_PASS && hasWork(); sent++) {
       if (stopSignal.stopping()) {
         return;
       }
-      apply(undecided.admitMore());
+
       apply(undecided.beforeFrame());
       long fsn = inFlight.nextFsn();
-      if (waitsToBeHead(fsn)) {
+      if (waitsForLookup(fsn) || waitsToBeHead(fsn)) {
         return;
       }
       if (altered && !inFlight.fresh()) {
@@ -278,23 +297,28 @@ final class FrameTransmitter {
       int offset = message.arrayOffset() + message.writerIndex();
       ring.copyFrame(fsn, message.array(), offset);
       peek.read(message.array(), offset, length);
-      apply(undecided.beforeFrameTo(peek.table()));
-      if (altered) {
-        return;
-      }
+
       FrameConverter.Replacement replacement =
           converter.convert(fsn, message.array(), offset, length, admitted);
+      if (replacement != null
+          && !replacement.converted().faults().isEmpty()
+          && admitted.watch().match(peek.table()).readOnly().unknownBefore() > 0) {
+        apply(undecided.beforeBackfill(peek.table())); // its rows may only be old
+        waitsForLookup(fsn);
+        return;
+      }
       if (replacement != null && replacement.goesAlone() && fsn > context.head()) {
         alone = fsn;
         return;
       }
       audit.next(message.array(), offset, length);
-      if (mayWaitForOk
-          && audit.shouldWait()
-          && !context.admission().watch().identifiesTables(connection.endpoint())) {
-        waitFor = inFlight.lastSequence();
-        waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
-        return;
+      if (audit.shouldWait() && admitted.watch().release().isEmpty()) {
+        if (mayWaitForOk) {
+          waitFor = inFlight.lastSequence();
+          waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
+          return;
+        }
+        audit.overrun();
       }
       if (replacement != null) {
         converter.settleRefused(replacement, admitted.host());

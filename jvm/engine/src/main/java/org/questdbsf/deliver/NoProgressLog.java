@@ -44,7 +44,8 @@ final class NoProgressLog {
 
   /** Call this periodically, and at least after every wait. */
   void check(long now) {
-    String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn());
+    long unencoded = context.admission().isAwaited() ? 1 : 0;
+    String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn() + unencoded);
     if (line == null) {
       return;
     }
@@ -98,7 +99,7 @@ final class NoProgressLog {
     for (long fsn = context.head(); fsn <= published; fsn++) {
       rows += context.peek(fsn).rows();
     }
-    return rows + " rows";
+    return rows == 0 ? "the first rows" : rows + " rows";
   }
 
   /** Call this when the loop ends. */

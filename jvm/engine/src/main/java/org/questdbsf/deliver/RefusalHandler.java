@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.Policy;
@@ -70,11 +71,13 @@ final class RefusalHandler {
    * the head.
    *
    * @param dropThrough advances the watermark past dropped frames
+   * @param asLetter prepares a self-contained frame for its dead letter
    * @return the reason to disconnect; no further replies are read
    * @throws TerminalFailure if the policy is HALT, the frame is poison, or the outage budget is
    *     exhausted
    */
-  Disconnect onNack(ServerReply.Nack nack, String host, LongConsumer dropThrough)
+  Disconnect onNack(
+      ServerReply.Nack nack, String host, LongConsumer dropThrough, UnaryOperator<byte[]> asLetter)
       throws TerminalFailure {
     context.counters().serverErrors.increment();
     long head = context.head();
@@ -109,11 +112,13 @@ final class RefusalHandler {
       return Disconnect.of(Disconnect.Kind.FRAME, error.describe());
     }
     return policy == Policy.DROP
-        ? drop(error, dropThrough)
+        ? drop(error, dropThrough, asLetter)
         : refused(error, refusal.retryability());
   }
 
-  private Disconnect drop(SenderError error, LongConsumer dropThrough) throws TerminalFailure {
+  private Disconnect drop(
+      SenderError error, LongConsumer dropThrough, UnaryOperator<byte[]> asLetter)
+      throws TerminalFailure {
     long rows = 0;
     String keptIn = null;
     for (long fsn = context.head(); fsn <= error.toFsn(); fsn++) {
@@ -121,7 +126,7 @@ final class RefusalHandler {
       rows += peek.rows();
       if (context.deadLetters() != null) {
         try {
-          byte[] copy = peek.selfContained(context.symbols().shipping());
+          byte[] copy = asLetter.apply(peek.selfContained(context.symbols().shipping()));
           keptIn = context.deadLetters().store(context.name(), fsn, copy, error);
         } catch (IOException | RuntimeException e) { // third-party file systems throw both
           String why =

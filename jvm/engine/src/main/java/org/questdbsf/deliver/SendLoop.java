@@ -70,7 +70,6 @@ final class SendLoop {
     this.thread = new Thread(() -> run(log), "questdb-sf-send-" + context.name());
     this.thread.setDaemon(true);
     context.ring().onPublished(mailbox::wake);
-    context.admission().onNotice(context::notice);
   }
 
   void start() {

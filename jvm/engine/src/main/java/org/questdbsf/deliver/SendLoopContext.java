@@ -148,4 +148,9 @@ record SendLoopContext(
   SqlOverHttp sql() {
     return new SqlOverHttp(config.connectSettings(), engine);
   }
+
+  /** Whether rows wait for the server, in the ring or before they are encoded. */
+  boolean hasRows() {
+    return ring.publishedFsn() >= head() || admission.isAwaited();
+  }
 }

@@ -87,8 +87,8 @@ final class Turn implements ConnectionPermits.Holder {
     first = false;
     if (!early && !failing) {
       context.progress().waitsForTurn(true);
-      while (!hasFrames()) {
-        await(this::hasFrames);
+      while (!context.hasRows()) {
+        await(context::hasRows);
       }
     }
     boolean outage = early ? failing : awaitPermit(failing);

@@ -3,16 +3,17 @@ package org.questdbsf.deliver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ServerReply.Ok;
-import org.questdbsf.table.AdmissionCheck.LookupResult;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableWatch;
 import org.questdbsf.table.TableWatch.Lookup;
+import org.questdbsf.table.TableWatch.LookupResult;
 import org.questdbsf.table.TableWatch.Query;
 import org.slf4j.Logger;
 
@@ -42,14 +43,14 @@ final class UndecidedOks {
   private record Held(Ok ok, boolean exact) {}
 
   private final SendLoopContext context;
-  private final TableWatch watch;
+  private TableWatch watch;
   private final StopSignal stopSignal;
   private final InFlight inFlight;
   private final OkAudit audit;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
 
   private Endpoint endpoint;
-  private long admissionVersion;
+  private String failure;
   private Ok questioned; // the newest held OK that fell short, or null
   private boolean moved; // a held OK is of a new table
   private long oldestHeldAt;
@@ -59,7 +60,7 @@ final class UndecidedOks {
 
   UndecidedOks(SendLoopContext context, StopSignal stopSignal, InFlight inFlight, OkAudit audit) {
     this.context = context;
-    this.watch = context.admission().watch();
+
     this.stopSignal = stopSignal;
     this.inFlight = inFlight;
     this.audit = audit;
@@ -68,7 +69,7 @@ final class UndecidedOks {
   /** Resets the state for a new connection. */
   void begin(AdmittedConnection next) {
     endpoint = next.endpoint();
-    admissionVersion = next.admissionVersion();
+    watch = next.watch();
     held.clear();
     questioned = null;
     moved = false;
@@ -83,8 +84,8 @@ final class UndecidedOks {
     if (verdict == OkAudit.Verdict.DOUBTFUL || verdict == OkAudit.Verdict.MOVED) {
       questioned = ok;
       moved |= verdict == OkAudit.Verdict.MOVED;
-      watch.unproven(endpoint, audit.unprovenTable());
-    } else if (verdict == OkAudit.Verdict.PROVEN || !watch.identifiesTables(endpoint)) {
+      watch.unproven(audit.unprovenTable());
+    } else if (verdict == OkAudit.Verdict.PROVEN || watch.release().isEmpty()) {
       if (held.isEmpty()) {
         return false;
       }
@@ -108,30 +109,28 @@ final class UndecidedOks {
   }
 
   /**
-   * Checks the table requirements that were added since the last frame. Call it once the next frame
-   * is seen to be published.
+   * Looks the tables up if a held OK or the frame that is about to be sent needs it. Call it once
+   * that frame is seen to be published, because its requirements are registered before.
    */
-  Decision admitMore() throws Disconnect, InterruptedException {
-    // A frame's requirements are registered before it is published.
-    long version = context.admission().version();
-    if (version == admissionVersion) {
-      return Decision.NONE;
-    }
-    admissionVersion = version;
-    return decide(() -> new Lookup(context.admission().admitMore(endpoint), 0), false);
-  }
-
-  /** Looks the tables up if a held OK or the frame that is about to be sent needs it. */
   Decision beforeFrame() throws Disconnect, InterruptedException {
     long now = context.clock().nanoTime();
+    failure = null;
     return isLookupDue(now) ? settle(now, true) : refreshIfDue(now);
   }
 
-  /** Reads the columns of the frame's table if they are old; of all tables if it is null. */
-  Decision beforeFrameTo(String table) throws Disconnect, InterruptedException {
-    return watch.hasOldColumns(table)
-        ? decide(() -> new Lookup(watch.followColumns(endpoint, table), 0), false)
-        : Decision.NONE;
+  /** Looks up all read-only partitions of a frame's table. */
+  Decision beforeBackfill(String table) throws Disconnect, InterruptedException {
+    Decision decision =
+        decide(new Query(context.clock().nanoTime(), true, audit.suspects(), table));
+    if (failure == null && lookupFailed) {
+      failure = "cannot list the partitions of table '" + table + "'";
+    }
+    return decision;
+  }
+
+  /** Why the next frame must wait: the lookup that it needed has failed. Otherwise null. */
+  String failure() {
+    return failure;
   }
 
   /**
@@ -144,14 +143,14 @@ final class UndecidedOks {
     if (isLookupDue(now)) {
       // Skip reading the columns if the held OKs cover all sent frames. A producer may be waiting
       // for these OKs, and deciding them needs no columns.
-      return settle(now, !coverAllSent());
+      return coverAllSent() ? settle(newestHeldAt, false) : settle(now, true);
     }
     return confirmationsPending ? refreshIfDue(now) : Decision.NONE;
   }
 
   /** Decides the held OKs before the connection ends, so that their frames are not sent again. */
   Decision beforeDisconnect() throws Disconnect, InterruptedException {
-    return held.isEmpty() ? Decision.NONE : settle(context.clock().nanoTime(), true);
+    return held.isEmpty() ? Decision.NONE : settle(context.clock().nanoTime(), false);
   }
 
   /** Nanoseconds until {@link #betweenFrames} has something to do. */
@@ -169,32 +168,27 @@ final class UndecidedOks {
 
   private Decision refreshIfDue(long now) throws Disconnect, InterruptedException {
     boolean quiet = inFlight.okFsn() + 1 >= inFlight.nextFsn();
-    return watch.isDue(quiet, now) ? settle(now - watch.maxLookupAge(quiet), true) : Decision.NONE;
+    OptionalLong since = watch.dueSince(quiet, now);
+    return since.isPresent() ? settle(since.getAsLong(), true) : Decision.NONE;
   }
 
   private Decision settle(long since, boolean columns) throws Disconnect, InterruptedException {
-    Query query = new Query(since, columns, audit.suspects());
-    return decide(() -> watch.lookUp(endpoint, query), true);
+    return decide(new Query(since, columns, audit.suspects(), null));
   }
 
-  /**
-   * Runs a lookup.
-   *
-   * @param whole whether it covers all tables
-   */
-  private Decision decide(StopSignal.Interruptible<Lookup, AdmissionDenied> lookUp, boolean whole)
-      throws Disconnect, InterruptedException {
+  private Decision decide(Query query) throws Disconnect, InterruptedException {
     Lookup lookup;
     try {
-      lookup = stopSignal.interruptibly(lookUp);
+      lookup = stopSignal.interruptibly(() -> watch.lookUp(query));
     } catch (AdmissionDenied denied) {
       return new Decision(LookupResult.UNKNOWN, List.of(), questioned, denied);
     }
+    failure = lookup.failure();
+    lookupFailed = false;
     return switch (lookup.result()) {
       case REPLACED -> replaced();
       case UNKNOWN -> inconclusive();
-      case SAME, ALTERED ->
-          whole ? unchanged(lookup) : new Decision(lookup.result(), List.of(), null, null);
+      case SAME, ALTERED -> unchanged(lookup);
     };
   }
 

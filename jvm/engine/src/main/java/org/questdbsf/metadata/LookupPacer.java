@@ -4,11 +4,13 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 /**
  * Spaces the senders' listings of a server's tables: at most fifty a second after a short burst,
- * and at most a quarter of the time if the server is slow. Times are nanoseconds. Thread-safe.
+ * and at most a quarter of the time if the server is slow. The distance does not count, because it
+ * costs the server nothing. Times are nanoseconds. Thread-safe.
  */
 final class LookupPacer {
   private static final long INTERVAL = MILLISECONDS.toNanos(20);
   private static final int COST_FACTOR = 4;
+  private static final long MAX_DISTANCE = MILLISECONDS.toNanos(500);
   private static final long MAX_PAUSE = MILLISECONDS.toNanos(1000);
 
   /** Unused time that later listings may spend, so that those of a small batch need not wait. */
@@ -16,6 +18,7 @@ final class LookupPacer {
 
   private volatile long nextAt;
   private volatile long lastNanos;
+  private volatile long fastest = MAX_DISTANCE;
 
   LookupPacer(long now) {
     nextAt = now - BURST;
@@ -29,9 +32,17 @@ final class LookupPacer {
     return lastNanos;
   }
 
-  synchronized void record(long began, long ended) {
+  long serverNanos() {
+    return lastNanos - Math.min(fastest, lastNanos);
+  }
+
+  synchronized void record(long began, long ended, boolean paced) {
     lastNanos = ended - began;
-    long interval = Math.min(COST_FACTOR * lastNanos, lastNanos + MAX_PAUSE);
-    nextAt = began - Math.min(BURST, began - nextAt) + Math.max(INTERVAL, interval);
+    // The estimate of the distance rises again by halves, because the route may change.
+    fastest = Math.min(Math.min(lastNanos, MAX_DISTANCE), (fastest + lastNanos) / 2);
+    if (paced) {
+      long interval = Math.min(COST_FACTOR * serverNanos(), lastNanos + MAX_PAUSE);
+      nextAt = began - Math.min(BURST, began - nextAt) + Math.max(INTERVAL, interval);
+    }
   }
 }

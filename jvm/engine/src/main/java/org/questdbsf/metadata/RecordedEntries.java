@@ -6,10 +6,15 @@ import static org.questdbsf.metadata.Sql.literal;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -32,13 +37,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
           + " column_name SYMBOL, column_type SYMBOL, spark_type SYMBOL, ntz_zone SYMBOL)"
           + " TIMESTAMP(table_key) PARTITION BY HOUR WAL DEDUP UPSERT KEYS(table_key, column_name)";
 
-  /** One row counts the transactions that wait in the log, which saves a request. */
-  private static final String SELECT =
-      ("SELECT sequencerTxn - writerTxn waiting, '' table_directory, '' column_name,"
-              + " '' column_type, '' spark_type, '' ntz_zone FROM wal_tables() WHERE name = '%1$s'"
-              + " UNION ALL SELECT 0, table_directory, column_name, column_type, spark_type,"
-              + " ntz_zone FROM %1$s WHERE spark_type IS NOT NULL AND table_key = ")
-          .formatted(TABLE);
+  static final String BEHIND = UnionQuery.isBehind(TABLE);
 
   /** With the longest names, a statement of so many rows still fits a request's header. */
   private static final int ROWS_PER_STATEMENT = 32;
@@ -67,53 +66,82 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     }
   }
 
-  /** The entries of a table that the server has applied. */
-  List<Entry> visible(TableDescription table) throws SqlFailure, InterruptedException {
-    return table.besideRecord() ? entries(table, select(table)) : List.of();
+  /**
+   * The question of a {@link UnionQuery} for the entries of these tables. Only a zone has slashes.
+   */
+  static String question(List<Long> ids) {
+    return ("table_id::string,concat(table_directory,'/',column_name,'/',column_type,'/',spark_type,'/',ntz_zone),false"
+                + " FROM %s WHERE spark_type IS NOT NULL AND table_key BETWEEN '%s' AND '%s' AND"
+                + " table_id IN (%s)")
+        .formatted(
+            TABLE,
+            key(Collections.min(ids)),
+            key(Collections.max(ids)),
+            ids.stream().map(String::valueOf).collect(joining(",")));
   }
 
   /**
-   * The entries of a table, with all that was stored before the call.
+   * The rows about a table, with all that was stored before the call; none if there is no record,
+   * or if this user may not read it.
    *
-   * @throws SfException TABLE_SUSPENDED
+   * @param patient false to take what is visible after a short wait
+   * @throws SfException TABLE_SUSPENDED, if patient
    */
-  List<Entry> complete(TableDescription table) throws SqlFailure, InterruptedException {
-    List<List<Object>> rows = select(table);
-    if (isBehind(rows)) {
-      ServerTables.awaitApplied(sql, host, TABLE, ServerTables.TIMEOUT_MILLIS);
-      rows = select(table);
+  List<Row> read(TableDescription table, boolean patient) throws SqlFailure, InterruptedException {
+    String question = question(List.of(table.id()));
+    try {
+      Map<String, List<Row>> answers = UnionQuery.run(sql, host, List.of(BEHIND, question));
+      if (answers.get(BEHIND).isEmpty()) {
+        return answers.get(question);
+      }
+      if (patient) {
+        ServerTables.awaitApplied(sql, host, TABLE, ServerTables.TIMEOUT_MILLIS);
+      } else {
+        awaitBriefly(TABLE, APPLY_MILLIS);
+      }
+      return UnionQuery.run(sql, host, List.of(question)).get(question);
+    } catch (SqlFailure e) {
+      if (e.isTableMissing() || isDenied(e)) {
+        return List.of();
+      }
+      throw e;
     }
-    return entries(table, rows);
   }
 
-  /** As {@link #complete}, but after a short wait it takes what is visible. */
+  /** The entries of a table, after a short wait for the log. */
   List<Entry> recent(TableDescription table) throws SqlFailure, InterruptedException {
-    List<List<Object>> rows = select(table);
-    if (isBehind(rows)) {
-      awaitBriefly(TABLE, APPLY_MILLIS);
-      rows = select(table);
-    }
-    return entries(table, rows);
+    return entries(table, read(table, false));
   }
 
-  private List<List<Object>> select(TableDescription table)
-      throws SqlFailure, InterruptedException {
-    return rows(SELECT + literal(key(table.id())));
-  }
-
-  private static boolean isBehind(List<List<Object>> rows) {
-    return rows.stream().anyMatch(row -> row.get(0) instanceof Long waiting && waiting > 0);
-  }
-
-  private static List<Entry> entries(TableDescription table, List<List<Object>> rows) {
+  private static List<Entry> entries(TableDescription table, List<Row> rows) {
     List<Entry> entries = new ArrayList<>();
-    for (List<Object> row : rows) {
+    for (Row row : rows) {
+      String[] fields = row.value().split("/", 5);
       // A table without a log moves to another directory when it is renamed.
-      if (table.directory().equals(row.get(1)) || !table.walEnabled() && !"".equals(row.get(1))) {
-        RecordedType type = new RecordedType((String) row.get(4), (String) row.get(5));
-        entries.add(new Entry((String) row.get(2), (String) row.get(3), type));
+      if (row.name().equals(Long.toString(table.id()))
+          && (table.directory().equals(fields[0]) || !table.walEnabled())) {
+        entries.add(new Entry(fields[1], fields[2], new RecordedType(fields[3], fields[4])));
       }
     }
+    return entries;
+  }
+
+  /** The types of those columns that still have the type with which they were recorded. */
+  static Map<String, RecordedType> applying(TableDescription table, List<Row> rows) {
+    Map<String, Entry> entries = byColumn(entries(table, rows));
+    Map<String, RecordedType> types = new LinkedHashMap<>();
+    for (Map.Entry<String, String> column : table.columns().entrySet()) {
+      Entry entry = entries.get(Names.fold(column.getKey()));
+      if (entry != null && column.getValue().equals(entry.columnType())) {
+        types.put(column.getKey(), entry.type());
+      }
+    }
+    return types;
+  }
+
+  static Map<String, Entry> byColumn(List<Entry> rows) {
+    Map<String, Entry> entries = new HashMap<>();
+    rows.forEach(entry -> entries.put(entry.column(), entry));
     return entries;
   }
 
@@ -155,6 +183,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
               .map(entry -> values(table, name, entry))
               .collect(joining(", ", "INSERT INTO " + TABLE + " VALUES ", "")));
     }
+    TableCache.of(sql, host).recordChanged(table.name());
     removePredecessors(table, name);
     if (awaitBriefly(TABLE, APPLY_MILLIS) == WalProgress.SUSPENDED) {
       throw new SfException(

@@ -2,7 +2,6 @@ package org.questdbsf.metadata;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,29 +63,35 @@ public final class RecordedTypes {
     if (table.kind() != TableDescription.Kind.TABLE || !hasTimes(table)) {
       return Map.of();
     }
-    RecordedEntries entries = new RecordedEntries(sql, host);
-    return applying(entries.complete(table), table.columns());
+    return RecordedEntries.applying(table, new RecordedEntries(sql, host).read(table, true));
   }
 
-  /** As {@link #of}, for a write, which does not wait: it gets what the server has applied. */
-  public static Map<String, RecordedType> visible(
-      SqlOverHttp sql, Endpoint host, TableDescription table)
+  /**
+   * The recorded types for a write. Asks only if the state lacks them. A record that is suspended
+   * counts as far as it is applied, and one that can never be read counts as empty, with a warning.
+   */
+  public static Map<String, RecordedType> forWrite(SqlOverHttp sql, Endpoint host, TableState state)
       throws SqlFailure, InterruptedException {
-    SqlOverHttp.Statements<Map<String, RecordedType>> ask =
-        () -> applying(new RecordedEntries(sql, host).visible(table), table.columns());
-    return table.besideRecord() ? TableCache.of(sql, host).once(table, TABLE, ask) : Map.of();
-  }
-
-  private static Map<String, RecordedType> applying(List<Entry> rows, Map<String, String> columns) {
-    Map<String, Entry> entries = byColumn(rows);
-    Map<String, RecordedType> types = new LinkedHashMap<>();
-    for (Map.Entry<String, String> column : columns.entrySet()) {
-      Entry entry = entries.get(Names.fold(column.getKey()));
-      if (entry != null && column.getValue().equals(entry.columnType())) {
-        types.put(column.getKey(), entry.type());
+    TableDescription table = state.table();
+    try {
+      return state.recorded() != null ? state.recorded() : of(sql, host, table);
+    } catch (SfException e) {
+      return RecordedEntries.applying(table, new RecordedEntries(sql, host).read(table, false));
+    } catch (SqlFailure e) {
+      if (!e.isPermanent()) {
+        throw e;
       }
+      if (sql.context().warnOnce().isFirst(RecordedTypes.class, host + " " + table.name())) {
+        LOG.warn(
+            "Cannot read the Spark types of table '{}' from table {}: {}. Times are written as to"
+                + " plain TIMESTAMP columns, which shifts a value that has another type or zone"
+                + " than its column.",
+            table.name(),
+            TABLE,
+            e.describe());
+      }
+      return Map.of();
     }
-    return types;
   }
 
   /**
@@ -140,7 +145,10 @@ public final class RecordedTypes {
       }
     }
     try {
-      Map<String, Entry> stored = rows.isEmpty() ? Map.of() : byColumn(entries.visible(table));
+      Map<String, Entry> stored =
+          rows.isEmpty() || !table.besideRecord()
+              ? Map.of()
+              : RecordedEntries.byColumn(entries.recent(table));
       rows.removeIf(
           row -> Objects.equals(stored.get(row.column()), row.type() == null ? null : row));
       if (!rows.isEmpty() && !exist) {
@@ -228,12 +236,6 @@ public final class RecordedTypes {
       throws SqlFailure, InterruptedException {
     List<String> names = columns.stream().map(Names::fold).toList();
     return entries.recent(table).stream().filter(entry -> names.contains(entry.column())).toList();
-  }
-
-  private static Map<String, Entry> byColumn(List<Entry> rows) {
-    Map<String, Entry> entries = new HashMap<>();
-    rows.forEach(entry -> entries.put(entry.column(), entry));
-    return entries;
   }
 
   private static boolean hasTimes(TableDescription table) {

@@ -78,23 +78,6 @@ public record TableDescription(
     return kind() == Kind.TABLE || kind() == Kind.MATERIALIZED_VIEW;
   }
 
-  /** Returns a copy with the columns of a later lookup. */
-  public TableDescription with(TableColumns later) {
-    return new TableDescription(
-        name,
-        type,
-        id,
-        directory,
-        later.types(),
-        later.designated(),
-        partitionBy,
-        later.keys(),
-        retention,
-        walEnabled,
-        suspended,
-        besideRecord);
-  }
-
   /** Whether no column of an earlier state was removed or has another type. */
   public boolean keepsColumnsOf(TableDescription earlier) {
     return columns.entrySet().containsAll(earlier.columns.entrySet());

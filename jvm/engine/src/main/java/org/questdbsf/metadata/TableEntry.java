@@ -1,71 +1,44 @@
 package org.questdbsf.metadata;
 
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
-import org.questdbsf.net.sql.SqlResult;
+import java.util.Map;
+import java.util.Optional;
 
-/** A row of {@code tables()}. Its columns vary between servers; missing ones count as unknown. */
-public final class TableEntry {
-  /** The columns that are read, of the dozens that {@code tables()} has. */
-  static final List<String> COLUMNS =
-      List.of(
-          "table_name,id,directoryName,table_suspended,table_type,matView,partitionBy,walEnabled,ttlValue,ttlUnit"
-              .split(",", -1));
+/** A row of {@code tables()}. */
+public record TableEntry(String name, List<String> fields, boolean suspended) {
+  /** No name contains a slash. */
+  static final String SELECT =
+      "table_name,concat(id,'/',directoryName,'/',table_type,'/',partitionBy,'/',walEnabled,'/',ttlValue,'/',ttlUnit,'/',designatedTimestamp,'/',dedup),table_suspended"
+          + " FROM tables()";
 
-  private final SqlResult tables;
-  private final int row;
-
-  TableEntry(SqlResult tables, int row) {
-    this.tables = tables;
-    this.row = row;
-  }
-
-  /** The name as the server spells it. */
-  public String name() {
-    return (String) value("table_name");
+  static TableEntry of(UnionQuery.Row row) {
+    return new TableEntry(
+        row.name(), List.of(row.value().replace("/N/A/", "/NONE/").split("/", -1)), row.flag());
   }
 
   /** See {@link TableDescription#identity}. */
   public String identity() {
-    return String.valueOf(value("directoryName")) + number("id");
+    return fields.get(1) + fields.get(0);
   }
 
-  /** Whether its WAL is suspended; null if this server does not list that. */
-  public Boolean suspended() {
-    return (Boolean) value("table_suspended");
-  }
-
-  boolean walEnabled() {
-    return !Boolean.FALSE.equals(value("walEnabled"));
-  }
-
-  TableDescription describe(TableColumns columns, boolean suspended, boolean besideRecord) {
-    String ttlUnit = value("ttlUnit") instanceof String text ? text : "HOUR";
+  /** Adds the rows of {@code table_columns()}: name, type, and whether it is a key. */
+  TableDescription describe(List<UnionQuery.Row> columns, boolean besideRecord) {
+    Map<String, String> types = new LinkedHashMap<>();
+    columns.forEach(column -> types.put(column.name(), column.value()));
     return new TableDescription(
-        name(),
-        type(),
-        number("id"),
-        String.valueOf(value("directoryName")),
-        columns.types(),
-        columns.designated(),
-        value("partitionBy") instanceof String by && !by.equals("N/A") ? by : "NONE",
-        columns.keys(),
-        new TableDescription.Ttl((int) number("ttlValue"), ttlUnit),
-        walEnabled(),
+        name,
+        fields.get(2),
+        Long.parseLong(fields.get(0)),
+        fields.get(1),
+        Collections.unmodifiableMap(types),
+        Optional.of(fields.get(7)).filter(designated -> !designated.isEmpty()),
+        fields.get(3),
+        columns.stream().filter(UnionQuery.Row::flag).map(UnionQuery.Row::name).toList(),
+        new TableDescription.Ttl(Integer.parseInt(fields.get(5)), fields.get(6)),
+        Boolean.parseBoolean(fields.get(4)),
         suspended,
         besideRecord);
-  }
-
-  /** Older servers have {@code matView} in place of {@code table_type}, or neither. */
-  private String type() {
-    String byFlag = Boolean.TRUE.equals(value("matView")) ? "M" : "T";
-    return value("table_type") instanceof String given ? given : byFlag;
-  }
-
-  private long number(String column) {
-    return value(column) instanceof Long number ? number : 0;
-  }
-
-  private Object value(String column) {
-    return tables.columns().contains(column) ? tables.value(row, column) : null;
   }
 }

@@ -2,12 +2,13 @@
  * What servers say about their tables, for reading and writing alike.
  *
  * <p>{@link org.questdbsf.metadata.Sql} quotes names and text. {@link
- * org.questdbsf.metadata.TableCache} is the only way to a {@link
- * org.questdbsf.metadata.TableDescription}; it reads {@code TableEntry} and {@code TableColumns},
- * paced by {@code LookupPacer}. {@link org.questdbsf.metadata.ServerTables} asks the first server
- * that answers, and {@link org.questdbsf.metadata.ServerLimits} for its limits. {@link
- * org.questdbsf.metadata.RecordedTypes} keeps the Spark types of time columns in the database.
- * {@link org.questdbsf.metadata.HiddenTime} names the column that reads hide.
+ * org.questdbsf.metadata.TableCache} is the only way to a {@link org.questdbsf.metadata.TableState}
+ * and the {@link org.questdbsf.metadata.ServerRelease}. A {@code TableLookup} asks for what its
+ * {@code HostTables} lack, in a {@code UnionQuery}, paced by {@code LookupPacer}. {@link
+ * org.questdbsf.metadata.ServerTables} asks the first server that answers, and {@link
+ * org.questdbsf.metadata.ServerLimits} for its limits. {@link org.questdbsf.metadata.RecordedTypes}
+ * keeps the Spark types of time columns in the database. {@link org.questdbsf.metadata.HiddenTime}
+ * names the column that reads hide.
  *
  * <p>May depend on: {@code error}, {@code net}, {@code net.sql}, {@code qwp}, {@code runtime}.
  */

@@ -9,7 +9,10 @@ import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.TableBlock;
@@ -27,7 +30,7 @@ final class RowValidator {
   /** The cached check of a block's schema. It is valid until its columns or its table change. */
   private record Verdict(
       TableBlock block,
-      KnownTables.Entry table,
+      TableState table,
       int columns,
       SchemaMatch match,
       boolean typesFit,
@@ -58,11 +61,11 @@ final class RowValidator {
    */
   void check(Rows rows, long firstNumber) throws InterruptedException {
     String table = rows.block.table();
-    if (fault(rows, tables.lookUp(table, Long.MAX_VALUE)) == null) {
+    if (fault(rows, tables.seen(table)) == null) {
       return;
     }
     // The table may have been corrected since it was last seen.
-    ConvertedFrame.Fault fault = fault(rows, tables.lookUp(table, 0));
+    ConvertedFrame.Fault fault = fault(rows, tables.recheck(table));
     if (fault != null) {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
@@ -78,7 +81,7 @@ final class RowValidator {
     return fault.error().code() == ErrorCode.VALUE_INVALID;
   }
 
-  private ConvertedFrame.Fault fault(Rows rows, KnownTables.Entry table) {
+  private ConvertedFrame.Fault fault(Rows rows, TableState table) {
     if (table == null) {
       return null;
     }
@@ -87,7 +90,7 @@ final class RowValidator {
     for (int i = 0; fits && i < verdict.needValues.size(); i++) {
       fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
     }
-    if (fits) {
+    if (fits && isWritable(rows, table.readOnly())) {
       return null;
     }
     TableBlock block = rows.block;
@@ -102,20 +105,33 @@ final class RowValidator {
         .orElse(null);
   }
 
+  private static boolean isWritable(Rows rows, ReadOnlyPartitions readOnly) {
+    QwpType type = rows.block.designatedType();
+    long from = type == null ? 0 : readOnly.writableFrom();
+    ColumnBuffer time = from == 0 ? null : rows.block.designated(type);
+    for (int row = rows.from; time != null && row < rows.to; row++) {
+      if (!time.hasNulls(row, row + 1)
+          && time.microsAt(row) < from
+          && readOnly.mayContain(time.microsAt(row))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Only the nulls of keys change a verdict, so a table has few verdicts. */
-  private static Set<String> nullKeys(Set<String> nulls, KnownTables.Entry table) {
-    if (nulls.isEmpty() || table.facts() == null) {
+  private static Set<String> nullKeys(Set<String> nulls, TableState table) {
+    if (nulls.isEmpty() || table.table() == null) {
       return Set.of();
     }
     Set<String> keys = new TreeSet<>();
-    table.facts().dedupKeys().forEach(key -> keys.add(Names.fold(key)));
+    table.table().dedupKeys().forEach(key -> keys.add(Names.fold(key)));
     keys.retainAll(nulls);
     return keys;
   }
 
   @SuppressWarnings("ReferenceEquality") // asked for each row, so it must be cheap
-  private Verdict verdict(
-      TableBlock block, Origin origin, Set<String> nullKeys, KnownTables.Entry table) {
+  private Verdict verdict(TableBlock block, Origin origin, Set<String> nullKeys, TableState table) {
     String name = nullKeys.isEmpty() ? block.table() : block.table() + "/" + nullKeys;
     Verdict verdict = verdicts.get(name);
     if (verdict == null
@@ -124,7 +140,7 @@ final class RowValidator {
         || verdict.columns != block.columnChanges()) {
       TableSpec spec = TableSpec.leftToServer(block.table(), List.of(), null);
       SchemaMatch match =
-          new SchemaMatch(spec.with(ConversionRules.PLAIN.withNullsIn(nullKeys)), table.facts());
+          new SchemaMatch(spec.with(ConversionRules.PLAIN.withNullsIn(nullKeys)), table);
       verdict =
           new Verdict(
               block,

@@ -15,7 +15,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.runtime.PerContext;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /**
@@ -24,7 +23,7 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  *
  * <p>Applies only if the table spec requests creation with keys, this run has seen the table with
  * those keys, and its replacement has none. A table that never had keys, or has different keys, is
- * left alone. The state is shared by all lanes of a context, since a new lane may be the first to
+ * left alone. The state is shared by all lanes of a server, since a new lane may be the first to
  * meet the new table. Any thread.
  */
 final class DedupKeyRepair {
@@ -32,8 +31,8 @@ final class DedupKeyRepair {
   /** A table that had the keys, and the run that saw it. */
   private record Keyed(String identity, long run) {}
 
-  private static final PerContext<Map<TableKey, Keyed>> HAD_KEYS =
-      PerContext.of(ConcurrentHashMap::new);
+  private record HadKeys(Map<TableKey, Keyed> tables) {}
+
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long POLL_MILLIS = 20;
 
@@ -44,7 +43,8 @@ final class DedupKeyRepair {
   DedupKeyRepair(SqlOverHttp sql) {
     this.sql = sql;
     this.clock = sql.context().clock();
-    this.hadKeys = HAD_KEYS.in(sql.context());
+    this.hadKeys =
+        sql.server().part(HadKeys.class, () -> new HadKeys(new ConcurrentHashMap<>())).tables;
   }
 
   /** Records the table's identity if it has the requested keys. */

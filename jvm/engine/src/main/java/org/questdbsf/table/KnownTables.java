@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableCache;
-import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableCache.Purpose;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -16,38 +16,29 @@ import org.questdbsf.runtime.Clock;
 import org.slf4j.Logger;
 
 /**
- * Caches table descriptions, so that a producer can refuse a row before it enters the ring. The
- * send loop refreshes the entries, and a producer may also query the server. Only the loop decides
- * what is sent, so a stale or missing entry never changes a stored value. Thread-safe.
+ * The tables as a producer knows them, so that it can refuse a row before it enters the ring. The
+ * send loop refreshes the entries, and a producer may also ask the server. Thread-safe.
  */
 public final class KnownTables {
-  private static final Logger LOG = EscapingLogger.of(KnownTables.class);
+  /** A frame may rely on a lookup of this age even after a pause, so its checks may too. */
+  static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  private static final Logger LOG = EscapingLogger.of(KnownTables.class);
   private static final long ANSWER_MILLIS = 1000;
 
-  /** After a failed lookup, producers do not wait for the server again for this long. */
+  /** After a failed lookup, producers that need not wait leave the server alone for this long. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  /**
-   * A table as last seen.
-   *
-   * @param facts null if it does not exist, or the user has no access to SQL
-   * @param at the clock's time in nanoseconds
-   */
-  public record Entry(TableDescription facts, long at) {}
-
-  private record Recorded(TableDescription table, Map<String, RecordedType> types) {}
 
   private final SqlOverHttp sql;
   private final Clock clock;
-  private final Map<String, Entry> entries = new ConcurrentHashMap<>();
-  private final Map<String, Recorded> recorded = new ConcurrentHashMap<>();
+  private final Map<String, TableState> states = new ConcurrentHashMap<>();
+  private final Map<String, RetentionFloor> floors = new ConcurrentHashMap<>();
   private volatile Endpoint server;
   private volatile long silentUntil;
   private volatile long validFrom;
 
   KnownTables(SqlOverHttp sql) {
-    this.sql = sql.within(ANSWER_MILLIS);
+    this.sql = sql;
     this.clock = sql.context().clock();
     this.silentUntil = clock.nanoTime();
     this.validFrom = silentUntil;
@@ -60,77 +51,104 @@ public final class KnownTables {
   }
 
   /** The table as last seen, or null. */
-  public Entry get(String table) {
-    return entries.get(Names.fold(table));
+  public TableState get(String table) {
+    return states.get(Names.fold(table));
+  }
+
+  /** Returns the table's retention floor, which stays valid across reconnects. */
+  public RetentionFloor floor(String table) {
+    return floors.computeIfAbsent(Names.fold(table), name -> new RetentionFloor());
+  }
+
+  /** The table as last seen, or else as the server tells within a moment; null if it does not. */
+  public TableState seen(String table) throws InterruptedException {
+    TableState known = get(table);
+    return known != null
+        ? known
+        : briefly(within -> fetch(within, table, Purpose.FIRST_ROW, RECENT_NANOS));
   }
 
   /**
-   * Asks the server, briefly, unless the table was seen within {@code maxAgeNanos}.
-   *
-   * @return null if there was no answer
+   * Asks again about a table that has refused a row; null if the server does not tell within a
+   * moment.
    */
-  public Entry lookUp(String table, long maxAgeNanos) throws InterruptedException {
-    Entry known = get(table);
-    long now = clock.nanoTime();
-    if (known != null && now - known.at < maxAgeNanos) {
+  public TableState recheck(String table) throws InterruptedException {
+    return briefly(within -> fetch(within, table, Purpose.BACKFILL, 0));
+  }
+
+  /**
+   * Looks up all that the sink needs to encode rows, with the recorded types and the retention
+   * floor.
+   *
+   * @param recheck whether the table has refused a row
+   * @param patient whether to wait as long as for any statement
+   * @return null if the server does not tell within a moment, and the caller is not patient
+   */
+  public TableState forRows(TableSpec spec, boolean recheck, boolean patient)
+      throws SqlFailure, InterruptedException {
+    TableState known = recheck ? null : get(spec.table());
+    if (known != null && (known.recorded() != null || spec.sparkTypes() == null)) {
       return known;
     }
-    Endpoint endpoint = server;
-    if (endpoint == null || now - silentUntil < 0) {
-      return null;
-    }
+    Question question =
+        within -> {
+          TableState state =
+              known != null
+                  ? known
+                  : fetch(
+                      within,
+                      spec.table(),
+                      recheck ? Purpose.BACKFILL : Purpose.FIRST_ROW,
+                      recheck ? 0 : RECENT_NANOS);
+          return put(
+              server,
+              spec,
+              spec.sparkTypes() == null
+                  ? state
+                  : state.with(RecordedTypes.forWrite(within, server, state)));
+        };
+    return patient ? question.ask(sql) : briefly(question);
+  }
+
+  private interface Question {
+    TableState ask(SqlOverHttp sql) throws SqlFailure, InterruptedException;
+  }
+
+  private TableState briefly(Question question) throws InterruptedException {
     try {
-      long since = now - Math.min(maxAgeNanos, now - validFrom);
-      return put(table, TableCache.of(sql, endpoint).recent(table, since).table());
+      return server == null || clock.nanoTime() - silentUntil < 0
+          ? null
+          : question.ask(sql.within(ANSWER_MILLIS));
     } catch (SqlFailure e) {
-      if (e.isNoSql()) {
-        return put(table, null);
-      }
-      LOG.debug("Cannot look up table '{}' on {}: {}", table, endpoint, e.describe());
+      LOG.debug("Cannot look up a table on {}: {}", server, e.describe());
       silentUntil = clock.nanoTime() + SILENCE_NANOS;
       return null;
     }
   }
 
-  /**
-   * The recorded Spark types of a table's columns. Asks the server, briefly, once for each state of
-   * the table.
-   *
-   * @return null if there was no answer
-   */
-  public Map<String, RecordedType> recordedTypes(TableDescription table)
-      throws InterruptedException {
-    Recorded known = recorded.get(Names.fold(table.name()));
-    if (known != null
-        && known.table.identity().equals(table.identity())
-        && known.table.columns().equals(table.columns())) {
-      return known.types;
-    }
-    Endpoint endpoint = server;
-    if (endpoint == null || clock.nanoTime() - silentUntil < 0) {
-      return null;
-    }
+  private TableState fetch(SqlOverHttp within, String table, Purpose purpose, long maxAge)
+      throws SqlFailure, InterruptedException {
+    TableState state = TableState.MISSING;
     try {
-      var types = RecordedTypes.visible(sql, endpoint, table);
-      recorded.put(Names.fold(table.name()), new Recorded(table, types));
-      return types;
+      state =
+          TableCache.of(within, server)
+              .state(table, purpose, clock.nanoTime() - maxAge, validFrom)
+              .orThrow();
     } catch (SqlFailure e) {
-      if (sql.context().warnOnce().isFirst(KnownTables.class, endpoint + " " + table.name())) {
-        LOG.warn("{}", RecordedCast.unread(table, e));
+      if (!e.isNoSql()) {
+        throw e;
       }
-      if (e.isPermanent()) {
-        recorded.put(Names.fold(table.name()), new Recorded(table, Map.of()));
-      } else {
-        silentUntil = clock.nanoTime() + SILENCE_NANOS;
-      }
-      return null;
     }
+    states.put(Names.fold(table), state);
+    return state;
   }
 
-  Entry put(String table, TableDescription facts) {
-    Entry entry = new Entry(facts, clock.nanoTime());
-    entries.put(Names.fold(table), entry);
-    return entry;
+  TableState put(Endpoint endpoint, TableSpec spec, TableState state) {
+    if (state.table() != null) {
+      floor(spec.table()).update(state, TableCache.of(sql, endpoint).release(), spec.ttl());
+    }
+    states.put(Names.fold(spec.table()), state);
+    return state;
   }
 
   /** The earliest time of what may be taken from the {@link TableCache}. */
@@ -145,7 +163,7 @@ public final class KnownTables {
   /** Forgets all tables, for a run that began at this time. */
   synchronized void clear(long began) {
     validFrom = began;
-    entries.clear();
-    recorded.clear();
+    states.clear();
+    floors.clear();
   }
 }

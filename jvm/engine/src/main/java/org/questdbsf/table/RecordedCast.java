@@ -10,9 +10,6 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoField;
 import org.questdbsf.metadata.RecordedType;
-import org.questdbsf.metadata.RecordedTypes;
-import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.net.sql.SqlFailure;
 
 /**
  * Converts times for a column that has a recorded Spark type, so that a read returns the result of
@@ -35,14 +32,6 @@ public final class RecordedCast implements Serializable {
     this.nanosInDigit = name.endsWith("(7)") ? 100 : name.endsWith("(8)") ? 10 : 1;
   }
 
-  /** The warning for a write that goes on without the record. */
-  public static String unread(TableDescription table, SqlFailure cause) {
-    return ("Cannot read the Spark types of table '%s' from table %s: %s. Times are written as to"
-            + " plain TIMESTAMP columns, which shifts a value that has another type or zone than"
-            + " its column.")
-        .formatted(table.name(), RecordedTypes.TABLE, cause.describe());
-  }
-
   public RecordedType type() {
     return type;
   }
@@ -58,7 +47,7 @@ public final class RecordedCast implements Serializable {
    * @throws org.questdbsf.error.SfException VALUE_INVALID
    */
   public Instant ofInstant(Instant time) {
-    if (!isLocal()) {
+    if (!isLocal() || type.isWallClock() && zone.getRules().equals(session.getRules())) {
       return withDigits(time);
     }
     LocalDateTime wall = LocalDateTime.ofInstant(time, session);

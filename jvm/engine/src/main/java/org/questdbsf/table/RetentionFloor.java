@@ -6,6 +6,9 @@ import java.time.ZonedDateTime;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
+import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 
 /**
  * The time before which a table discards rows, by its TTL. The server counts a TTL from the earlier
@@ -33,6 +36,20 @@ public final class RetentionFloor {
     unit = ChronoUnit.valueOf(unitName.toUpperCase(Locale.ROOT) + "S");
     amount = value;
     observe(newestMicros);
+  }
+
+  /**
+   * Updates the floor from a lookup. QuestDB Enterprise turns a TTL into a storage policy, which
+   * {@code tables()} does not show; there the requested one stands in.
+   *
+   * @param requested the option {@code ttl}, or null
+   */
+  void update(TableState state, ServerRelease release, String requested) {
+    TableDescription.Ttl ttl = state.table().retention();
+    if (requested != null && ttl.value() == 0 && release.mayHavePolicies()) {
+      ttl = TableDdl.parseTtl(requested);
+    }
+    update(ttl.value(), ttl.unit(), state.newestMicros());
   }
 
   /** Forgets the newest row after the table was replaced. */

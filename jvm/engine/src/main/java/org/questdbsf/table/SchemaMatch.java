@@ -1,5 +1,7 @@
 package org.questdbsf.table;
 
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -10,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -21,7 +24,10 @@ import org.questdbsf.convert.ConvertedFrame.Step;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -38,20 +44,19 @@ import org.questdbsf.table.TableSpec.Origin;
  */
 public final class SchemaMatch {
   private final TableSpec spec;
+  private final TableState state;
   private final TableDescription facts;
+  private final Map<String, RecordedCast> casts = new HashMap<>();
   private final Map<String, String> types = new HashMap<>();
   private final Set<String> keys = new HashSet<>();
   private final Map<String, List<Column>> declared;
   private final String designated;
 
-  /**
-   * Compares a table with the rows that a spec describes.
-   *
-   * @param facts null if the table does not exist, or SQL cannot tell
-   */
-  public SchemaMatch(TableSpec spec, TableDescription facts) {
+  /** Compares a table with the rows that a spec describes. */
+  public SchemaMatch(TableSpec spec, TableState state) {
     this.spec = spec;
-    this.facts = facts;
+    this.state = state;
+    this.facts = state.table();
     this.declared =
         spec.columns().stream().collect(Collectors.groupingBy(c -> Names.fold(c.name())));
     this.designated = facts == null ? "" : facts.designated().orElse("");
@@ -61,6 +66,38 @@ public final class SchemaMatch {
       keys.remove(Names.fold(designated));
       keys.removeIf(key -> spec.rules().givenAsNull().contains(key) && storesNull(key));
     }
+    if (!spec.uncastZones().isEmpty() && state.recorded() != null) {
+      state
+          .recorded()
+          .forEach(
+              (name, type) -> {
+                addCast(Names.fold(name), type);
+                if (isDesignated(name)) {
+                  addCast(TableSpec.DESIGNATED, type);
+                }
+              });
+    }
+  }
+
+  private void addCast(String column, RecordedType type) {
+    ZoneId zone = spec.uncastZones().get(column);
+    if (zone != null && !type.equals(spec.sparkTypes().get(column))) {
+      casts.put(column, new RecordedCast(type, zone));
+    }
+  }
+
+  /** What distinguishes the table from others that have had its name; null if it is unknown. */
+  public String identity() {
+    return facts == null ? null : facts.identity();
+  }
+
+  /** Whether the frames hold times that are not cast to their recorded types yet. */
+  public boolean casts() {
+    return !casts.isEmpty();
+  }
+
+  public ReadOnlyPartitions readOnly() {
+    return state.readOnly();
   }
 
   /**
@@ -73,8 +110,8 @@ public final class SchemaMatch {
 
   /** Whether this was made from exactly these objects. */
   @SuppressWarnings("ReferenceEquality") // asked for each frame, so it must be cheap
-  public boolean isOf(TableSpec otherSpec, TableDescription otherFacts) {
-    return spec == otherSpec && facts == otherFacts;
+  public boolean isOf(TableSpec otherSpec, TableState otherState) {
+    return spec == otherSpec && state == otherState;
   }
 
   public ConversionRules rules() {
@@ -167,9 +204,13 @@ public final class SchemaMatch {
         .formatted(String.join(", ", facts.dedupKeys()));
   }
 
-  /** Whether every frame with these column names and types fits as it is, whatever its values. */
+  /**
+   * Whether every frame with these column names and types fits as it is, if it {@link #takesTimes}.
+   */
   public boolean takesAnyLike(StoredFrame frame) {
-    return problems(frame).isEmpty() && frame.columns().stream().allMatch(this::takesAnyLike);
+    return casts.isEmpty()
+        && problems(frame).isEmpty()
+        && frame.columns().stream().allMatch(this::takesAnyLike);
   }
 
   private boolean takesAnyLike(StoredColumn column) {
@@ -189,6 +230,24 @@ public final class SchemaMatch {
             && like.stream().allMatch(c -> c.values().filter(v -> holds(c.name(), v)).isPresent());
   }
 
+  /** Whether no designated timestamp of a frame can be in a read-only partition. */
+  public boolean takesTimes(StoredFrame frame) {
+    return frame.columns().stream().allMatch(column -> isWritable(column, frame.rows()));
+  }
+
+  private boolean isWritable(StoredColumn column, int rows) {
+    long from = column.name().isEmpty() ? readOnly().writableFrom() : 0;
+    boolean nanos = column.type() == QwpType.TIMESTAMP_NANOS;
+    for (int row = 0; from > 0 && row < rows; row++) {
+      long micros =
+          column.isNull(row) ? from : nanos ? column.integer(row) / 1000 : column.integer(row);
+      if (micros < from && readOnly().mayContain(micros)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Converts a frame of the spec's producer; empty if it fits as it is. */
   public Optional<ConvertedFrame> convert(StoredFrame frame) {
     return convert(frame, this::origin);
@@ -200,12 +259,23 @@ public final class SchemaMatch {
     List<String> problems = problems(frame);
     if (!problems.isEmpty()) {
       SfException error = new SfException(ErrorCode.TABLE_MISMATCH, String.join("; ", problems));
-      return Optional.of(ConvertedFrame.refusing(frame, error));
+      return Optional.of(
+          ConvertedFrame.refusing(
+              frame,
+              frame.columns().stream()
+                  .map(c -> new Step(null, null, false, false, cast(c), null))
+                  .toList(),
+              error));
     }
     List<Step> steps =
         frame.columns().stream().map(c -> step(c, origins.apply(c), frame.rows())).toList();
     boolean asItIs =
-        steps.stream().allMatch(step -> step.converter() == null && step.nullFault() == null);
+        steps.stream()
+            .allMatch(
+                step ->
+                    step.converter() == null
+                        && step.nullFault() == null
+                        && step.timeCheck() == null);
     return asItIs ? Optional.empty() : Optional.of(ConvertedFrame.of(frame, steps));
   }
 
@@ -248,11 +318,21 @@ public final class SchemaMatch {
     return !column.isEmpty() && Names.fold(column).equals(Names.fold(designated));
   }
 
+  private UnaryOperator<Instant> cast(StoredColumn column) {
+    RecordedCast cast = casts.get(Names.fold(column.name()));
+    ValueKind kind = ValueKind.of(column.type());
+    return cast != null && (kind == ValueKind.TIME || kind == ValueKind.TEXT)
+        ? cast::ofInstant
+        : null;
+  }
+
   private Step step(StoredColumn column, Origin origin, int rows) {
+    UnaryOperator<Instant> cast = cast(column);
     String name = column.name();
     if (isDesignated(name)) {
       ColumnConverter time = new ColumnConverter(name, target("").orElseThrow(), spec.rules());
-      return new Step(time, "the designated timestamp is null", false, true);
+      return new Step(
+          time, "the designated timestamp is null", false, true, cast, readOnly()::check);
     }
     String nullFault = null;
     if (needsValue(name, origin) && IntStream.range(0, rows).anyMatch(column::isNull)) {
@@ -264,10 +344,17 @@ public final class SchemaMatch {
             || !column.hasBitmap()
             || IntStream.range(0, rows).noneMatch(row -> isReserved(column, row));
     ColumnConverter converter =
-        checked && holds(name, source)
+        checked && cast == null && holds(name, source)
             ? null
             : new ColumnConverter(name, target(name).orElse(source), spec.rules());
-    return new Step(converter, nullFault, origin == Origin.SPARSE, false);
+    boolean timed = name.isEmpty() && cast != null || !isWritable(column, rows);
+    return new Step(
+        converter,
+        nullFault,
+        origin == Origin.SPARSE,
+        false,
+        cast,
+        timed ? readOnly()::check : null);
   }
 
   /** Whether a cell is one that the column's own type cannot store. */

@@ -1,34 +1,30 @@
 package org.questdbsf.table;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.metadata.TableCache;
-import org.questdbsf.metadata.TableColumns;
-import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.metadata.TableEntry;
+import org.questdbsf.metadata.TableCache.Purpose;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.table.AdmissionCheck.LookupResult;
 import org.slf4j.Logger;
 
 /**
- * Notices that the tables of a {@link TableCheck} have changed since their check. Clients are not
- * notified of a drop: the server loses the next frame and recreates the table, without keys, for
- * the one after it. Two signals reveal this: an acknowledgement that does not account for its
- * frames ({@code OkAudit}), and the identity that the {@link TableCache} finds. Loop's thread only.
+ * Looks up the tables of a {@link TableCheck} for one connection. Clients are not notified of a
+ * drop: the server recreates the table from later frames, without keys, and an older one loses a
+ * frame first. Two signals reveal this: an acknowledgement that does not account for its frames
+ * ({@code OkAudit}), and the identity that the {@link TableCache} finds. Loop's thread only.
  */
 final class SqlTableWatch implements TableWatch {
   private static final Logger LOG = EscapingLogger.of(TableCheck.class);
@@ -39,221 +35,131 @@ final class SqlTableWatch implements TableWatch {
   /**
    * When a frame waits for a lookup.
    *
-   * @param quietNanos the maximum age of a lookup when nothing is in flight
-   * @param busyNanos the maximum age of a lookup otherwise
-   * @param costFactor the minimum interval between lookups, as a multiple of their duration
+   * @param quietNanos the longest time since a lookup when nothing is in flight
+   * @param busyNanos the longest time otherwise
+   * @param costFactor the shortest time, as a multiple of the server's work for one
    */
   record Schedule(long quietNanos, long busyNanos, int costFactor) {
-    static final Schedule USUAL = new Schedule(MILLISECONDS.toNanos(100), SECONDS.toNanos(1), 4);
+    static final Schedule USUAL = new Schedule(KnownTables.RECENT_NANOS, SECONDS.toNanos(1), 3);
   }
 
-  /** Checks a table that is new or was replaced. */
-  interface Recheck {
-    void run(Endpoint endpoint, String table) throws AdmissionDenied, InterruptedException;
-  }
-
+  private final TableCheck check;
   private final SqlOverHttp sql;
+  private final Endpoint endpoint;
   private final Clock clock;
   private final Schedule schedule;
-  private final KnownTables known;
-  private final SuspendedTables suspended;
-  private final IntSupplier requiredCount;
-  private final Recheck recheck;
+  private final Map<String, TableCheck.Checked> checked;
+  private Optional<ServerRelease> release = Optional.empty();
+  private long version; // of the requirements that are checked on this connection
+  private long lookupBegan;
+  private long lookupEnded;
+  private long serverNanos;
+  private int unanswered; // lookups in a row
 
-  /**
-   * Each server's tables as their checks found them, by lower-case name; null for a missing one.
-   */
-  private final Map<Endpoint, Map<String, TableDescription>> checked = new HashMap<>();
-
-  private final Set<TableKey> auditFailures = new HashSet<>();
-  private final Set<String> oldColumns = new HashSet<>(); // not read since columnsSince
-  private long columnsSince;
-  private long checkedAt; // a check supersedes all older lookups
-  private long lookupAt;
-  private long lookupNanos;
-  private int unanswered; // lookups in a row, on the current connection
-
-  SqlTableWatch(
-      SqlOverHttp sql,
-      Schedule schedule,
-      KnownTables known,
-      SuspendedTables suspended,
-      IntSupplier requiredCount,
-      Recheck recheck) {
+  SqlTableWatch(TableCheck check, SqlOverHttp sql, Endpoint endpoint, Schedule schedule) {
+    this.check = check;
     this.sql = sql;
+    this.endpoint = endpoint;
     this.clock = sql.context().clock();
-    this.checkedAt = clock.nanoTime();
     this.schedule = schedule;
-    this.known = known;
-    this.suspended = suspended;
-    this.requiredCount = requiredCount;
-    this.recheck = recheck;
-  }
-
-  /** Records that all tables, as they were at this time, were checked for a new connection. */
-  void begin(long at) {
-    oldColumns.clear();
-    unanswered = 0;
-    lookupAt = at;
-    lookupNanos = 0;
-  }
-
-  /** Records that a table passed its check; null if it is missing and the server may create it. */
-  void checked(Endpoint endpoint, String table, TableDescription found, long at) {
-    forget(endpoint, table);
-    on(endpoint).put(Names.fold(table), found);
-    checkedAt = TableCache.later(at, checkedAt);
-  }
-
-  /** Forgets a table, for example because the server provides no metadata for it. */
-  void forget(Endpoint endpoint, String table) {
-    on(endpoint).remove(Names.fold(table));
-    oldColumns.remove(Names.fold(table));
-    auditFailures.remove(new TableKey(endpoint, table));
-  }
-
-  /** The table as of its last check or lookup, or null. */
-  TableDescription snapshot(Endpoint endpoint, String table) {
-    return on(endpoint).get(Names.fold(table));
-  }
-
-  private Map<String, TableDescription> on(Endpoint endpoint) {
-    return checked.computeIfAbsent(endpoint, key -> new HashMap<>());
+    this.checked = check.checkedOn(endpoint);
+    this.lookupBegan = this.lookupEnded = clock.nanoTime();
   }
 
   @Override
-  public void unproven(Endpoint endpoint, String table) {
-    auditFailures.add(new TableKey(endpoint, table));
-  }
-
-  /** Whether an acknowledgement has failed the audit for this table since its last check. */
-  boolean failedAudit(Endpoint endpoint, String table) {
-    return auditFailures.contains(new TableKey(endpoint, table));
+  public Optional<ServerRelease> release() {
+    return checked.isEmpty() || check.hasUnchecked() ? Optional.empty() : release;
   }
 
   @Override
-  public String identity(Endpoint endpoint, String table) {
-    TableDescription facts = snapshot(endpoint, table);
-    return facts == null ? null : facts.identity();
+  public SchemaMatch match(String table) {
+    return check.match(endpoint, table);
   }
 
   @Override
-  public boolean identifiesTables(Endpoint endpoint) {
-    // Asked for each OK. Only required tables are checked, and none stops being required.
-    return on(endpoint).size() == requiredCount.getAsInt();
+  public void unproven(String table) {
+    check.unproven(endpoint, table);
   }
 
   @Override
-  public boolean isDue(boolean quiet, long time) {
-    return time - lookupAt >= Math.max(maxLookupAge(quiet), schedule.costFactor * lookupNanos)
-        && !checked.values().stream().allMatch(Map::isEmpty);
+  public OptionalLong dueSince(boolean quiet, long now) {
+    long maxAge = quiet ? schedule.quietNanos : schedule.busyNanos;
+    if (now - lookupEnded >= Math.max(maxAge, schedule.costFactor * serverNanos)
+        && !checked.isEmpty()) {
+      return OptionalLong.of(TableCache.later(now - maxAge, lookupBegan + 1));
+    }
+    return version == check.version() ? OptionalLong.empty() : OptionalLong.of(lookupBegan);
   }
 
   @Override
-  public long maxLookupAge(boolean quiet) {
-    return quiet ? schedule.quietNanos : schedule.busyNanos;
-  }
-
-  @Override
-  public Lookup lookUp(Endpoint endpoint, Query query)
-      throws AdmissionDenied, InterruptedException {
-    return lookUp(endpoint, List.copyOf(on(endpoint).keySet()), query, false);
-  }
-
-  @Override
-  public boolean hasOldColumns(String table) {
-    return !oldColumns.isEmpty() && (table == null || oldColumns.contains(Names.fold(table)));
-  }
-
-  @Override
-  public LookupResult followColumns(Endpoint endpoint, String table)
-      throws AdmissionDenied, InterruptedException {
-    List<String> names = table == null ? List.copyOf(oldColumns) : List.of(Names.fold(table));
-    names.forEach(oldColumns::remove);
-    return lookUp(endpoint, names, new Query(columnsSince, false, Set.of()), true).result();
-  }
-
-  private Lookup lookUp(Endpoint endpoint, List<String> names, Query query, boolean columns)
-      throws AdmissionDenied, InterruptedException {
-    long began = clock.nanoTime();
+  public Lookup lookUp(Query query) throws AdmissionDenied, InterruptedException {
     try {
-      long since = TableCache.later(query.since(), checkedAt);
-      TableCache.Lookup found =
-          TableCache.of(sql, endpoint).lookUp(names, since, columns, query.suspects());
-      began = found.began();
-      unanswered = 0;
-      if (isAnyUnread(query.suspects(), found)) {
-        boolean replaced = compare(endpoint, names, found, false) == LookupResult.REPLACED;
-        return new Lookup(replaced ? LookupResult.REPLACED : LookupResult.UNKNOWN, began);
+      return lookUp(query, query.columns() ? Purpose.FRAME : Purpose.OK);
+    } catch (AdmissionDenied e) {
+      if (e.terminal()
+          || !(e.error().getCause() instanceof SqlFailure failure)
+          || check.hasUnreportedChange()) {
+        throw e;
       }
-      if (query.columns()) {
-        oldColumns.addAll(names);
-        columnsSince = since;
-        lookupAt = began;
-      }
-      lookupNanos = query.columns() || columns ? found.nanos() : lookupNanos;
-      return new Lookup(compare(endpoint, names, found, columns), began);
-    } catch (SqlFailure e) {
-      oldColumns.clear(); // or a frame for each table would wait for its own timeout
-      // There is no sign of a dropped table, so keep sending while the server is too busy for SQL.
-      LOG.debug("Cannot recheck the tables on {}: {}", endpoint, e.describe());
-      unanswered = e.isUnanswered() ? unanswered + 1 : 0;
+      unanswered = failure.isUnanswered() ? unanswered + 1 : 0;
       if (unanswered == UNANSWERED_TO_WARN
           && sql.context().warnOnce().isFirst(SqlTableWatch.class, endpoint)) {
         LOG.warn(
             "Rows may wait, because table lookups fail: {}.",
-            ConnectionLimit.explain(e.describe()));
+            ConnectionLimit.explain(failure.describe()));
       }
-      lookupAt = began;
-      lookupNanos = clock.nanoTime() - began;
-      return new Lookup(LookupResult.UNKNOWN, began);
+      return new Lookup(LookupResult.UNKNOWN, lookupBegan, e.getMessage());
     }
   }
 
-  /** A table that is listed but cannot be read may be in the middle of being dropped. */
-  private static boolean isAnyUnread(Collection<String> suspects, TableCache.Lookup found) {
-    return suspects.stream()
-        .anyMatch(name -> found.existing().containsKey(name) && !found.columns().containsKey(name));
+  /** Looks up the new requirements, and all other tables unless the last lookup is new enough. */
+  Lookup lookUp(Query query, Purpose purpose) throws AdmissionDenied, InterruptedException {
+    // Read the version first: a table added concurrently has a higher one and is checked next time.
+    final long upTo = check.version();
+    Set<String> added = query.columns() ? check.requiredAfter(version) : Set.of();
+    boolean partial =
+        purpose == Purpose.FRAME
+            && query.since() == lookupBegan
+            && !added.containsAll(checked.keySet());
+    Set<String> names = new LinkedHashSet<>(added);
+    names.addAll(partial ? Set.of() : checked.keySet());
+    long asked = clock.nanoTime();
+    long since =
+        added.isEmpty() || purpose != Purpose.FRAME
+            ? query.since()
+            : TableCache.later(query.since(), asked - KnownTables.RECENT_NANOS);
+    TableCache.Lookup found =
+        fetch(
+            names,
+            new TableCache.Need(purpose, since, check.known().validFrom(), query.suspects()),
+            query.backfilled());
+    LookupResult result = check.compare(endpoint, found, added, asked);
+    unanswered = 0;
+    version = query.columns() ? upTo : version;
+    if (query.columns() && !partial) {
+      lookupBegan = found.began();
+      lookupEnded = found.began() + found.nanos();
+      serverNanos = added.isEmpty() ? found.serverNanos() : 0;
+    }
+    return new Lookup(result, partial ? lookupBegan : found.began(), null);
   }
 
-  private LookupResult compare(
-      Endpoint endpoint, List<String> names, TableCache.Lookup found, boolean columns)
-      throws AdmissionDenied, InterruptedException {
-    LookupResult result = LookupResult.SAME;
-    for (String name : names) {
-      TableDescription before = on(endpoint).get(name);
-      TableEntry now = found.existing().get(name);
-      if (before == null) {
-        if (now != null) {
-          recheck.run(endpoint, name); // created since the last check: track it from now on
-        }
-      } else if (now == null || !before.identity().equals(now.identity())) {
-        recheck.run(endpoint, name);
-        result = LookupResult.REPLACED;
-      } else {
-        if (now.suspended() != null) {
-          suspended.observe(endpoint, now.name(), now.suspended(), found.began(), clock.nanoTime());
-        }
-        if (columns
-            && follow(endpoint, name, before, found.columns().get(name))
-            && result == LookupResult.SAME) {
-          result = LookupResult.ALTERED;
-        }
+  /** A failure of the whole lookup is one of each table. */
+  private TableCache.Lookup fetch(Set<String> names, TableCache.Need need, String backfilled)
+      throws InterruptedException {
+    TableCache cache = TableCache.of(sql, endpoint);
+    try {
+      if (backfilled != null) {
+        cache.state(backfilled, Purpose.BACKFILL, need.since(), need.runBegan());
       }
+      TableCache.Lookup found = cache.lookUp(names, need);
+      // A WebSocket stays with its server, even if SQL later reaches an upgraded one.
+      release = release.isEmpty() && !names.isEmpty() ? Optional.of(cache.release()) : release;
+      return found;
+    } catch (SqlFailure e) {
+      Map<String, TableState> failed = new HashMap<>();
+      names.forEach(name -> failed.put(name, TableState.of(null, e)));
+      return new TableCache.Lookup(failed, clock.nanoTime(), 0, 0);
     }
-    return result;
-  }
-
-  /** Takes over a table's new columns, and returns whether one was removed or changed. */
-  private boolean follow(
-      Endpoint endpoint, String table, TableDescription before, TableColumns now) {
-    if (now == null
-        || (before.columns().equals(now.types()) && before.dedupKeys().equals(now.keys()))) {
-      return false;
-    }
-    TableDescription current = before.with(now);
-    on(endpoint).put(table, current);
-    known.put(table, current);
-    return !current.keepsColumnsOf(before);
   }
 }

@@ -2,7 +2,7 @@ package org.questdbsf.table;
 
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -12,11 +12,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableCache;
+import org.questdbsf.metadata.TableCache.Purpose;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -25,6 +29,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.table.SqlTableWatch.Schedule;
 import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.table.TableWatch.LookupResult;
 import org.slf4j.Logger;
 
 /**
@@ -51,25 +56,29 @@ public final class TableCheck implements AdmissionCheck {
 
   private record Required(TableSpec spec, long version) {}
 
+  /** A table as of its last lookup, and the run of its last check. */
+  record Checked(TableState state, long run) {}
+
   private final SqlOverHttp sql;
   private final Clock clock;
   private final SuspendedTables suspended;
   private final LongSupplier runBegan;
   private final Map<String, Required> required = new ConcurrentHashMap<>();
   private final KnownTables known;
-  private final Map<String, RetentionFloor> floors = new ConcurrentHashMap<>();
+  private final Schedule schedule;
   private final AtomicLong version = new AtomicLong();
   private volatile Endpoint admitted;
   private volatile long run;
+  private volatile boolean awaited;
 
   // Loop thread only.
-  private final SqlTableWatch watch;
+  private final Map<Endpoint, Map<String, Checked>> checked = new HashMap<>();
+  private final Set<TableKey> auditFailures = new HashSet<>();
   private final DedupKeyRepair repair;
   private final Map<String, SchemaMatch> matches = new HashMap<>();
-  private final Map<String, Long> checkedInRun = new HashMap<>();
+  private final Set<String> unchecked = new HashSet<>(); // for lack of SQL
   private Consumer<String> noticeListener = text -> {};
-  private long checkedVersion; // on the current connection
-  private long oldestSeen; // of the tables that an admission has checked
+  private LookupResult change = LookupResult.SAME; // what the running lookup has found so far
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -102,7 +111,7 @@ public final class TableCheck implements AdmissionCheck {
     this.clock = sql.context().clock();
     this.repair = new DedupKeyRepair(sql);
     this.known = new KnownTables(sql);
-    this.watch = new SqlTableWatch(sql, schedule, known, suspended, required::size, this::recheck);
+    this.schedule = schedule;
   }
 
   /**
@@ -117,7 +126,7 @@ public final class TableCheck implements AdmissionCheck {
     }
     run = number;
     known.clear(runBegan.getAsLong());
-    floors.clear();
+
     long next = version.get() + 1;
     required.replaceAll((name, table) -> new Required(table.spec, next));
     version.set(next);
@@ -129,14 +138,14 @@ public final class TableCheck implements AdmissionCheck {
     return known;
   }
 
-  @Override
-  public SchemaMatch match(Endpoint endpoint, String table) {
+  SchemaMatch match(Endpoint endpoint, String table) {
     String key = key(table);
     Required wanted = required.get(key);
     if (wanted == null) {
       return null;
     }
-    TableDescription facts = watch.snapshot(endpoint, table);
+    Checked last = checkedOn(endpoint).get(key);
+    TableState facts = last == null ? TableState.MISSING : last.state;
     SchemaMatch match = matches.get(key);
     if (match == null || !match.isOf(wanted.spec, facts)) {
       match = new SchemaMatch(wanted.spec, facts);
@@ -174,9 +183,9 @@ public final class TableCheck implements AdmissionCheck {
     TableCheck once = new TableCheck(sql, suspended); // this check's state belongs to the loop
     once.begin(run);
     try {
-      once.check(endpoint, spec, clock.nanoTime());
-      TableDescription facts = once.facts(spec.table()).orElse(null);
-      known.put(spec.table(), facts);
+      once.require(spec);
+      once.admit(endpoint);
+      TableDescription facts = known.put(endpoint, spec, once.known.get(spec.table())).table();
       TableCompatibility.verifyRows(endpoint, spec, facts);
       return true;
     } catch (AdmissionDenied e) {
@@ -195,12 +204,12 @@ public final class TableCheck implements AdmissionCheck {
 
   /** The table's metadata; empty before its first check or if it cannot be checked. */
   public Optional<TableDescription> facts(String table) {
-    return Optional.ofNullable(known.get(table)).map(KnownTables.Entry::facts);
+    return Optional.ofNullable(known.get(table)).map(TableState::table);
   }
 
   /** Returns the table's retention floor, which stays valid across reconnects. */
   public RetentionFloor retentionFloor(String table) {
-    return floors.computeIfAbsent(key(table), name -> new RetentionFloor());
+    return known.floor(table);
   }
 
   /**
@@ -212,132 +221,186 @@ public final class TableCheck implements AdmissionCheck {
     return endpoint == null ? Set.of() : suspended.among(required.keySet(), endpoint);
   }
 
-  @Override
-  public long version() {
+  /** Increases with each new requirement. */
+  long version() {
     return version.get();
   }
 
-  @Override
-  public void onNotice(Consumer<String> listener) {
-    noticeListener = listener;
+  Set<String> requiredAfter(long checkedVersion) {
+    return required.keySet().stream()
+        .filter(name -> required.get(name).version > checkedVersion)
+        .collect(Collectors.toSet());
+  }
+
+  /** Says whether the producer waits for a server; see {@link #isAwaited}. */
+  public void awaited(boolean waits) {
+    awaited = waits;
   }
 
   @Override
-  public void admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
-    admitAsOf(endpoint, clock.nanoTime());
+  public boolean isAwaited() {
+    return awaited;
+  }
+
+  /** Checks the tables as they are now, for a caller that sends no frames. */
+  public TableWatch admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
+    known.distrustBefore(clock.nanoTime());
+    return admitAsOfRun(endpoint);
   }
 
   @Override
-  public void admit(Endpoint endpoint, long lostAt) throws AdmissionDenied, InterruptedException {
-    try {
-      TableCache.of(sql, endpoint).reconnectIfDialedBy(lostAt);
-    } catch (SqlFailure e) {
-      LOG.debug("The check of the first table will report this.", e);
-    }
-    admitAsOf(endpoint, lostAt);
-  }
-
-  private void admitAsOf(Endpoint endpoint, long since)
+  public TableWatch admit(Endpoint endpoint, long lostAt, Consumer<String> notices)
       throws AdmissionDenied, InterruptedException {
-    oldestSeen = clock.nanoTime();
-    known.distrustBefore(since);
-    sql.disconnectIfDialedBy(endpoint, oldestSeen - SQL_AGE_NANOS);
-    check(endpoint, 0);
+    noticeListener = notices;
+    TableCache.of(sql, endpoint).reconnectIfDialedBy(lostAt);
+    known.distrustBefore(lostAt);
+    sql.disconnectIfDialedBy(endpoint, clock.nanoTime() - SQL_AGE_NANOS);
+    return open(endpoint, clock.nanoTime() - KnownTables.RECENT_NANOS, Purpose.CONNECTION);
+  }
+
+  /** As {@link #admit(Endpoint)}, but takes any lookup since the run began. */
+  public TableWatch admitAsOfRun(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
+    return open(endpoint, known.validFrom(), Purpose.WRITE);
+  }
+
+  private TableWatch open(Endpoint endpoint, long since, Purpose purpose)
+      throws AdmissionDenied, InterruptedException {
+    SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
+    watch.lookUp(new TableWatch.Query(since, true, Set.of(), null), purpose);
     admitted = endpoint;
     known.ask(endpoint);
-    watch.begin(oldestSeen);
-  }
-
-  @Override
-  public LookupResult admitMore(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
-    return check(endpoint, checkedVersion);
-  }
-
-  @Override
-  public TableWatch watch() {
     return watch;
   }
 
-  private LookupResult check(Endpoint endpoint, long above)
+  /** The tables that have passed their check on a server, by lower-case name. */
+  Map<String, Checked> checkedOn(Endpoint endpoint) {
+    return checked.computeIfAbsent(endpoint, key -> new HashMap<>());
+  }
+
+  boolean hasUnchecked() {
+    return !unchecked.isEmpty();
+  }
+
+  /** Whether a lookup that has failed had found a change before. */
+  boolean hasUnreportedChange() {
+    return change != LookupResult.SAME;
+  }
+
+  void unproven(Endpoint endpoint, String table) {
+    auditFailures.add(new TableKey(endpoint, table));
+  }
+
+  /**
+   * Takes the result of a lookup. Checks the tables that have new requirements or were replaced.
+   *
+   * @param asked a table counts as missing only if it was at this time, or after the last one was
+   *     created
+   */
+  LookupResult compare(Endpoint endpoint, TableCache.Lookup found, Set<String> added, long asked)
       throws AdmissionDenied, InterruptedException {
-    // Read the version first: a table added concurrently has a higher one and is checked next time.
-    long upTo = version.get();
-    LookupResult result = LookupResult.SAME;
-    for (Required table : List.copyOf(required.values())) {
-      if (table.version > above) {
-        LookupResult found = check(endpoint, table.spec, known.validFrom());
-        result = found == LookupResult.SAME || result == LookupResult.REPLACED ? result : found;
+    change = LookupResult.SAME;
+    for (Map.Entry<String, TableState> table : found.tables().entrySet()) {
+      TableSpec spec = required.get(table.getKey()).spec;
+      boolean isNew = added.contains(table.getKey());
+      LookupResult result;
+      try {
+        TableState state = table.getValue().orThrow();
+        if (state.table() == null && spec.onMissing() != OnMissingTable.BY_SERVER) {
+          state = stateSince(endpoint, spec, asked);
+          asked = state.table() == null ? clock.nanoTime() : asked;
+        }
+        result = follow(endpoint, spec, state, isNew, found.began());
+      } catch (SqlFailure e) {
+        result = onLookupFailure(endpoint, spec, e, isNew);
       }
+      change = result.compareTo(change) > 0 ? result : change;
     }
-    checkedVersion = upTo;
-    return result;
+    return change;
   }
 
-  private void recheck(Endpoint endpoint, String table)
-      throws AdmissionDenied, InterruptedException {
-    check(endpoint, required.get(table).spec, clock.nanoTime());
+  private TableState stateSince(Endpoint endpoint, TableSpec spec, long since)
+      throws SqlFailure, InterruptedException {
+    return TableCache.of(sql, endpoint)
+        .state(spec.table(), Purpose.WRITE, since, known.validFrom())
+        .orThrow();
   }
 
-  /** Checks a table as of a time or later, and returns how it has changed since its last check. */
-  private LookupResult check(Endpoint endpoint, TableSpec spec, long since)
-      throws AdmissionDenied, InterruptedException {
-    TableDescription before = watch.snapshot(endpoint, spec.table());
-    long thisRun = run;
-    boolean sameRun = checkedInRun.getOrDefault(key(spec.table()), thisRun) == thisRun;
-    TableCache.Seen seen;
-    try {
-      seen = TableCache.of(sql, endpoint).recent(spec.table(), since);
-    } catch (SqlFailure e) {
-      onLookupFailure(endpoint, spec, e);
+  /** Takes a table's new state, and returns how it has changed. */
+  private LookupResult follow(
+      Endpoint endpoint, TableSpec spec, TableState seen, boolean isNew, long at)
+      throws SqlFailure, AdmissionDenied, InterruptedException {
+    Checked last = checkedOn(endpoint).get(key(spec.table()));
+    if (!isNew && seen.equals(last.state)) {
       return LookupResult.SAME;
     }
-    Optional<TableDescription> found = Optional.ofNullable(seen.table());
-    oldestSeen = seen.at() - oldestSeen < 0 ? seen.at() : oldestSeen;
-    if (found.isEmpty() && spec.onMissing() == OnMissingTable.BY_SERVER) {
-      known.put(spec.table(), null);
-      watch.checked(endpoint, spec.table(), null, seen.at());
-      return before == null ? LookupResult.SAME : LookupResult.REPLACED;
+    TableDescription before = last == null ? null : last.state.table();
+    boolean same =
+        before != null && seen.table() != null && before.identity().equals(seen.table().identity());
+    long thisRun = isNew || !same ? run : last.run;
+    boolean repaired = seen.table() != null && repair.isDue(endpoint, spec, seen.table(), thisRun);
+    TableState state = seen;
+    if (before != null && !same) {
+      retentionFloor(spec.table()).forget();
     }
-    TableDescription current =
-        found.isPresent() ? found.get() : TableDdl.create(sql, endpoint, spec);
-    boolean replaced = before != null && !before.identity().equals(current.identity());
-    if (replaced && sameRun && spec.onMissing() == OnMissingTable.FAIL) {
-      refuseAutoCreated(endpoint, spec, before, current);
+    if ((isNew || !same)
+        && (seen.table() != null || spec.onMissing() != OnMissingTable.BY_SERVER)) {
+      state =
+          check(
+              endpoint,
+              spec,
+              seen,
+              same || before == null || last.run != thisRun ? null : before,
+              repaired);
+      repair.remember(endpoint, spec, state.table(), thisRun);
     }
-    boolean repaired = repair.isDue(endpoint, spec, current, thisRun);
-    if (repaired) {
-      current = repair.enable(endpoint, spec, current);
+    if (!spec.uncastZones().isEmpty()) {
+      state = state.with(RecordedTypes.forWrite(sql, endpoint, state));
     }
-    RetentionFloor floor = retentionFloor(spec.table());
-    if (replaced) {
-      floor.forget();
+    checkedOn(endpoint)
+        .put(key(spec.table()), new Checked(known.put(endpoint, spec, state), thisRun));
+    unchecked.remove(key(spec.table()));
+    TableDescription now = state.table();
+    if (now != null) {
+      suspended.observe(endpoint, now.name(), now.suspended(), at, clock.nanoTime());
     }
-    try {
-      new RetentionLookup(sql, endpoint, current).update(floor, spec.ttl());
-    } catch (SqlFailure e) {
-      throw tryAgain(endpoint, spec, e);
+    if (repaired || before != null && !same) {
+      return LookupResult.REPLACED;
     }
-    known.put(spec.table(), current);
-    TableCompatibility.verify(endpoint, spec, current);
-    boolean remade = repaired || replaced && sameRun && isByServer(endpoint, spec, before, current);
-    TypeRecorder.update(sql, endpoint, spec, current, found.isEmpty() || remade);
-    boolean asSeen = found.isPresent() && !repaired;
-    watch.checked(endpoint, spec.table(), current, asSeen ? seen.at() : clock.nanoTime());
-    checkedInRun.put(key(spec.table()), thisRun);
-    repair.remember(endpoint, spec, current, thisRun);
-    if (repaired) {
-      String text = DedupKeyRepair.notice(endpoint, spec, current);
+    return before == null || now.keepsColumnsOf(before) ? LookupResult.SAME : LookupResult.ALTERED;
+  }
+
+  /**
+   * Creates or repairs a table as requested, and verifies it.
+   *
+   * @param replaced the table that had its name earlier in this run, or null
+   */
+  private TableState check(
+      Endpoint endpoint,
+      TableSpec spec,
+      TableState seen,
+      TableDescription replaced,
+      boolean repairs)
+      throws AdmissionDenied, InterruptedException {
+    boolean created = seen.table() == null;
+    TableDescription table = created ? TableDdl.create(sql, endpoint, spec) : seen.table();
+    if (replaced != null && spec.onMissing() == OnMissingTable.FAIL) {
+      refuseAutoCreated(endpoint, spec, replaced, table);
+    }
+    if (repairs || created && repair.isDue(endpoint, spec, table, run)) {
+      table = repair.enable(endpoint, spec, table);
+      String text = DedupKeyRepair.notice(endpoint, spec, table);
       LOG.warn("{}", text);
       noticeListener.accept(text);
     }
-    suspended.observe(endpoint, current.name(), current.suspended(), seen.at(), clock.nanoTime());
-    warnAboutKeys(endpoint, spec, current);
-    if (replaced || repaired) {
-      return LookupResult.REPLACED;
-    }
-    return before == null || current.keepsColumnsOf(before)
-        ? LookupResult.SAME
-        : LookupResult.ALTERED;
+    // A table that was just made has no rows, and its record may have been written by another.
+    TableState state = created || repairs ? TableState.of(table, null).with(null) : seen;
+    known.put(endpoint, spec, state);
+    TableCompatibility.verify(endpoint, spec, table);
+    boolean remade = repairs || replaced != null && isByServer(endpoint, spec, replaced, table);
+    TypeRecorder.update(sql, endpoint, spec, table, created || remade);
+    auditFailures.remove(new TableKey(endpoint, spec.table()));
+    warnAboutKeys(endpoint, spec, table);
+    return state;
   }
 
   /**
@@ -366,7 +429,8 @@ public final class TableCheck implements AdmissionCheck {
   private boolean isByServer(
       Endpoint endpoint, TableSpec spec, TableDescription before, TableDescription found) {
     return mayBeAutoCreated(found)
-        && (watch.failedAudit(endpoint, spec.table()) || !mayBeAutoCreated(before));
+        && (auditFailures.contains(new TableKey(endpoint, spec.table()))
+            || !mayBeAutoCreated(before));
   }
 
   /** A server-created table has no keys and the default name for its designated timestamp. */
@@ -381,9 +445,13 @@ public final class TableCheck implements AdmissionCheck {
     return AdmissionDenied.of(false, ErrorCode.CONNECT_FAILED, endpoint, spec.table(), problem, e);
   }
 
-  private void onLookupFailure(Endpoint endpoint, TableSpec spec, SqlFailure e)
-      throws AdmissionDenied {
-    if (e.isStatementError()) {
+  /** A table that was checked and cannot be read now may be in the middle of being dropped. */
+  private LookupResult onLookupFailure(
+      Endpoint endpoint, TableSpec spec, SqlFailure e, boolean isNew) throws AdmissionDenied {
+    if (!isNew && e.isNoSql()) {
+      return LookupResult.UNKNOWN; // an expired token does not end an open WebSocket
+    }
+    if (isNew && e.isStatementError()) {
       String advice =
           e.isInvalidMetadata() ? "Run DROP TABLE and create it again" : "See the server's log";
       String problem =
@@ -402,14 +470,16 @@ public final class TableCheck implements AdmissionCheck {
               .formatted(e.describe(), sql.path());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
-    known.put(spec.table(), null);
-    watch.forget(endpoint, spec.table());
+    known.put(endpoint, spec, TableState.MISSING);
+    checkedOn(endpoint).remove(key(spec.table()));
+    unchecked.add(key(spec.table()));
     warnOnce(
         "unchecked " + endpoint,
         "Tables are not checked on {} (types, designated timestamp, dedup keys, TTL) because SQL"
             + " failed: {}.",
         endpoint,
         e.describe());
+    return LookupResult.SAME;
   }
 
   private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableDescription found) {

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.qwp.Names;
 
@@ -71,7 +72,7 @@ public final class TableCompatibility {
    */
   public static void verifyRows(Endpoint endpoint, TableSpec spec, TableDescription facts)
       throws AdmissionDenied {
-    refuse(endpoint, spec.table(), new SchemaMatch(spec, facts).problems());
+    refuse(endpoint, spec.table(), new SchemaMatch(spec, TableState.of(facts, null)).problems());
   }
 
   private static void refuse(Endpoint endpoint, String table, List<String> problems)

@@ -1,5 +1,6 @@
 package org.questdbsf.table;
 
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -30,6 +31,8 @@ import org.questdbsf.qwp.QwpType;
  * @param ttl the requested time to live, or null
  * @param sparkTypes what to record of the columns that the rows create, by folded name; null to
  *     leave the record alone
+ * @param uncastZones the columns that were encoded before their recorded types were known, by
+ *     folded name, each with the zone in which its times are meant
  */
 public record TableSpec(
     String table,
@@ -43,7 +46,8 @@ public record TableSpec(
     ConversionRules rules,
     boolean mustExist,
     String ttl,
-    Map<String, RecordedType> sparkTypes) {
+    Map<String, RecordedType> sparkTypes,
+    Map<String, ZoneId> uncastZones) {
 
   /** The key of the designated timestamp in {@link #sparkTypes}. The server may choose its name. */
   public static final String DESIGNATED = "";
@@ -138,6 +142,24 @@ public record TableSpec(
 
   /** Returns a copy with different columns and designated timestamp type. */
   public TableSpec with(List<Column> columns, QwpType designatedType) {
+    return copy(columns, designatedType, rules, uncastZones);
+  }
+
+  /** Returns a copy with other rules. */
+  public TableSpec with(ConversionRules other) {
+    return copy(columns, designatedType, other, uncastZones);
+  }
+
+  /** Returns a copy for rows whose times the send loop must cast. */
+  public TableSpec withUncast(Map<String, ZoneId> zones) {
+    return copy(columns, designatedType, rules, zones);
+  }
+
+  private TableSpec copy(
+      List<Column> columns,
+      QwpType designatedType,
+      ConversionRules rules,
+      Map<String, ZoneId> zones) {
     return new TableSpec(
         table,
         columns,
@@ -150,24 +172,8 @@ public record TableSpec(
         rules,
         mustExist,
         ttl,
-        sparkTypes);
-  }
-
-  /** Returns a copy with other rules. */
-  public TableSpec with(ConversionRules other) {
-    return new TableSpec(
-        table,
-        columns,
-        designatedType,
-        createDdl,
-        dedupKeys,
-        requireDedup,
-        updateKeys,
-        onMissing,
-        other,
-        mustExist,
-        ttl,
-        sparkTypes);
+        sparkTypes,
+        zones);
   }
 
   /** Whether the rows are a plain sender's: each may have other columns, and may lack its time. */
@@ -301,7 +307,8 @@ public record TableSpec(
           rules,
           mustExist,
           ttl,
-          sparkTypes);
+          sparkTypes,
+          Map.of());
     }
 
     /** The statement for exactly these columns in this order. It fails if the table exists. */

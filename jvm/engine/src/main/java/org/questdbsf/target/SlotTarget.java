@@ -5,6 +5,8 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -148,7 +150,7 @@ public record SlotTarget(
           Integer.parseInt(map.getOrDefault("batch_cap", "0")),
           map.getOrDefault("application", ""),
           map.getOrDefault("written_on", ""));
-    } catch (IllegalArgumentException | SfException e) {
+    } catch (IllegalArgumentException | DateTimeException | SfException e) {
       throw new SfException(
           ErrorCode.SLOT_REFUSED,
           (".target of slot %s cannot be read (%s); drain the slot by hand: questdb-sf slots"
@@ -209,6 +211,15 @@ public record SlotTarget(
                   types.add(encode(name) + ":" + type.sparkType() + ":" + encode(type.zone())));
       map.put(prefix + "spark_types", String.join(",", types));
     }
+    if (!spec.uncastZones().isEmpty()) {
+      map.put(
+          prefix + "uncast",
+          list(
+              spec.uncastZones().entrySet().stream()
+                  .map(e -> e.getKey() + ":" + e.getValue())
+                  .sorted()
+                  .toList()));
+    }
     // Origins get their own key, because earlier releases read exactly three fields per column.
     map.put(
         prefix + "origins", list(spec.columns().stream().map(c -> stored(c.origin())).toList()));
@@ -233,6 +244,11 @@ public record SlotTarget(
           new TableSpec.Column(
               decode(fields[0]), QwpType.valueOf(fields[1]), decode(fields[2]), origin));
     }
+    Map<String, ZoneId> uncast = new HashMap<>();
+    for (String entry : names(map.getOrDefault(prefix + "uncast", ""))) {
+      int colon = entry.indexOf(':');
+      uncast.put(entry.substring(0, Math.max(0, colon)), ZoneId.of(entry.substring(colon + 1)));
+    }
     String designated = map.get(prefix + "designated");
     return new TableSpec(
         required(map, prefix + "name"),
@@ -246,7 +262,8 @@ public record SlotTarget(
         readRules(prefix + RULES, map, plain),
         Boolean.parseBoolean(map.get(prefix + "must_exist")),
         map.get(prefix + "ttl"),
-        readSparkTypes(prefix + "spark_types", map));
+        readSparkTypes(prefix + "spark_types", map),
+        uncast);
   }
 
   private static Map<String, RecordedType> readSparkTypes(String key, Map<String, String> map) {

@@ -14,8 +14,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.questdbsf.ack.OkAudit.Verdict;
+import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.MessageHeader;
 import org.questdbsf.qwp.QwpType;
@@ -29,11 +31,12 @@ class OkAuditTest {
 
   private final OkAudit audit = new OkAudit();
   private final Map<String, String> identities = new HashMap<>();
+  private ServerRelease release = ServerRelease.of("Build Information: QuestDB 9.4.4-SNAPSHOT");
   private long now = 5_000 * MILLI;
 
   @BeforeEach
   void begin() {
-    audit.begin(now, identities::get);
+    audit.begin(now, identities::get, () -> release);
   }
 
   private static TableBlock block(String table, int rows) {
@@ -155,7 +158,7 @@ class OkAuditTest {
   void aMillionRowsSayNothing() {
     send(false, block("t", 999_999));
     assertEquals(Verdict.UNPROVEN, ok(0));
-    audit.begin(now, identities::get);
+    audit.begin(now, identities::get, () -> release);
     send(true, block("t", 999_999));
     send(false, block("t", 1));
     assertEquals(Verdict.PROVEN, ok(1));
@@ -286,7 +289,7 @@ class OkAuditTest {
   void aNewConnectionKnowsNothing() {
     send("t");
     assertEquals(Verdict.PROVEN, ok(0, "t", 5000));
-    audit.begin(now, identities::get);
+    audit.begin(now, identities::get, () -> release);
     send("t");
     assertEquals(Verdict.PROVEN, ok(0, "t", 4000), "another server, another number");
   }
@@ -321,7 +324,7 @@ class OkAuditTest {
     int unproven = 0;
     int open = 0;
     for (int connection = 0; connection < 300; connection++) {
-      audit.begin(now, identities::get);
+      audit.begin(now, identities::get, () -> release);
       Map<String, Integer> writers = new HashMap<>(); // incarnation that the connection writes to
       boolean alive = true;
       for (long sequence = -1; alive && random.nextInt(30) > 0; ) {
@@ -376,5 +379,44 @@ class OkAuditTest {
   void namesAreFoldedAsOnTheServer() {
     send("İzmir");
     assertEquals(Verdict.PROVEN, ok(0, "izmir", 5000));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "QuestDB 9.4.4-SNAPSHOT, UNPROVEN",
+    "QuestDB 10.0.0, UNPROVEN",
+    "QuestDB 10.0.1, UNDECIDED",
+    "QuestDB 10.1.0, UNDECIDED",
+    "QuestDB Enterprise 4.1.3, UNDECIDED",
+    "unknown [DEVELOPMENT], UNDECIDED",
+    "QuestDB 10.2.0, PROVEN",
+    "QuestDB Enterprise 4.2.0, PROVEN",
+    "QuestDB 11.0.0, PROVEN"
+  })
+  void aSharedTransactionIsJudgedByTheRelease(String build, Verdict verdict) {
+    release = ServerRelease.of("Build Information: " + build + ", JDK 25.0.2");
+    send("t");
+    ok(0, "t", 1);
+    for (int round = 1; round < 4; round++) {
+      send("t");
+      send("t");
+      assertEquals(verdict, ok(2L * round, "t", verdict == Verdict.UNPROVEN ? 2 : 1 + round));
+    }
+    send("t");
+    assertEquals(Verdict.UNPROVEN, ok(7), "no release may leave the table out");
+  }
+
+  @Test
+  void withoutLookupsANewTableCannotReachTheNumberOfTheOldOne() {
+    release = ServerRelease.UNKNOWN;
+    send("t");
+    ok(0, "t", 3);
+    byte[] frame = frame(false, block("t", 1));
+    int sent = 0;
+    for (audit.next(frame, 0, frame.length); !audit.shouldWait() && sent < 9; sent++) {
+      send(frame, frame.length);
+    }
+    assertEquals(3, sent);
+    assertEquals(Verdict.UNPROVEN, ok(sent, "t", sent - 1));
   }
 }

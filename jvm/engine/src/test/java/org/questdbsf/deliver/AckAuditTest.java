@@ -7,10 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.Policy;
 import org.questdbsf.error.ErrorCode;
@@ -18,6 +22,9 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Recorder;
 import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.Senders;
+import org.questdbsf.metadata.ServerRelease;
+import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.reject.Category;
@@ -25,6 +32,8 @@ import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
+import org.questdbsf.table.SchemaMatch;
+import org.questdbsf.table.TableSpec;
 import org.questdbsf.table.TableWatch;
 
 /** Tests how a sender handles an OK that does not account for its frames. */
@@ -40,33 +49,46 @@ class AckAuditTest {
     volatile String identity;
 
     @Override
-    public String identity(Endpoint endpoint, String table) {
-      return identity;
+    public SchemaMatch match(String table) {
+      var facts =
+          new TableDescription(
+              table,
+              "T",
+              1,
+              identity,
+              Map.of("ts", "TIMESTAMP"),
+              Optional.of("ts"),
+              "DAY",
+              List.of(),
+              null,
+              true,
+              false,
+              false);
+      return identity == null
+          ? null
+          : new SchemaMatch(TableSpec.builder(table).build(), TableState.of(facts, null));
     }
 
     @Override
-    public void admit(Endpoint endpoint) {}
-
-    @Override
-    public TableWatch watch() {
+    public TableWatch admit(Endpoint endpoint, long lostAt, Consumer<String> notices) {
       return this;
     }
 
     @Override
-    public boolean identifiesTables(Endpoint endpoint) {
-      return true;
+    public Optional<ServerRelease> release() {
+      return Optional.of(ServerRelease.of("Build Information: QuestDB 10.0.0"));
     }
 
     @Override
-    public void unproven(Endpoint endpoint, String table) {
+    public void unproven(String table) {
       unproven.add(table);
     }
 
     @Override
-    public Lookup lookUp(Endpoint endpoint, Query query) {
+    public Lookup lookUp(Query query) {
       queries.add(query);
       asked.incrementAndGet();
-      return new Lookup(found, query.since());
+      return new Lookup(found, query.since(), null);
     }
   }
 
@@ -161,9 +183,9 @@ class AckAuditTest {
       Senders.publish(sender, "t", 2, 3);
       assertTrueEventually(() -> sender.ackedFsn() == 1, "the first two are acknowledged");
       assertTrueEventually(() -> self[0].all().size() == 4, "then the others are sent");
-      server.run(() -> server.open.get(0).okNaming(3, new TableTxn("t", 1_000_001)));
+      server.run(() -> server.open.get(0).okNaming(3, new TableTxn("t", 1_000_000)));
       sender.awaitAcked(3);
-      assertEquals(1, sender.counters().acksRejected(), "one commit is missing");
+      assertEquals(1, sender.counters().acksRejected(), "the number did not rise");
       assertEquals(List.of(Recorder.DICTIONARY, 1L, 2L), self[0].connections.get(1));
     }
   }
@@ -214,7 +236,7 @@ class AckAuditTest {
   @Test
   void anUndecidedOkWaitsForALookup() throws Exception {
     ScriptedLookups admission = new ScriptedLookups();
-    admission.found = AdmissionCheck.LookupResult.UNKNOWN;
+    admission.found = TableWatch.LookupResult.UNKNOWN;
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     try (ScriptServer server = new ScriptServer(self[0]);
@@ -222,7 +244,7 @@ class AckAuditTest {
       Senders.publish(sender, "t", 0, 1);
       assertTrueEventually(() -> admission.asked.get() >= 2, "asked again");
       assertEquals(-1, sender.ackedFsn());
-      admission.found = AdmissionCheck.LookupResult.SAME;
+      admission.found = TableWatch.LookupResult.SAME;
       sender.awaitAcked(0);
       assertEquals(1, self[0].connections.size());
     }
@@ -248,25 +270,20 @@ class AckAuditTest {
     ScriptedLookups admission =
         new ScriptedLookups() {
           @Override
-          public boolean isDue(boolean quiet, long now) {
-            return true;
+          public OptionalLong dueSince(boolean quiet, long now) {
+            return OptionalLong.of(now - TimeUnit.HOURS.toNanos(1));
           }
 
           @Override
-          public long maxLookupAge(boolean quiet) {
-            return TimeUnit.HOURS.toNanos(1);
-          }
-
-          @Override
-          public Lookup lookUp(Endpoint endpoint, Query query) {
+          public Lookup lookUp(Query query) {
             if (query.since() - began >= 0) {
-              return super.lookUp(endpoint, query);
+              return super.lookUp(query);
             }
             old.incrementAndGet();
-            return new Lookup(LookupResult.SAME, query.since());
+            return new Lookup(LookupResult.SAME, query.since(), null);
           }
         };
-    admission.found = AdmissionCheck.LookupResult.UNKNOWN;
+    admission.found = TableWatch.LookupResult.UNKNOWN;
     Recorder[] self = new Recorder[1];
     self[0] = new Recorder((session, sequence, n, m) -> self[0].accept(session, sequence, m));
     try (ScriptServer server = new ScriptServer(self[0]);
@@ -280,7 +297,7 @@ class AckAuditTest {
         assertTrueEventually(() -> sender.counters().framesSent() == sent, "sent");
       }
       assertEquals(-1, sender.ackedFsn());
-      admission.found = AdmissionCheck.LookupResult.SAME;
+      admission.found = TableWatch.LookupResult.SAME;
       sender.awaitAcked(n - 1);
     }
   }
@@ -311,13 +328,13 @@ class AckAuditTest {
   @Test
   void anUndecidedOkOfAReplacedTableIsRejected() throws Exception {
     ScriptedLookups admission = new ScriptedLookups();
-    admission.found = AdmissionCheck.LookupResult.REPLACED;
+    admission.found = TableWatch.LookupResult.REPLACED;
     Recorder[] self = new Recorder[1];
     self[0] =
         new Recorder(
             (session, sequence, n, message) -> {
               if (self[0].connection() > 0) {
-                admission.found = AdmissionCheck.LookupResult.SAME;
+                admission.found = TableWatch.LookupResult.SAME;
               }
               self[0].accept(session, sequence, message);
             });
@@ -332,7 +349,7 @@ class AckAuditTest {
   void nothingIsSentOrAcknowledgedUntilALookupExplainsAShortOk() throws Exception {
     ScriptedLookups admission = new ScriptedLookups();
     admission.identity = "t~1";
-    admission.found = AdmissionCheck.LookupResult.UNKNOWN;
+    admission.found = TableWatch.LookupResult.UNKNOWN;
     Recorder script = new Recorder((session, sequence, n, message) -> session.okNaming(sequence));
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = builder(server, "").admission(admission).build()) {
@@ -343,7 +360,7 @@ class AckAuditTest {
       assertTrueEventually(() -> admission.asked.get() > asked, "asked again");
       assertEquals(-1, sender.ackedFsn());
       assertEquals(1, sender.counters().framesSent());
-      admission.found = AdmissionCheck.LookupResult.SAME;
+      admission.found = TableWatch.LookupResult.SAME;
       sender.awaitAcked(1);
       assertEquals(List.of(List.of(0L, 1L)), script.connections);
       assertEquals(Set.of("t"), admission.queries.get(0).suspects());
@@ -356,9 +373,9 @@ class AckAuditTest {
     ScriptedLookups admission =
         new ScriptedLookups() {
           @Override
-          public Lookup lookUp(Endpoint endpoint, Query query) {
+          public Lookup lookUp(Query query) {
             identity = null;
-            return super.lookUp(endpoint, query);
+            return super.lookUp(query);
           }
         };
     admission.identity = "t~1";

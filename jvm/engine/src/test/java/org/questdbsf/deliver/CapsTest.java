@@ -7,6 +7,7 @@ import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
@@ -23,6 +24,7 @@ import org.questdbsf.sender.Row;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.table.AdmissionCheck;
+import org.questdbsf.table.TableWatch;
 
 /** Tests frame sizes against server caps. */
 class CapsTest {
@@ -80,15 +82,12 @@ class CapsTest {
   /** Lets nothing through until it is opened. */
   private record Latch(boolean[] open) implements AdmissionCheck {
     @Override
-    public void admit(Endpoint endpoint) throws InterruptedException {
+    public TableWatch admit(Endpoint endpoint, long lostAt, Consumer<String> notices)
+        throws InterruptedException {
       while (!open[0]) {
         Thread.sleep(1);
       }
-    }
-
-    @Override
-    public long version() {
-      return 0;
+      return TableWatch.NONE;
     }
   }
 

@@ -8,7 +8,9 @@ import static org.questdbsf.fixture.Database.assertTrueEventually;
 
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.ConfigPreset;
 import org.questdbsf.config.ConnectString;
@@ -20,7 +22,6 @@ import org.questdbsf.fixture.ScriptServer;
 import org.questdbsf.fixture.ScriptServer.Session;
 import org.questdbsf.fixture.ScriptServer.Upgrade;
 import org.questdbsf.fixture.Senders;
-import org.questdbsf.net.Endpoint;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.sender.Sender;
@@ -28,6 +29,7 @@ import org.questdbsf.sender.SenderBuilder;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.TableWatch;
 
 /** Tests connecting, and running without a connection. */
 class ConnectingTest {
@@ -245,39 +247,38 @@ class ConnectingTest {
   @Test
   void admissionIsCheckedBeforeAnythingIsSent() throws Exception {
     Recorder script = accepting();
-    long[] version = new long[1];
+    AtomicBoolean added = new AtomicBoolean();
     List<String> log = new CopyOnWriteArrayList<>();
     boolean[] open = {false};
-    AdmissionCheck admission =
-        new AdmissionCheck() {
+    TableWatch watch =
+        new TableWatch() {
           @Override
-          public synchronized void admit(Endpoint endpoint) throws AdmissionDenied {
-            log.add("admit after " + script.all());
-            if (!open[0]) {
-              open[0] = true;
-              throw new AdmissionDenied(
-                  false, new SfException(ErrorCode.CONNECT_FAILED, "/exec is not up yet"));
-            }
+          public OptionalLong dueSince(boolean quiet, long now) {
+            return added.get() ? OptionalLong.of(now) : OptionalLong.empty();
           }
 
           @Override
-          public LookupResult admitMore(Endpoint endpoint) {
+          public Lookup lookUp(Query query) {
+            added.set(false);
             log.add("more after " + script.all());
-            return LookupResult.SAME;
+            return new Lookup(LookupResult.SAME, query.since(), null);
           }
-
-          @Override
-          public synchronized long version() {
-            return version[0];
+        };
+    AdmissionCheck admission =
+        (endpoint, lostAt, notices) -> {
+          log.add("admit after " + script.all());
+          if (!open[0]) {
+            open[0] = true;
+            throw new AdmissionDenied(
+                false, new SfException(ErrorCode.CONNECT_FAILED, "/exec is not up yet"));
           }
+          return watch;
         };
     try (ScriptServer server = new ScriptServer(script);
         Sender sender = Senders.builder(server.address(), "").admission(admission).build()) {
       Senders.publish(sender, "t", 0, 1);
       sender.awaitAcked(0);
-      synchronized (admission) {
-        version[0]++;
-      }
+      added.set(true);
       Senders.publish(sender, "u", 1, 2);
       sender.awaitAcked(1);
       assertEquals(List.of("admit after []", "admit after []", "more after [0]"), log);
@@ -288,17 +289,9 @@ class ConnectingTest {
   void aPermanentDenialOfAdmissionEndsTheSender() throws Exception {
     Recorder script = accepting();
     AdmissionCheck admission =
-        new AdmissionCheck() {
-          @Override
-          public void admit(Endpoint endpoint) throws AdmissionDenied {
-            throw new AdmissionDenied(
-                true, new SfException(ErrorCode.TABLE_MISMATCH, "table t has no keys"));
-          }
-
-          @Override
-          public long version() {
-            return 0;
-          }
+        (endpoint, lostAt, notices) -> {
+          throw new AdmissionDenied(
+              true, new SfException(ErrorCode.TABLE_MISMATCH, "table t has no keys"));
         };
     try (ScriptServer server = new ScriptServer(script)) {
       Sender sender = Senders.builder(server.address(), "").admission(admission).build();

@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,7 @@ import org.questdbsf.slot.io.DiskIo;
 import org.questdbsf.table.AdmissionCheck;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableSpec;
+import org.questdbsf.table.TableWatch;
 import org.questdbsf.target.SlotTarget;
 
 /** Senders whose ring is a slot on disk. */
@@ -245,13 +247,9 @@ class SlotSenderTest {
   /** Keeps everything in the ring. */
   private static final class Shut implements AdmissionCheck {
     @Override
-    public void admit(Endpoint endpoint) throws AdmissionDenied {
+    public TableWatch admit(Endpoint endpoint, long lostAt, Consumer<String> notices)
+        throws AdmissionDenied {
       throw new AdmissionDenied(false, new SfException(ErrorCode.CONNECT_FAILED, "shut"));
-    }
-
-    @Override
-    public long version() {
-      return 0;
     }
   }
 

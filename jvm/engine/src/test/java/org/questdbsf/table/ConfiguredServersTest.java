@@ -6,90 +6,55 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.questdbsf.fixture.Texts.assertNames;
 
-import com.sun.net.httpserver.HttpServer;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.questdbsf.config.SenderConfig;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.fixture.Logs;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.fixture.SqlGateway.Answer;
+import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.net.ConnectionLimit;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.io.DiskIo;
 
 /** Tests the table check behind gateways, and on servers with other settings and editions. */
-class ConfiguredServersTest {
+class ConfiguredServersTest extends WithTestServer {
   private static final long NEWEST = TimeUnit.DAYS.toMicros(100);
-  private static final TableSpec ANY = TableSpec.builder("t").build();
 
-  private record Answer(int status, String body) {}
-
-  /** By a part of the statement. Without one, the server hangs up. */
-  private final Map<String, Answer> answers = new ConcurrentHashMap<>();
-
-  private final List<String> paths = new CopyOnWriteArrayList<>();
-  private HttpServer server;
-  private Endpoint endpoint;
-
-  @BeforeEach
-  void start() throws Exception {
-    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext(
-        "/",
-        exchange -> {
-          paths.add(exchange.getRequestURI().getPath());
-          for (Map.Entry<String, Answer> one : answers.entrySet()) {
-            if (exchange.getRequestURI().getQuery().contains(one.getKey())) {
-              byte[] body = one.getValue().body.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
-              exchange.sendResponseHeaders(one.getValue().status, body.length);
-              exchange.getResponseBody().write(body);
-            }
-          }
-          exchange.close();
-        });
-    server.start();
-    endpoint = new Endpoint("127.0.0.1", server.getAddress().getPort());
-    listTable(0);
-    answers.put(
-        "table_columns",
-        row("column,type,upsertKey,designated", "'ts','TIMESTAMP',false,true", ""));
-    answers.put("max(", row("newest", Long.toString(NEWEST), ""));
-  }
+  private final TableSpec any = TableSpec.builder(table).build();
+  private final SqlGateway gateway = new SqlGateway();
+  private final EngineContext context = new EngineContext(Clock.SYSTEM, DiskIo.PRODUCTION);
 
   @AfterEach
-  void stop() {
-    server.stop(0);
+  void stop() throws Exception {
+    context.close();
+    gateway.close();
   }
 
-  private void listTable(int ttlHours) {
-    answers.put(
-        "tables()", row("table_name,table_suspended,ttlValue", "'t',false," + ttlHours, ""));
-  }
-
-  private static Answer row(String names, String values, String more) {
-    String columns = names.replaceAll("\\w+", "{'name':'$0','type':'STRING'}");
-    return new Answer(
-        200, "{'query':'q','columns':[%s],'dataset':[[%s]]%s}".formatted(columns, values, more));
+  private void create(int ttlHours) {
+    server.sql(
+        "CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY HOUR %s WAL"
+            .formatted(table, ttlHours == 0 ? "" : "TTL " + ttlHours + " HOURS"));
+    server.sql("INSERT INTO %s VALUES (%s)".formatted(table, NEWEST));
+    server.awaitApplied(table);
   }
 
   private TableCheck admit(TableSpec spec, String keys) throws Exception {
-    SenderConfig config = SenderConfig.parse("ws::addr=" + endpoint + ";" + keys);
-    TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings()));
+    TableCheck check = new TableCheck(gateway.client(keys, context));
     check.require(spec);
-    check.admit(endpoint);
+    check.admit(gateway.endpoint());
     return check;
   }
 
   private AdmissionDenied denial() {
-    return assertThrows(AdmissionDenied.class, () -> admit(ANY, ""));
+    return assertThrows(AdmissionDenied.class, () -> admit(any, ""));
   }
 
   @ParameterizedTest
@@ -104,9 +69,9 @@ class ConfiguredServersTest {
         "426|upgrade required"
       })
   void theAnswerOfAGatewayMeansNoSql(int status, String body) throws Exception {
-    answers.put("tables()", new Answer(status, body));
-    assertTrue(admit(ANY, "").facts("t").isEmpty());
-    TableSpec strict = TableSpec.builder("t").mustExist(true).build();
+    gateway.answer("tables()", new Answer(status, body));
+    assertTrue(admit(any, "").facts(table).isEmpty());
+    TableSpec strict = TableSpec.builder(table).mustExist(true).build();
     AdmissionDenied e = assertThrows(AdmissionDenied.class, () -> admit(strict, ""));
     assertTrue(e.terminal());
     assertFalse(e.getMessage().contains("DROP"), e.getMessage());
@@ -114,20 +79,21 @@ class ConfiguredServersTest {
 
   @Test
   void anErrorAfterTheFirstRowsIsAFailure() {
-    answers.put(
-        "tables()", row("table_name,table_suspended", "'t',false", ",'error':'out of memory'"));
+    gateway.answer(
+        "tables()",
+        new Answer(200, "{'query':'q','columns':[],'dataset':[],'error':'out of memory'}"));
     assertFalse(denial().terminal());
   }
 
   @Test
   void aCutResultWhoseRestDoesNotMatchIsAFailure() {
-    answers.put("tables()", row("table_name", "'t'],['u'", ",'count':3"));
+    gateway.answer("tables()", new Answer(200, "{'columns':[],'dataset':[[],[]],'count':3}"));
     assertNames(denial().getMessage(), "http.security.max.response.rows");
   }
 
   @Test
   void sqlWithoutAnAnswerNamesTheLimitOfConnections() {
-    answers.clear();
+    gateway.answer("", new Answer(0, ""));
     AdmissionDenied e = denial();
     assertFalse(e.terminal());
     assertNames(e.getMessage(), ConnectionLimit.SETTING);
@@ -135,19 +101,20 @@ class ConfiguredServersTest {
 
   @Test
   void sqlGoesToItsPathOrNowhere() throws Exception {
-    assertTrue(admit(ANY, "sql_path=off;").facts("t").isEmpty());
-    assertEquals(List.of(), paths);
-    assertTrue(admit(ANY, "sql_path=/qdb/exec;").facts("t").isPresent());
-    assertEquals(List.of("/qdb/exec", "/qdb/exec"), paths);
+    assertTrue(admit(any, "sql_path=off;").facts(table).isEmpty());
+    assertEquals(Set.of(), gateway.paths);
+    create(0);
+    assertTrue(admit(any, "sql_path=/qdb/exec;").facts(table).isPresent());
+    assertEquals(Set.of("/qdb/exec"), gateway.paths);
   }
 
   @Test
   void aUserWhoMayNotSelectLosesOnlyTheFloor() throws Exception {
-    listTable(1);
-    answers.put("max(", new Answer(403, "{'query':'q','error':'Access denied','position':0}"));
-    TableCheck check = admit(TableSpec.builder("t").mustExist(true).build(), "");
-    assertTrue(check.facts("t").isPresent());
-    assertEquals(RetentionFloor.NONE, check.retentionFloor("t").micros(NEWEST));
+    create(1);
+    gateway.answer("max(", new Answer(403, "{'query':'q','error':'Access denied','position':0}"));
+    TableCheck check = admit(TableSpec.builder(table).mustExist(true).build(), "");
+    assertTrue(check.facts(table).isPresent());
+    assertEquals(RetentionFloor.NONE, check.retentionFloor(table).micros(NEWEST));
   }
 
   @ParameterizedTest
@@ -159,10 +126,93 @@ class ConfiguredServersTest {
   })
   void theRequestedTtlStandsInForAStoragePolicy(String build, int shown, String ttl, Long hours)
       throws Exception {
-    listTable(shown);
-    answers.put("build()", row("build", "'Build Information: " + build + "'", ""));
-    RetentionFloor floor = admit(TableSpec.builder("t").ttl(ttl).build(), "").retentionFloor("t");
+    create(shown);
+    gateway.rewrite = body -> body.replaceAll("(Build Information: )[^,]*", "$1" + build);
+    RetentionFloor floor =
+        admit(TableSpec.builder(table).ttl(ttl).build(), "").retentionFloor(table);
     long expected = hours == null ? RetentionFloor.NONE : NEWEST - TimeUnit.HOURS.toMicros(hours);
     assertEquals(expected, floor.micros(NEWEST));
+  }
+
+  @Test
+  void aUserWhoMayNotListPartitionsStillWrites() throws Exception {
+    create(0);
+    gateway.answer("table_partitions", Answer.error(403, "Access denied"));
+    assertNames(
+        Logs.of(() -> assertTrue(admit(any, "").facts(table).isPresent())), "partitions", table);
+  }
+
+  /** Rows sent to it would be acknowledged and lost. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Invalid metadata at fd=1. Duplicate column [name=timestamp] at 3", "no"})
+  void aTableThatCannotBeReadIsRefused(String words) {
+    create(0);
+    gateway.answer("table_columns", Answer.error(400, words));
+    AdmissionDenied e = denial();
+    assertTrue(e.terminal());
+    assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
+    assertNames(e.getMessage(), table, words);
+    assertEquals(words.startsWith("Invalid metadata"), e.getMessage().contains("DROP TABLE"));
+  }
+
+  /**
+   * Sent unchecked, its rows would recreate it, without keys. Servers may list a table for a moment
+   * after it was dropped.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTableDroppedDuringItsLookupIsMissing(boolean stillListed) {
+    create(0);
+    gateway.rule =
+        statement -> {
+          if (!stillListed && !statement.contains("tables()")) {
+            server.sql("DROP TABLE IF EXISTS " + table);
+          }
+          return statement.contains("table_columns")
+              ? Answer.error(400, "table does not exist")
+              : null;
+        };
+    AdmissionDenied e = denial();
+    assertEquals(ErrorCode.TABLE_MISSING, e.error().code());
+    assertTrue(e.terminal());
+  }
+
+  @Test
+  void aTableRecreatedDuringItsLookupIsLookedUpAgain() throws Exception {
+    create(0);
+    gateway.rule =
+        statement -> {
+          if (statement.contains("table_columns") && !statement.contains("UNION")) {
+            server.sql("DROP TABLE " + table);
+            create(7);
+            gateway.rule = later -> null;
+          }
+          return statement.contains("table_columns")
+              ? Answer.error(400, "table does not exist")
+              : null;
+        };
+    assertEquals(7, admit(any, "").facts(table).orElseThrow().retention().value());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"V,a view", "M,a materialized view", "L,a live view", "X,an object of type X"})
+  void viewsAreRefused(String type, String called) {
+    create(0);
+    gateway.rewrite = body -> body.replace("/T/", "/" + type + "/");
+    AdmissionDenied e = denial();
+    assertTrue(e.terminal());
+    assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
+    assertNames(e.getMessage(), "it is " + called + ", which is read-only");
+  }
+
+  /** A lookup decides OKs only if it sees every table of the connection. */
+  @Test
+  void oneTableWithoutSqlHidesTheRelease() throws Exception {
+    create(0);
+    TableCheck check = admit(any, "");
+    assertTrue(check.admit(gateway.endpoint()).release().isPresent());
+    check.require(TableSpec.leftToServer(table + "_new", List.of(), null));
+    gateway.answer("table_columns", Answer.error(403, "Access denied"));
+    assertTrue(check.admit(gateway.endpoint()).release().isEmpty());
   }
 }

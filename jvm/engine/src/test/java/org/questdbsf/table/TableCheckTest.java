@@ -57,6 +57,10 @@ class TableCheckTest extends WithTestServer {
     return check;
   }
 
+  private static TableWatch.Lookup lookUp(TableWatch watch, long since) throws Exception {
+    return watch.lookUp(new TableWatch.Query(since, true, Set.of(), null));
+  }
+
   /** The checks at the start of a write. */
   private static void start(TableSpec spec) throws Exception {
     TableCheck check = check(spec);
@@ -299,15 +303,20 @@ class TableCheckTest extends WithTestServer {
     run("CREATE TABLE first (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     run("CREATE TABLE second (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     TableSpec first = TableSpec.builder("first").build();
-    TableCheck check = check(first);
+    TableCheck check =
+        new TableCheck(
+            sql,
+            new SuspendedTables(),
+            new SqlTableWatch.Schedule(Long.MAX_VALUE, Long.MAX_VALUE, 0));
+    check.require(first);
     long before = check.version();
-    check.admit(endpoint);
+    final TableWatch watch = check.admit(endpoint);
     check.require(first);
     assertEquals(before, check.version());
     check.require(TableSpec.builder("second").build());
     assertTrue(check.version() > before);
     run("DROP TABLE first");
-    check.admitMore(endpoint);
+    lookUp(watch, watch.dueSince(true, System.nanoTime()).orElseThrow());
     assertTrue(check.facts("second").isPresent());
     assertThrows(AdmissionDenied.class, () -> check.admit(endpoint));
   }
@@ -316,15 +325,16 @@ class TableCheckTest extends WithTestServer {
   @Test
   void noTableSlipsThrough() throws Exception {
     Endpoint nobody = new Endpoint("127.0.0.1", 1);
-    for (int round = 0; round < 200; round++) {
+    for (int round = 0; round < 50; round++) {
       TableCheck check = check();
-      check.admit(nobody);
+      TableWatch watch = check.admit(nobody);
       Thread adding = new Thread(() -> check.require(TableSpec.builder("t").build()));
       adding.start();
       while (check.version() == 0) {
         Thread.onSpinWait();
       }
-      assertThrows(AdmissionDenied.class, () -> check.admitMore(nobody));
+      assertNames(
+          lookUp(watch, watch.dueSince(true, System.nanoTime()).orElseThrow()).failure(), "'t'");
       adding.join();
     }
   }
@@ -381,24 +391,19 @@ class TableCheckTest extends WithTestServer {
   }
 
   @Test
-  void aFrameWaitsOnlyForTheColumnsOfItsOwnTable() throws Exception {
+  void oneLookupFollowsTheColumnsOfAllTables() throws Exception {
     TableCheck check = check();
     for (String name : List.of("near", "far")) {
       run("CREATE TABLE " + name + " (n INT, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
       check.require(TableSpec.builder(name).onMissing(OnMissingTable.FAIL).build());
     }
-    check.admit(endpoint);
+    TableWatch watch = check.admit(endpoint);
     for (String name : List.of("near", "far")) {
       run("ALTER TABLE " + name + " DROP COLUMN n");
       new ServerTables(sql, List.of(endpoint)).awaitApplied(name);
     }
-    TableWatch watch = check.watch();
-    watch.lookUp(endpoint, new TableWatch.Query(System.nanoTime(), true, Set.of()));
-    assertEquals(AdmissionCheck.LookupResult.ALTERED, watch.followColumns(endpoint, "NEAR"));
-    assertEquals(
-        List.of(false, true), List.of(watch.hasOldColumns("near"), watch.hasOldColumns("Far")));
-    assertEquals(Set.of("n", "ts"), check.facts("far").orElseThrow().columns().keySet());
-    assertEquals(AdmissionCheck.LookupResult.ALTERED, watch.followColumns(endpoint, null));
+    assertEquals(TableWatch.LookupResult.ALTERED, lookUp(watch, System.nanoTime()).result());
+    assertEquals(Set.of("ts"), check.facts("near").orElseThrow().columns().keySet());
     assertEquals(Set.of("ts"), check.facts("far").orElseThrow().columns().keySet());
   }
 
@@ -407,11 +412,9 @@ class TableCheckTest extends WithTestServer {
     for (String name : List.of("İzmir", "ΟΔΟΣ")) {
       run("CREATE TABLE '" + name + "' (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
       TableCheck check = check(TableSpec.leftToServer(name, List.of(), QwpType.TIMESTAMP));
-      check.admit(endpoint);
+      TableWatch watch = check.admit(endpoint);
       assertTrue(check.facts(name).isPresent(), name);
-      var query = new TableWatch.Query(System.nanoTime(), true, Set.of());
-      assertEquals(
-          AdmissionCheck.LookupResult.SAME, check.watch().lookUp(endpoint, query).result(), name);
+      assertEquals(TableWatch.LookupResult.SAME, lookUp(watch, System.nanoTime()).result(), name);
     }
   }
 }

@@ -22,6 +22,7 @@ import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.table.RetentionFloor;
@@ -48,7 +49,7 @@ public final class Trip {
         plan.designated() == null
             ? null
             : new DesignatedRange(
-                plan.designated().target().type(), new RetentionFloor(), RetentionFloor.NONE);
+                plan.designated().target().type(), new RetentionFloor(), LaneSettings.Times.ALL);
     this.binding = encoder.bind(block, range);
     this.unsafe = UnsafeProjection.create(schema);
   }

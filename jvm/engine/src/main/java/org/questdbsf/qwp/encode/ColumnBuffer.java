@@ -3,6 +3,7 @@ package org.questdbsf.qwp.encode;
 import java.math.BigDecimal;
 import java.util.Objects;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Utf8;
 
@@ -248,6 +249,12 @@ public final class ColumnBuffer {
       ((SymbolStore) fixed).put(rows.slot(), id);
       rows.next();
     }
+  }
+
+  /** The designated timestamp of a row that has one, in microseconds. */
+  public long microsAt(int row) {
+    long time = LittleEndian.getLong(fixed.data, row * Long.BYTES);
+    return type == QwpType.TIMESTAMP_NANOS ? time / 1000 : time;
   }
 
   /** Whether any of the ended rows [from, to) has no value. */

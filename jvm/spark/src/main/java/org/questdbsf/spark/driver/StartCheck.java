@@ -18,6 +18,7 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -41,8 +42,7 @@ import org.questdbsf.spark.plan.SenderSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.NewTable;
-import org.questdbsf.table.RecordedCast;
-import org.questdbsf.table.RetentionFloor;
+import org.questdbsf.table.SuspendedTables;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableCompatibility;
 import org.questdbsf.table.TableSpec;
@@ -78,7 +78,9 @@ public final class StartCheck {
   private RecordedColumns recorded;
   private DeadLetterDir letters;
   private TableSpec spec; // null if the rows name the tables
-  private long ttlFloorMicros = RetentionFloor.NONE;
+  private LaneSettings.Times times;
+  private TableState state;
+  private long lookupBegan; // all checks share one lookup
 
   /**
    * Prepares the checks.
@@ -115,7 +117,7 @@ public final class StartCheck {
         number,
         senderId(),
         mustStay ? OnMissingTable.FAIL : onMissing(), // it exists now; losing it is an error
-        ttlFloorMicros,
+        times,
         false,
         recorded,
         letters);
@@ -209,11 +211,11 @@ public final class StartCheck {
     }
     try {
       SqlOverHttp sql = new SqlOverHttp(connect.bounded(1));
-      var types = RecordedTypes.visible(sql, server, live);
+      var types = RecordedTypes.forWrite(sql, server, state);
       plan = recorded.applyTo(plan, options, live, types);
       recorded = recorded.having(live);
     } catch (SqlFailure e) {
-      warnings.add(RecordedCast.unread(live, e));
+      LOG.debug("The tasks will wait for the recorded types.", e);
     }
   }
 
@@ -319,7 +321,9 @@ public final class StartCheck {
   }
 
   private TableCheck tableCheck(TableSpec required) {
-    TableCheck check = new TableCheck(new SqlOverHttp(connect.bounded(1)));
+    TableCheck check =
+        new TableCheck(
+            new SqlOverHttp(connect.bounded(1)), new SuspendedTables(), () -> lookupBegan);
     check.begin(number);
     check.require(required);
     return check;
@@ -327,9 +331,10 @@ public final class StartCheck {
 
   /** Reads the live table without checking requirements. Returns whether the server answered. */
   private boolean readTable(String table) throws InterruptedException {
+    lookupBegan = EngineContext.shared().clock().nanoTime();
     TableCheck check = tableCheck(TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build());
     try {
-      check.admit(server);
+      check.admitAsOfRun(server);
     } catch (AdmissionDenied e) {
       if (e.error().code() == ErrorCode.TABLE_MISSING) {
         tableState = PlanPreview.MISSING;
@@ -338,7 +343,8 @@ public final class StartCheck {
       postpone(e);
       return false;
     }
-    live = check.facts(table).orElse(null);
+    state = check.known().get(table);
+    live = state.table();
     if (live == null) {
       note = server + " does not let this user run SQL";
     } else {
@@ -361,9 +367,12 @@ public final class StartCheck {
       }
       OnMissingTable onMissing = reach == Reach.CREATE ? onMissing() : OnMissingTable.FAIL;
       TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));
-      check.admit(server);
+      check.admitAsOfRun(server);
       long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
-      ttlFloorMicros = check.retentionFloor(spec.table()).micros(nowMicros);
+      times =
+          new LaneSettings.Times(
+              check.retentionFloor(spec.table()).micros(nowMicros),
+              check.known().get(spec.table()).readOnly());
     } catch (AdmissionDenied e) {
       postpone(e);
     }

@@ -3,15 +3,17 @@ package org.questdbsf.spark.encode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.table.RetentionFloor;
 
 /**
  * The range of designated timestamps that a table accepts. QuestDB refuses a whole frame for one
  * time before 1970 or after 9999. It acknowledges and then discards rows older than the table's
- * TTL. This class refuses both kinds row by row.
+ * TTL, and those of read-only partitions. This class refuses all of them row by row.
  */
 public final class DesignatedRange {
   private static final long NANOS_IN_MICRO = 1000;
@@ -27,6 +29,8 @@ public final class DesignatedRange {
   private final RetentionFloor ttl;
   private long newest = Long.MIN_VALUE;
   private final long floorAtStart;
+  private final ReadOnlyPartitions readOnly;
+  private final long writableFrom;
   private long floor;
   private boolean ttlKnown;
   private long newestAtRefresh;
@@ -37,11 +41,13 @@ public final class DesignatedRange {
    *
    * @param type TIMESTAMP or TIMESTAMP_NANOS
    * @param ttl the table's retention floor, updated by the lane's table checks
-   * @param floorAtStart the floor until the first check, or {@code RetentionFloor.NONE}
+   * @param times the floor until the first check, and the read-only partitions
    */
-  public DesignatedRange(QwpType type, RetentionFloor ttl, long floorAtStart) {
+  public DesignatedRange(QwpType type, RetentionFloor ttl, LaneSettings.Times times) {
+    this.floorAtStart = times.ttlFloorMicros();
     this.floor = floorAtStart;
-    this.floorAtStart = floorAtStart;
+    this.readOnly = times.readOnly();
+    this.writableFrom = readOnly.writableFrom();
     boolean nanos = type == QwpType.TIMESTAMP_NANOS;
     this.unitsInMicro = nanos ? NANOS_IN_MICRO : 1;
     this.latest = nanos ? QwpLimits.MAX_DESIGNATED_NANOS : QwpLimits.MAX_DESIGNATED_MICROS;
@@ -63,6 +69,9 @@ public final class DesignatedRange {
       throw FieldWriters.invalid(
           "designated timestamp %s is after %s, the latest that QuestDB can store in this column"
               .formatted(instant(time), instant(latest)));
+    }
+    if (micros < writableFrom) {
+      readOnly.check(micros);
     }
     newest = Math.max(newest, micros);
     // The TTL is unknown until the table is checked, possibly long after the lane opened.

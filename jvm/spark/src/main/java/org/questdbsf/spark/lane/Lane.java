@@ -159,9 +159,13 @@ public final class Lane {
     return sender.terminalError().isPresent();
   }
 
-  /** Whether the lane can serve no more tasks: too many symbols or tables, or a failed disk. */
+  /**
+   * Whether the lane can serve no more tasks: too many symbols or tables, uncast times, or a failed
+   * disk.
+   */
   boolean mustRetire() {
     return sender.mustRetire()
+        || tables.leavesCastsToLoop()
         || tables.count() > MANY_TABLES
         || sender.state().kind() == SenderState.Kind.FAILED;
   }

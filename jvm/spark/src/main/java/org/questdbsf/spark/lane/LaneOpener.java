@@ -223,7 +223,7 @@ final class LaneOpener {
     SqlOverHttp sql = new SqlOverHttp(config.connectSettings(), engine);
     TableCheck check = new TableCheck(sql, suspended, () -> runBegan);
     check.begin(newestRun);
-    check.known().ask(config.endpoints().get(0));
+    check.known().ask(sql.server().byHealth(config.endpoints()).get(0));
     if (settings.plan().table() != null) {
       check.require(settings.table(settings.plan().table()));
     }

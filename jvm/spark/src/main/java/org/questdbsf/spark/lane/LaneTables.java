@@ -1,18 +1,21 @@
 package org.questdbsf.spark.lane;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.RecordedType;
-import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.ReadOnlyPartitions;
+import org.questdbsf.metadata.TableState;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.encode.TableBlock;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
@@ -20,24 +23,28 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.spark.plan.SenderSettings;
-import org.questdbsf.table.KnownTables;
+import org.questdbsf.status.SenderState;
 import org.questdbsf.table.SchemaMatch;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
-import org.slf4j.Logger;
 
 /**
  * Holds a lane's blocks, one for each table, in the column types that the table was last seen to
  * have. A bad row is therefore refused in its own task, and the send loop need not convert the
  * frames. Only the lane's borrower uses it.
+ *
+ * <p>A task waits for a table that the driver has not seen, unless it stores its rows during an
+ * outage. Then the send loop casts their times, and those of all later frames of that table in this
+ * lane, because a frame does not say whether it is cast.
  */
 final class LaneTables {
-  private static final Logger LOG = EscapingLogger.of(LaneTables.class);
 
   /** A table that refuses a row is looked up again, at most this often. */
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private record Bound(RowEncoder.Binding binding, KnownTables.Entry table) {}
+  private static final long RETRY_MILLIS = 250;
+
+  private record Bound(RowEncoder.Binding binding, TableState table, ReadOnlyPartitions readOnly) {}
 
   private final Sender sender;
   private final TableCheck check;
@@ -47,6 +54,13 @@ final class LaneTables {
   /** By folded table name: every column that a frame of this lane may have. */
   private final Map<String, Set<TableSpec.Column>> declared = new HashMap<>();
 
+  /** By folded table name: the tables whose times the tasks cast, as they were last seen. */
+  private final Map<String, TableState> castByTasks = new HashMap<>();
+
+  private final Set<String> castByLoop = new HashSet<>();
+  private final Clock clock = EngineContext.shared().clock();
+  private final Map<String, Long> recheckedAt = new HashMap<>();
+  private boolean leavesCastsToLoop;
   private boolean unrecorded; // the slot lacks some of them
 
   LaneTables(Sender sender, TableCheck check) {
@@ -64,15 +78,17 @@ final class LaneTables {
       throws InterruptedException {
     if (check.begin(task.run())) {
       bound.clear();
+      recheckedAt.clear();
     }
     Bound last = bound.get(table);
     TableBlock block = last == null ? sender.newBlock(table) : null; // refuses a bad name first
-    KnownTables.Entry seen = see(table, task, recheck);
-    if (last != null && (seen == null || seen.equals(last.table))) {
+    TableState seen = recheck ? recheck(table, task, last) : see(table, task);
+    boolean unsure = recheck && last.readOnly.unknownBefore() > 0;
+    if (last != null && !unsure && (seen == null || seen.equals(last.table))) {
       return last.binding;
     }
     if (!problems(table, task, seen).isEmpty()) {
-      seen = check.known().lookUp(table, 0); // it may have been corrected since
+      seen = lookUp(table, task, true); // it may have been corrected since
       List<String> problems = problems(table, task, seen);
       if (!problems.isEmpty()) {
         throw new SfException(
@@ -80,94 +96,160 @@ final class LaneTables {
             "table '%s' is incompatible: %s.".formatted(table, String.join("; ", problems)));
       }
     }
-    RowPlan plan = seen == null ? task.plan() : fitted(task, seen.facts());
-    if (plan == null) { // the next task asks for the record again
-      plan = task.plan().fittedTo(seen.facts());
-      seen = null;
-    }
-    if (last != null && last.table == null && task.recorded().seen() == null) {
-      warnOfUncastRows(table, last.binding.encoder().plan(), plan);
+    RowPlan plan =
+        seen == null && last != null
+            ? last.binding.encoder().plan()
+            : plan(Names.fold(table), task, seen);
+    LaneSettings.Times times = task.times() == null ? LaneSettings.Times.ALL : task.times();
+    ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
+    if (recheck) { // what is still unknown is left to the send loop
+      readOnly = new ReadOnlyPartitions(readOnly.ends(), 0);
     }
     RowEncoder.Binding binding =
-        last != null && plan.equals(last.binding.encoder().plan())
+        last != null && plan.equals(last.binding.encoder().plan()) && readOnly.equals(last.readOnly)
             ? last.binding
-            : bind(block == null ? sender.newBlock(table) : block, plan, task);
-    bound.put(table, new Bound(binding, seen));
+            : bind(
+                block == null ? sender.newBlock(table) : block,
+                plan,
+                task,
+                new LaneSettings.Times(times.ttlFloorMicros(), readOnly));
+    bound.put(table, new Bound(binding, seen, readOnly));
     return binding;
   }
 
-  /** The plan for a table as it is now; null if its recorded types cannot be read. */
-  private RowPlan fitted(LaneSettings task, TableDescription table) throws InterruptedException {
-    RowPlan plan = task.plan().fittedTo(table);
-    if (table == null || !task.recorded().mustLookUp(plan, task.options(), table)) {
-      return plan;
-    }
-    Map<String, RecordedType> types = check.known().recordedTypes(table);
-    return types == null ? null : task.recorded().applyTo(plan, task.options(), table, types);
-  }
-
-  /**
-   * Warns if rows that were encoded during an outage lacked a cast to their table's recorded types.
-   * Call it once the rows are sent.
-   */
-  void reviewGuesses(LaneSettings task) throws InterruptedException {
-    for (String table : List.copyOf(bound.keySet())) {
-      if (bound.get(table).table == null
-          && task.recorded().isUnknown(task.plan(), task.options())) {
-        KnownTables.Entry seen = check.known().get(table);
-        RowPlan plan = seen == null ? null : fitted(task, seen.facts());
-        if (plan != null) {
-          warnOfUncastRows(table, bound.get(table).binding.encoder().plan(), plan);
-        }
+  /** The plan for a table as it was seen, or for one that was not if {@code seen} is null. */
+  private RowPlan plan(String name, LaneSettings task, TableState seen) {
+    boolean unknown = task.recorded().isUnknown(task.plan(), task.options());
+    TableState state = seen == null && unknown ? castByTasks.get(name) : seen;
+    if (state == null) {
+      if (unknown) {
+        castByLoop.add(name);
       }
+      return task.plan();
     }
+    RowPlan plain = task.plan().fittedTo(state.table());
+    if (state.table() == null
+        || !task.recorded().mustLookUp(plain, task.options(), state.table())) {
+      return plain;
+    }
+    RowPlan cast = task.recorded().applyTo(plain, task.options(), state.table(), state.recorded());
+    if (cast.hasCasts() && castByLoop.contains(name)) {
+      leavesCastsToLoop = true;
+      return plain;
+    } else if (cast.hasCasts()) {
+      castByTasks.put(name, state);
+    }
+    return cast;
   }
 
   /**
-   * Warns of rows that were encoded without the casts that their table needs. The send loop cannot
-   * cast them later, because frames do not record a time's Spark type.
+   * Whether a new lane would do better, because its tasks could cast and so refuse their own rows.
    */
-  private static void warnOfUncastRows(String table, RowPlan used, RowPlan right) {
-    List<String> columns =
-        right.inOrder().stream().filter(c -> c.cast() != null).map(ColumnPlan::name).toList();
-    if (!columns.isEmpty() && used.inOrder().stream().allMatch(c -> c.cast() == null)) {
-      LOG.warn(
-          "Rows for table '{}' were written before its recorded Spark types were known, so the"
-              + " times in {} were not converted, and may read back shifted. To be independent of"
-              + " the record, cast them to their columns' types and set ntz_zone.",
-          table,
-          columns);
-    }
+  boolean leavesCastsToLoop() {
+    return leavesCastsToLoop;
   }
 
-  /** Rows that may be dropped go on to the send loop, which keeps them as dead letters. */
-  private static List<String> problems(String table, LaneSettings task, KnownTables.Entry seen) {
-    if (seen == null || seen.facts() == null || task.options().dropsUnfitRows()) {
+  /**
+   * Some rows go on to the send loop: it keeps those that may be dropped as dead letters, and it
+   * finds the designated timestamp by its name if the driver could not.
+   */
+  private static List<String> problems(String table, LaneSettings task, TableState seen) {
+    boolean timeless =
+        task.times() == null && task.plan().table() != null && task.plan().designated() == null;
+    if (seen == null || seen.table() == null || task.options().dropsUnfitRows() || timeless) {
       return List.of();
     }
-    RowPlan plan = task.plan().fittedTo(seen.facts());
+    RowPlan plan = task.plan().fittedTo(seen.table());
     TableSpec spec =
         SenderSettings.table(task.options(), plan, table, TableSpec.OnMissingTable.FAIL);
-    return new SchemaMatch(spec, seen.facts()).problems();
+    return new SchemaMatch(spec, seen).problems();
   }
 
-  private KnownTables.Entry see(String table, LaneSettings task, boolean recheck)
+  /** Null if the driver's answer holds, or in an outage that the task does not wait for. */
+  private TableState see(String table, LaneSettings task) throws InterruptedException {
+    boolean planned =
+        task.times() != null
+            && !task.plan().hasGuesses()
+            && !task.recorded().isUnknown(task.plan(), task.options());
+    TableState known = check.known().get(table);
+    return (known == null ? planned : known.recorded() != null)
+        ? known
+        : lookUp(table, task, false);
+  }
+
+  private TableState recheck(String table, LaneSettings task, Bound last)
       throws InterruptedException {
-    return recheck
-            || task.plan().hasGuesses()
-            || task.recorded().isUnknown(task.plan(), task.options())
-        ? check.known().lookUp(table, recheck ? RECHECK_NANOS : Long.MAX_VALUE)
-        : check.known().get(table);
+    Long at = recheckedAt.get(table);
+    if (at != null && clock.nanoTime() - at < RECHECK_NANOS && last.readOnly.unknownBefore() == 0) {
+      return null;
+    }
+    try {
+      return check
+          .known()
+          .forRows(
+              task.table(table),
+              true,
+              last.readOnly.unknownBefore() > 0 && !task.options().commitOn().onDisk());
+    } catch (SqlFailure e) {
+      return null; // the send loop reports an outage
+    } finally {
+      recheckedAt.put(table, clock.nanoTime());
+    }
   }
 
-  private RowEncoder.Binding bind(TableBlock block, RowPlan plan, LaneSettings task) {
-    declare(task.table(block.table()), plan);
+  /**
+   * Waits for the table unless the task stores its rows. Meanwhile the send loop looks for a
+   * server, and reports the outage.
+   */
+  private TableState lookUp(String table, LaneSettings task, boolean again)
+      throws InterruptedException {
+    long began = clock.nanoTime();
+    try {
+      while (true) {
+        try {
+          return check
+              .known()
+              .forRows(task.table(table), again, !task.options().commitOn().onDisk());
+        } catch (SqlFailure e) {
+          if (e.isStatementError()) {
+            return null; // the send loop refuses a table that cannot be read
+          }
+          check.awaited(true);
+          awaitConnection(table, task.config().reconnectMaxDurationMillis(), began, e);
+        }
+      }
+    } finally {
+      check.awaited(false);
+    }
+  }
+
+  private void awaitConnection(String table, long budgetMillis, long began, SqlFailure failure)
+      throws InterruptedException {
+    boolean late =
+        budgetMillis > 0 && clock.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(budgetMillis);
+    do {
+      Thread.sleep(RETRY_MILLIS);
+      sender.checkError();
+    } while (sender.state().kind() == SenderState.Kind.RECONNECTING);
+    if (late) {
+      throw new SfException(
+          ErrorCode.OUTAGE_BUDGET_EXHAUSTED,
+          "table '%s' could not be looked up for %s ms (reconnect_max_duration_millis): %s."
+              .formatted(table, budgetMillis, failure.describe()));
+    }
+  }
+
+  private RowEncoder.Binding bind(
+      TableBlock block, RowPlan plan, LaneSettings task, LaneSettings.Times times) {
+    TableSpec spec = task.table(block.table());
+    boolean uncast = castByLoop.contains(Names.fold(block.table()));
+    declare(
+        uncast ? spec.withUncast(task.recorded().zones(task.plan(), task.options())) : spec, plan);
     ColumnPlan time = plan.designated();
     DesignatedRange range =
         time == null
             ? null
-            : new DesignatedRange(
-                time.target().type(), check.retentionFloor(block.table()), task.ttlFloorMicros());
+            : new DesignatedRange(time.target().type(), check.retentionFloor(block.table()), times);
     return encoders
         .computeIfAbsent(plan, key -> new RowEncoder(key, task.options()))
         .bind(block, range);
@@ -187,7 +269,7 @@ final class LaneTables {
     }
     // The lane was opened with the spec of a table that the options name.
     Set<TableSpec.Column> before = plan.table() == null ? null : Set.copyOf(spec.columns());
-    if (!columns.equals(declared.getOrDefault(name, before))) {
+    if (!spec.uncastZones().isEmpty() || !columns.equals(declared.getOrDefault(name, before))) {
       check.require(spec.with(List.copyOf(columns), spec.designatedType()));
       unrecorded = true;
     }

@@ -330,7 +330,6 @@ public final class TaskRows {
       long began = clock.nanoTime();
       sender.awaitAcked(lastFsn);
       ackWaitNanos += clock.nanoTime() - began;
-      lane.tables().reviewGuesses(settings);
     }
   }
 

@@ -6,6 +6,7 @@ import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.overwrite.TableOverwrite;
 import org.questdbsf.qwp.frame.FramePeek;
 import org.questdbsf.reject.DeadLetterSink;
@@ -28,8 +29,8 @@ import org.questdbsf.table.TableSpec.OnMissingTable;
  * @param run higher for each run that the driver starts, so also after a restart of a stream
  * @param senderId family of the slots
  * @param onMissing what lanes do if a table is missing
- * @param ttlFloorMicros oldest time that the table's TTL kept when the query started; {@code
- *     RetentionFloor.NONE} if there is none or it is not known
+ * @param times the times that the table took when the query started; null if the driver has not
+ *     seen it
  * @param overwrite whether {@code plan} names the staging table of an overwrite
  * @param recorded fits the plan to a table's recorded Spark types
  * @param letters null without {@code dead_letter_dir}
@@ -43,11 +44,16 @@ public record LaneSettings(
     long run,
     String senderId,
     OnMissingTable onMissing,
-    long ttlFloorMicros,
+    Times times,
     boolean overwrite,
     RecordedColumns recorded,
     DeadLetterDir letters)
     implements Serializable {
+
+  /** The oldest time that a table's TTL keeps, and its read-only partitions. */
+  public record Times(long ttlFloorMicros, ReadOnlyPartitions readOnly) implements Serializable {
+    public static final Times ALL = new Times(RetentionFloor.NONE, ReadOnlyPartitions.NONE);
+  }
 
   /**
    * The key under which tasks share lanes: those of one streaming query, or of batch writes with
@@ -56,7 +62,9 @@ public record LaneSettings(
   public String identity() {
     String owner = streaming ? queryId : options.commitOn().onDisk() ? senderId : "";
     String place = letters == null ? "" : letters.uri(); // sessions may resolve a path differently
-    return streaming + "|" + owner + "|" + options.identity() + place + onMissing + "|" + plan;
+    // A slot records one zone for the times that it holds uncast.
+    String zone = options.commitOn().onDisk() ? recorded.session().getId() : "";
+    return streaming + "|" + owner + "|" + options.identity() + place + onMissing + zone + plan;
   }
 
   /** Returns these settings for an empty staging table, which lanes must never create. */
@@ -70,7 +78,7 @@ public record LaneSettings(
         run,
         senderId,
         OnMissingTable.FAIL,
-        RetentionFloor.NONE,
+        Times.ALL,
         true,
         recorded,
         letters);

@@ -13,6 +13,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
 import org.questdbsf.table.RecordedCast;
+import org.questdbsf.table.TableSpec;
 
 /**
  * Adds to a plan the casts that the recorded Spark types of its table's columns require.
@@ -33,7 +34,27 @@ public record RecordedColumns(ZoneId session, String seen) implements Serializab
 
   /** Whether the driver has seen no record, although one could change the plan. */
   public boolean isUnknown(RowPlan plan, SfOptions options) {
-    return seen == null && matters(plan, options);
+    return seen == null
+        && (matters(plan, options) || plan.hasGuesses() && options.on(SfOption.RECORD_TYPES));
+  }
+
+  /** The value of {@link TableSpec#uncastZones} for rows that are encoded without the record. */
+  public Map<String, ZoneId> zones(RowPlan plan, SfOptions options) {
+    Map<String, ZoneId> zones = new HashMap<>();
+    for (ColumnPlan column : plan.inOrder()) {
+      if (takesTimes(column) || SparkType.of(column.source()) == SparkType.STRING) {
+        ZoneId zone =
+            switch (SparkType.of(column.source())) {
+              case DATE -> ZoneOffset.UTC;
+              case TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS -> ntzZone(options);
+              default -> session;
+            };
+        zones.put(
+            column.equals(plan.designated()) ? TableSpec.DESIGNATED : Names.fold(column.name()),
+            zone);
+      }
+    }
+    return zones;
   }
 
   private static boolean matters(RowPlan plan, SfOptions options) {

@@ -72,6 +72,11 @@ public record RowPlan(
     return inOrder().stream().filter(ColumnPlan::isNumberAsTime).map(ColumnPlan::name).toList();
   }
 
+  /** Whether any column is cast to its recorded type. */
+  public boolean hasCasts() {
+    return inOrder().stream().anyMatch(column -> column.cast != null);
+  }
+
   /** Whether any type was chosen without a look at the table. */
   public boolean hasGuesses() {
     return inOrder().stream().anyMatch(column -> column.choice == Choice.GUESSED);

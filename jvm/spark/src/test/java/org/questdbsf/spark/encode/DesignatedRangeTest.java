@@ -15,6 +15,7 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.Errors;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableCheck;
 import org.questdbsf.table.TableSpec;
@@ -43,7 +44,7 @@ class DesignatedRangeTest {
   void theRangeMatchesTheServers() {
     server.sql("CREATE TABLE edges (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL");
     DesignatedRange range =
-        new DesignatedRange(QwpType.TIMESTAMP, new RetentionFloor(), RetentionFloor.NONE);
+        new DesignatedRange(QwpType.TIMESTAMP, new RetentionFloor(), LaneSettings.Times.ALL);
     long last = Instant.parse("+10000-01-01T00:00:00Z").getEpochSecond() * 1_000_000 - 1;
     for (long taken : new long[] {0, 1, last}) {
       range.check(taken);
@@ -56,7 +57,7 @@ class DesignatedRangeTest {
           () -> server.sql("INSERT INTO edges VALUES (cast(" + refused + "L as timestamp))"));
     }
     DesignatedRange nanos =
-        new DesignatedRange(QwpType.TIMESTAMP_NANOS, new RetentionFloor(), RetentionFloor.NONE);
+        new DesignatedRange(QwpType.TIMESTAMP_NANOS, new RetentionFloor(), LaneSettings.Times.ALL);
     // The partition of the next nanosecond has no end, with PARTITION BY YEAR.
     long lastNanos = Instant.parse("2262-01-01T00:00:00Z").getEpochSecond() * 1_000_000_000 - 1;
     nanos.check(lastNanos);
@@ -73,7 +74,8 @@ class DesignatedRangeTest {
     TableCheck check = check();
     check.require(TableSpec.builder("aging").designated("ts", QwpType.TIMESTAMP).build());
     DesignatedRange range =
-        new DesignatedRange(QwpType.TIMESTAMP, check.retentionFloor("aging"), RetentionFloor.NONE);
+        new DesignatedRange(
+            QwpType.TIMESTAMP, check.retentionFloor("aging"), LaneSettings.Times.ALL);
     range.check(day(1)); // no table lookup yet
     range.check(day(20));
     range.check(day(10));

@@ -23,10 +23,12 @@ import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.metadata.ReadOnlyPartitions;
 import org.questdbsf.qwp.encode.MessageEncoder;
 import org.questdbsf.qwp.encode.SymbolDictionary;
 import org.questdbsf.qwp.encode.TableBlock;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.table.RetentionFloor;
@@ -131,7 +133,9 @@ class RunsTest {
           plan.designated() == null
               ? null
               : new DesignatedRange(
-                  plan.designated().target().type(), new RetentionFloor(), TTL_FLOOR);
+                  plan.designated().target().type(),
+                  new RetentionFloor(),
+                  new LaneSettings.Times(TTL_FLOOR, ReadOnlyPartitions.NONE));
       binding = new RowEncoder(plan, options).bind(block, range);
     }
 

@@ -32,7 +32,6 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RecordedColumns;
 import org.questdbsf.spark.plan.SchemaCheck;
 import org.questdbsf.spark.report.TaskRef;
-import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Dead letters contain row data, so other users on the host must not be able to read them. */
@@ -90,7 +89,7 @@ class DeadLetterFilesTest {
         1,
         "family",
         OnMissingTable.FAIL,
-        RetentionFloor.NONE,
+        LaneSettings.Times.ALL,
         false,
         new RecordedColumns(ZoneOffset.UTC, null),
         new DeadLetterDir(dir.toString(), new Configuration(), new Origin("q", -1, "a", "0")));

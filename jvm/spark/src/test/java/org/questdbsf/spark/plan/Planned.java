@@ -9,7 +9,6 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.report.RunId;
-import org.questdbsf.table.RetentionFloor;
 import org.questdbsf.table.TableSpec.OnMissingTable;
 
 /** Builds the settings that a driver with one task slot would send, without asking a server. */
@@ -30,7 +29,7 @@ public final class Planned {
         run.number(),
         senderId,
         OnMissingTable.FAIL,
-        RetentionFloor.NONE,
+        LaneSettings.Times.ALL,
         false,
         new RecordedColumns(ZoneOffset.UTC, null),
         null);

@@ -1,0 +1,128 @@
+package org.questdbsf.metadata;
+
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.questdbsf.metadata.UnionQuery.Row;
+import org.questdbsf.qwp.Names;
+
+/**
+ * The shared state behind the {@link TableCache} of a host. Callers hold its monitor, but never
+ * during a request.
+ */
+final class HostTables {
+  /** A table that nobody asks for in this time is no longer in use. */
+  private static final long USE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** A statement has two lists of names. Above this size, their common prefix stands for them. */
+  private static final int MAX_LIST_BYTES = 2000;
+
+  final LookupPacer pacer;
+  final Set<CachedTable> inUse = new LinkedHashSet<>();
+  volatile ServerRelease release = ServerRelease.UNKNOWN;
+  volatile long validFrom;
+  private final NavigableMap<String, CachedTable> all = new TreeMap<>();
+  private final long never;
+  private String listedPrefix;
+  private long prefixListedAt;
+
+  /** The tables of a listing: those with a prefix, or else those with these names. */
+  record Scope(Set<String> names, String prefix) {
+    static Scope of(SortedSet<String> names, boolean withNeighbours) {
+      Scope exact = new Scope(names, null);
+      if (!withNeighbours && UnionQuery.bytes(exact.where()) <= MAX_LIST_BYTES) {
+        return exact;
+      }
+      String first = names.first();
+      int length = 0;
+      while (length < first.length()
+          && first.charAt(length) <= 'z'
+          && names.last().regionMatches(0, first, 0, length + 1)) {
+        length++;
+      }
+      return new Scope(Set.of(), first.substring(0, length));
+    }
+
+    /** Also selects the record of types. */
+    String where() {
+      String listed =
+          Stream.concat(names.stream(), Stream.of(RecordedTypes.TABLE))
+              .map(Sql::literal)
+              .collect(Collectors.joining(",", " WHERE lower(table_name) IN (", ")"));
+      if (prefix == null) {
+        return listed;
+      }
+      return prefix.isEmpty()
+          ? ""
+          : listed + " OR starts_with(lower(table_name)," + Sql.literal(prefix) + ")";
+    }
+  }
+
+  HostTables(long now) {
+    pacer = new LookupPacer(now);
+    validFrom = now;
+    never = now - 1;
+  }
+
+  CachedTable get(String name) {
+    return all.computeIfAbsent(
+        name,
+        key -> {
+          CachedTable table = new CachedTable(name, never);
+          if (listedPrefix != null && name.startsWith(listedPrefix)) {
+            table.listed(null, prefixListedAt);
+          }
+          return table;
+        });
+  }
+
+  boolean hasRecord() {
+    return get(RecordedTypes.TABLE).entry != null;
+  }
+
+  /** The tables that the last listing by prefix has covered, beginning at a name. */
+  Stream<CachedTable> neighbours(String name) {
+    return Stream.concat(all.tailMap(name).values().stream(), all.headMap(name).values().stream())
+        .filter(table -> listedPrefix != null && table.name.startsWith(listedPrefix));
+  }
+
+  /** Forgets the tables that nobody asks for. */
+  void prune(long now) {
+    inUse.removeIf(table -> now - table.usedAt > USE_NANOS);
+    if (all.values()
+        .removeIf(table -> now - TableCache.later(table.usedAt, table.listedAt) > KEEP_NANOS)) {
+      listedPrefix = null;
+    }
+  }
+
+  /** Takes the rows of a listing that began at this time. */
+  void listed(Scope scope, List<Row> rows, long at) {
+    Map<String, TableEntry> found = new HashMap<>();
+    Set<String> covered =
+        scope.prefix == null
+            ? scope.names
+            : all.subMap(scope.prefix, scope.prefix + Character.MAX_VALUE).keySet();
+    covered.forEach(name -> found.put(name, null));
+    found.put(RecordedTypes.TABLE, null);
+    rows.forEach(row -> found.put(Names.fold(row.name()), TableEntry.of(row)));
+    if (!Objects.equals(get(RecordedTypes.TABLE).entry, found.get(RecordedTypes.TABLE))) {
+      all.values().forEach(table -> table.put(CachedTable.Detail.RECORD, null));
+    }
+    found.forEach((name, entry) -> get(name).listed(entry, at));
+    if (scope.prefix != null) {
+      listedPrefix = scope.prefix;
+      prefixListedAt = at;
+    }
+  }
+}

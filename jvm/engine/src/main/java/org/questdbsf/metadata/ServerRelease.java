@@ -1,0 +1,60 @@
+package org.questdbsf.metadata;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The release of a server, and what its acknowledgements promise (docs/internals/protocol.md, "What
+ * an OK proves"). A server that does not tell its release promises the least.
+ *
+ * @param number that of the open-source release, as 10_002_000 for 10.2.0; 0 if it is unknown
+ * @param mayHavePolicies whether a storage policy of QuestDB Enterprise may remove old rows
+ */
+public record ServerRelease(int number, boolean mayHavePolicies) {
+  public static final ServerRelease UNKNOWN = new ServerRelease(0, true);
+
+  private static final Pattern BUILD =
+      Pattern.compile(
+          "Build Information: QuestDB ((?i:Enterprise"
+              + " ))?(?:(\\d{1,2})\\.(\\d{1,3})\\.(\\d{1,3}))?");
+
+  /** Enterprise 4.2 is built on 10.2. */
+  private static final int ENTERPRISE_BEHIND = 6;
+
+  /** Reads the result of {@code build()}. */
+  public static ServerRelease of(String build) {
+    Matcher found = BUILD.matcher(String.valueOf(build));
+    if (!found.lookingAt()) {
+      return UNKNOWN;
+    }
+    boolean enterprise = found.group(1) != null;
+    if (found.group(2) == null) {
+      return new ServerRelease(0, enterprise);
+    }
+    int major = Integer.parseInt(found.group(2)) + (enterprise ? ENTERPRISE_BEHIND : 0);
+    int minor = Integer.parseInt(found.group(3));
+    return new ServerRelease(
+        (major * 1000 + minor) * 1000 + Integer.parseInt(found.group(4)), enterprise);
+  }
+
+  /** Whether each frame is known to get a transaction of its own. */
+  public boolean commitsEachFrame() {
+    return number >= 9_000_000 && number <= 10_000_000;
+  }
+
+  /** Whether it is known to refuse the rows that it discards when their table is dropped. */
+  public boolean refusesDiscardedRows() {
+    return number >= 10_002_000;
+  }
+
+  /** What follows from the release, in words for {@code questdb-sf check}. */
+  public String consequences() {
+    return (number == 0 ? "its release is unknown: " : "in this release, ")
+        + (commitsEachFrame()
+            ? "each frame gets its own transaction"
+            : "frames may share a transaction")
+        + (refusesDiscardedRows()
+            ? ", and an acknowledgement needs no lookup to confirm it"
+            : ", and a lookup confirms each acknowledgement that could hide a dropped table");
+  }
+}

@@ -1,0 +1,41 @@
+package org.questdbsf.metadata;
+
+import java.util.Map;
+import org.questdbsf.net.sql.SqlFailure;
+
+/**
+ * A table with all that decides how rows are written to it.
+ *
+ * @param table null if it does not exist, or SQL cannot tell
+ * @param recorded its Spark types; null if the record had changes in its log or could not be read
+ * @param newestMicros the time of its newest row, if its rows may expire; else the smallest long
+ * @param settled whether neither the table nor the record had changes in its log
+ * @param failure why the server does not describe the table, or null
+ */
+public record TableState(
+    TableDescription table,
+    Map<String, RecordedType> recorded,
+    ReadOnlyPartitions readOnly,
+    long newestMicros,
+    boolean settled,
+    SqlFailure failure) {
+  public static final TableState MISSING = of(null, null);
+
+  /** A state with nothing but a description or a failure. */
+  public static TableState of(TableDescription table, SqlFailure failure) {
+    return new TableState(table, Map.of(), ReadOnlyPartitions.NONE, Long.MIN_VALUE, true, failure);
+  }
+
+  /** Returns this state, or throws its failure. */
+  public TableState orThrow() throws SqlFailure {
+    if (failure != null) {
+      throw failure;
+    }
+    return this;
+  }
+
+  /** Returns a copy with these recorded types. */
+  public TableState with(Map<String, RecordedType> types) {
+    return new TableState(table, types, readOnly, newestMicros, settled, failure);
+  }
+}

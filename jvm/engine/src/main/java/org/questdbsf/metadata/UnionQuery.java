@@ -1,0 +1,62 @@
+package org.questdbsf.metadata;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
+
+/**
+ * Asks many questions in one request. A question is a query without its leading SELECT, and has two
+ * texts and a boolean as its columns.
+ */
+final class UnionQuery {
+  /**
+   * Fits the request line that nginx takes by default, and the depth that a server allows a union.
+   */
+  static final int MAX_BYTES = 7500;
+
+  record Row(String name, String value, boolean flag) {}
+
+  private UnionQuery() {}
+
+  /** What a question adds to the URL. */
+  static int bytes(String question) {
+    return URLEncoder.encode(" UNION ALL SELECT 00," + question, StandardCharsets.UTF_8).length();
+  }
+
+  /**
+   * A question that has a row while a table, named in lower case, has changes in its log. Put it
+   * first. The server opens all tables of a union before it returns a row, and only a scalar
+   * subquery runs earlier than that.
+   */
+  static String isBehind(String table) {
+    return "null,null,false FROM long_sequence(1) WHERE x::timestamp<=(SELECT count()::timestamp"
+        + " FROM wal_tables() WHERE writerTxn<sequencerTxn AND lower(name)="
+        + Sql.literal(table)
+        + ")";
+  }
+
+  /** Returns the rows of each question. */
+  static Map<String, List<Row>> run(SqlOverHttp sql, Endpoint host, List<String> questions)
+      throws SqlFailure, InterruptedException {
+    Map<String, List<Row>> answers = new HashMap<>();
+    StringJoiner union = new StringJoiner(" UNION ALL ");
+    for (int i = 0; i < questions.size(); i++) {
+      if (answers.putIfAbsent(questions.get(i), new ArrayList<>()) == null) {
+        union.add("SELECT " + i + "," + questions.get(i));
+      }
+    }
+    for (List<Object> row : sql.query(host, union.toString()).rows()) {
+      answers
+          .get(questions.get(((Long) row.get(0)).intValue()))
+          .add(new Row((String) row.get(1), (String) row.get(2), (Boolean) row.get(3)));
+    }
+    return answers;
+  }
+}

@@ -1,0 +1,266 @@
+package org.questdbsf.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.fixture.SqlGateway;
+import org.questdbsf.fixture.WithTestServer;
+import org.questdbsf.metadata.TableCache.Lookup;
+import org.questdbsf.metadata.TableCache.Need;
+import org.questdbsf.metadata.TableCache.Purpose;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.slot.io.DiskIo;
+
+/**
+ * Tests what lookups find, and how many statements they cost. The clock moves only when a test says
+ * so.
+ */
+@Timeout(120)
+class TableCacheTest extends WithTestServer {
+  private static final List<String> MANY =
+      IntStream.range(0, 90).mapToObj(i -> "cached_measurements_" + i).toList();
+  private static final List<String> ONE = MANY.subList(0, 1);
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+  private final ManualClock clock = new ManualClock();
+  private final long run = clock.nanoTime();
+  private final EngineContext context = new EngineContext(clock, DiskIo.PRODUCTION);
+  private final SqlGateway gateway = new SqlGateway();
+  private final ExecutorService lanes = Executors.newCachedThreadPool();
+  private final Semaphore arrived = new Semaphore(0);
+  private final Semaphore answers = new Semaphore(0);
+
+  @BeforeAll
+  static void createTables() {
+    MANY.forEach(TableCacheTest::create);
+  }
+
+  private static void create(String name) {
+    server.sql(
+        "CREATE TABLE "
+            + name
+            + " (ts TIMESTAMP, größe LONG, d DECIMAL(9,2), a DOUBLE[]) TIMESTAMP(ts) PARTITION BY"
+            + " DAY WAL DEDUP UPSERT KEYS(ts)");
+  }
+
+  @AfterAll
+  static void dropTables() {
+    MANY.forEach(name -> server.sql("DROP TABLE " + name));
+  }
+
+  @AfterEach
+  void end() throws Exception {
+    lanes.shutdownNow();
+    context.close();
+    gateway.close();
+  }
+
+  /** Each lane has settings of its own, with the same in them. */
+  private TableCache cache() {
+    return TableCache.of(gateway.client("", context), gateway.endpoint());
+  }
+
+  private Lookup lookUp(long since, List<String> names) throws Exception {
+    return cache().lookUp(names, new Need(Purpose.FRAME, since, run, Set.of()));
+  }
+
+  /** Lets time pass, and counts the statements from there. */
+  private long after(long nanos) {
+    clock.pass(nanos);
+    gateway.statements.clear();
+    return clock.nanoTime();
+  }
+
+  private void assertStatements(int count) {
+    assertEquals(count, gateway.statements.size(), gateway.statements::toString);
+  }
+
+  /** Starts a lookup of a known table, and returns while its statement is held. */
+  private Future<Lookup> held() throws Exception {
+    lookUp(run, ONE);
+    gateway.rule =
+        statement -> {
+          arrived.release();
+          answers.acquire();
+          return null;
+        };
+    long now = after(SECOND);
+    Future<Lookup> lookup = lanes.submit(() -> lookUp(now, ONE));
+    arrived.acquire();
+    return lookup;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void lanesShareALookupUnlessItBeganTooEarly(int later) throws Exception {
+    final Future<Lookup> first = held();
+    clock.pass(later);
+    long asked = clock.nanoTime();
+    var others =
+        IntStream.range(0, 64).mapToObj(lane -> lanes.submit(() -> lookUp(asked, ONE))).toList();
+    answers.release(100);
+    first.get();
+    for (Future<Lookup> other : others) {
+      assertEquals(asked, other.get().began());
+    }
+    assertStatements(1 + later);
+    assertEquals(1, gateway.clients.size());
+  }
+
+  @Test
+  void anotherWaiterRunsTheLookupIfTheFirstIsInterrupted() throws Exception {
+    Future<Lookup> first = held();
+    Future<Lookup> other = lanes.submit(() -> lookUp(clock.nanoTime(), ONE));
+    first.cancel(true);
+    answers.release(100);
+    assertEquals(ONE.get(0), other.get().tables().get(ONE.get(0)).table().name());
+  }
+
+  @Test
+  void aFailureIsNotKept() throws Exception {
+    gateway.answer("", new SqlGateway.Answer(503, "later"));
+    assertEquals(503, assertThrows(SqlFailure.class, () -> lookUp(run, ONE)).httpStatus());
+    gateway.rule = statement -> null;
+    assertNotNull(lookUp(run, ONE).tables().get(ONE.get(0)).table());
+  }
+
+  @Test
+  void tablesNotRequestedForTenSecondsAreNotLookedUp() throws Exception {
+    lookUp(run, ONE);
+    lookUp(after(10 * SECOND), List.of("other"));
+    assertTrue(gateway.statements.get(0).contains(ONE.get(0)));
+    lookUp(after(SECOND), List.of("other"));
+    assertFalse(gateway.statements.get(0).contains(ONE.get(0)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOkReadsOnlyTheColumnsOfSuspects(boolean suspect) throws Exception {
+    lookUp(run, ONE);
+    cache()
+        .lookUp(
+            ONE, new Need(Purpose.OK, after(SECOND), run, suspect ? Set.copyOf(ONE) : Set.of()));
+    assertStatements(1);
+    assertEquals(suspect, gateway.statements.get(0).contains("_columns"));
+  }
+
+  /** Behind one address may be one server today and another tomorrow. */
+  @Test
+  void theReleaseIsAskedAgainAfterAnOutage() throws Exception {
+    lookUp(run, ONE);
+    gateway.rewrite = body -> body.replaceAll("(Build Information: )[^,]*", "$1QuestDB 12.3.4");
+    long lostAt = after(SECOND);
+    for (int lane = 0; lane < 2; lane++) {
+      clock.pass(1);
+      cache().reconnectIfDialedBy(lostAt);
+      assertEquals(lostAt + 1, lookUp(run, ONE).began());
+    }
+    assertEquals(2, gateway.clients.size());
+    assertEquals(12_003_004, cache().release().number());
+  }
+
+  @Test
+  void oneStatementChecksManyTablesAndASecondReadsThoseThatChanged() throws Exception {
+    lookUp(run, MANY);
+    lookUp(after(5 * SECOND), MANY);
+    assertStatements(1);
+    server.sql("ALTER TABLE " + MANY.get(70) + " ALTER COLUMN größe TYPE FLOAT");
+    server.sql("ALTER TABLE " + MANY.get(71) + " DEDUP DISABLE");
+    MANY.subList(70, 72).forEach(server::awaitApplied);
+    Map<String, TableState> found = lookUp(after(SECOND), MANY).tables();
+    assertStatements(2);
+    assertEquals("FLOAT", found.get(MANY.get(70)).table().columns().get("größe"));
+    assertEquals(List.of(), found.get(MANY.get(71)).table().dedupKeys());
+  }
+
+  @Test
+  void otherKeysAreSeenAtOnceAmongFewTablesAndWithinAMinuteAmongMany() throws Exception {
+    lookUp(run, MANY);
+    for (int changed : List.of(3, 80)) {
+      String name = MANY.get(changed);
+      server.sql("ALTER TABLE " + name + " DEDUP ENABLE UPSERT KEYS(ts, größe)");
+      server.awaitApplied(name);
+      Lookup found =
+          changed < 10
+              ? lookUp(after(SECOND), MANY.subList(0, 10))
+              : lookUp(after(60 * SECOND), MANY);
+      assertEquals(List.of("ts", "größe"), found.tables().get(name).table().dedupKeys());
+    }
+  }
+
+  @Test
+  void aProducerThatMeetsItsTablesOneByOneReadsAhead() throws Exception {
+    for (String name : MANY) {
+      assertEquals(name, cache().state(name, Purpose.FIRST_ROW, run, run).table().name());
+    }
+    assertTrue(gateway.statements.size() <= 12, gateway.statements.size() + " statements");
+    long next = after(1);
+    cache().state(MANY.get(0), Purpose.FIRST_ROW, next, next);
+    assertStatements(1);
+  }
+
+  @Test
+  void aTableThatCannotBeReadFailsNoOther() throws Exception {
+    gateway.answer(
+        "table_columns('" + MANY.get(5) + "')", SqlGateway.Answer.error(400, "Invalid metadata"));
+    lookUp(run, MANY)
+        .tables()
+        .forEach(
+            (name, state) -> assertEquals(name.equals(MANY.get(5)), state.table() == null, name));
+  }
+
+  @Test
+  void longNamesDoNotOutgrowAUrl() throws Exception {
+    lookUp(run, IntStream.range(0, 100).mapToObj(i -> "é".repeat(60) + i).toList());
+    assertStatements(1);
+    assertTrue(gateway.statements.get(0).length() < 1000);
+  }
+
+  @Test
+  void aReadLearnsWhetherTheLogIsApplied() throws Exception {
+    create(table);
+    server.sql("INSERT INTO " + table + " (ts) VALUES (1)");
+    server.awaitApplied(table);
+    assertTrue(cache().current(table).settled());
+    server.sql("ALTER TABLE " + table + " SUSPEND WAL");
+    server.sql("ALTER TABLE " + table + " ADD COLUMN late INT");
+    after(1);
+    assertFalse(cache().current(table).settled());
+  }
+
+  /** Times are milliseconds: the duration of each listing, and the pause after the last. */
+  @ParameterizedTest
+  @CsvSource({"1 1 1 1 1, 0", "1 1 1 1 1 1 1, 33", "80 80 80 80 80 80, 0", "1 2000, 920"})
+  void listingsArePacedByTheServersWorkAndNotByItsDistance(String durations, long pause) {
+    LookupPacer pacer = new LookupPacer(0);
+    long now = 0;
+    for (String millis : durations.split(" ")) {
+      long began = now;
+      now += TimeUnit.MILLISECONDS.toNanos(Long.parseLong(millis));
+      pacer.record(began, now, true);
+    }
+    assertEquals(pause, Math.max(0, TimeUnit.NANOSECONDS.toMillis(pacer.untilNext(now))), 1);
+  }
+}
