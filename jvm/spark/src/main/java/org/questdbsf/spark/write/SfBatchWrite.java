@@ -54,7 +54,9 @@ final class SfBatchWrite implements BatchWrite {
   public void commit(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
       SfCommitMessage.removeRepeatedLetters(run.settings(), SfWriterFactory.NO_EPOCH, messages);
-      job.committed(SfCommitMessage.reports(messages));
+      var reports = SfCommitMessage.reports(messages);
+      TinyTasks.advise(run.options(), reports);
+      job.committed(reports);
     }
   }
 

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.write;
 
+import java.util.List;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
@@ -8,6 +9,7 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
@@ -34,12 +36,14 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
   @Override
   public void commit(long epochId, WriterCommitMessage[] messages) {
     SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
-    end(messages);
+    TinyTasks.advise(run.options(), end(messages));
   }
 
-  private void end(WriterCommitMessage[] messages) {
+  private List<TaskReport> end(WriterCommitMessage[] messages) {
     run.gate().leave();
-    run.ledger().commit(SfCommitMessage.reports(messages));
+    List<TaskReport> reports = SfCommitMessage.reports(messages);
+    run.ledger().commit(reports);
+    return reports;
   }
 
   /** Never throws. Committed rows stay, and are written again when the query restarts. */
