@@ -51,7 +51,7 @@ def _malformed(number: int, whole: bytes) -> bytes | None:
     kinds = (
         whole[:-7],
         whole.replace(b'"fare": ', b'"fare": "free", "was": '),
-        whole.replace(b'"at": "2026', b'"at": "in 2026'),
+        whole.replace(b'"at": ', b'"at": "03/02/2026", "was": '),
         b'{"city": "Oslo"}',
         f"ride {number}: 'Köln'\n\t\\".encode(),
         b"\xff\xfe\x00" + whole,
@@ -64,7 +64,7 @@ def _malformed(number: int, whole: bytes) -> bytes | None:
         rb'{"at": "2026-03-29T00:00:00Z", "city": "cut \ud83d"}',
         whole + b"\n" + whole,
         b"",
-        None,
+        None,  # a tombstone, which gets neither a row nor a letter
     )
     return kinds[number % len(kinds)]
 
@@ -92,7 +92,7 @@ class Topic:
             micros = _FIRST_SECOND * 10**6 + number * 3_001
             at = datetime.fromtimestamp(0, _ZONES[number % 3]) + timedelta(microseconds=micros)
             city, fare = _CITIES[number % len(_CITIES)], number / 7 if number % 11 else None
-            ride = {"at": at.isoformat(), "city": city, "fare": fare}
+            ride = {"at": at.isoformat() if number % 5 else micros, "city": city, "fare": fare}
             value: bytes | None = json.dumps(ride, ensure_ascii=number % 2 == 0).encode()
             if number % 101 == 50 and not all_good:
                 value = self.malformed[partition, offset] = _malformed(number // 101, value or b"")

@@ -23,14 +23,13 @@ def test_the_manuals_job_survives_a_kill_of_its_driver(capsys):
 
 
 def letter(offset, sent):
-    message = {"text": sent.decode()}
-    return json.dumps({"row": {"partition": 1, "offset": offset, "message": message}}).encode()
+    return json.dumps({"row": {"partition": 1, "offset": offset, "value": sent.decode()}}).encode()
 
 
 def test_the_verdict_finds_each_kind_of_fault():
     rides = {(0, n): (n, "Lyon", 1.5) for n in range(4)}
     rows = [[0, n, n, "Lyon", 1.5] for n in (0, 1, 1)] + [[0, 2, 2, "Lyon", 1.25]]
-    malformed = {(1, n): b"bad" for n in range(4)}
+    malformed = {(1, n): b"bad" for n in range(4)} | {(1, 4): None}
     letters = [letter(0, b"bad"), letter(1, b"bad"), letter(1, b"bad"), letter(2, b"other")]
     assert vars(verdict.judge(rides, malformed, rows, letters)) == {
         "lost": {(0, 3)},

@@ -17,7 +17,7 @@ class Verdict:
     """The partitions and offsets of the messages that went wrong.
 
     A row that is there twice, or that no good message explains, counts as altered. A letter without its message's text
-    counts as lost, and a letter of a good message as one too many.
+    counts as lost, and a letter of a good message or of a tombstone as one too many.
     """
 
     lost: frozenset[Any] = frozenset()
@@ -40,13 +40,14 @@ def judge(
     letter_files: Iterable[bytes],
 ) -> Verdict:
     """Judges ``rows``, which have :data:`COLUMNS`, and the contents of the dead letters' files."""
+    malformed = {place: sent for place, sent in malformed.items() if sent is not None}
     stored = Counter((row[0], row[1]) for row in rows)
     letters = [json.loads(line)["row"] for file in letter_files for line in file.splitlines()]
     places = [(letter["partition"], letter["offset"]) for letter in letters]
     whole = {
         place
         for place, letter in zip(places, letters, strict=True)
-        if place in malformed and _bytes(letter["message"]["text"]) == malformed[place]
+        if place in malformed and _bytes(letter["value"]) == malformed[place]
     }
     return Verdict(
         lost=frozenset(rides.keys() - stored.keys()),
@@ -60,7 +61,7 @@ def judge(
     )
 
 
-def _bytes(text: str | dict[str, str] | None) -> bytes | None:
+def _bytes(text: str | dict[str, str]) -> bytes:
     if isinstance(text, dict):
         return base64.b64decode(text["not_utf8_base64"])
-    return None if text is None else text.encode()
+    return text.encode()

@@ -51,13 +51,13 @@ def test_every_block_is_run() -> None:
     on_its_own = {
         "README.md": 2,
         "docs/writing.md": 2,
-        "docs/kafka.md": 3,  # `make clusters` runs the blocks of these two pages.
+        "docs/kafka.md": 4,  # `make clusters` runs the commands of these two pages.
         "docs/deployment.md": 5,
         "docs/internals/development.md": 1,
     }
     followed = {
         *("README.md", "writing.md", "reading.md", "catalog.md", "types.md", "delivery.md"),
-        *("monitoring.md", "python.md", "commands.md", "troubleshooting.md"),
+        *("monitoring.md", "python.md", "commands.md", "troubleshooting.md", "json.md"),
     }
     for page in PAGES:
         text = page.read_text(encoding="utf-8")

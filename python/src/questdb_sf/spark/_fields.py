@@ -82,6 +82,16 @@ class OptionFields:
     timestamp_unit.
     """
 
+    json_column: str | None = None
+    """String or binary column with one JSON object in each row. The sink parses it, and the
+    fields of json_schema take its place. A row whose message is null is counted and skipped.
+    """
+
+    json_schema: str | None = None
+    """The fields of the messages in json_column, in Spark's DDL, for example "at TIMESTAMP, fare
+    DOUBLE". All other options treat them as columns.
+    """
+
     column_names: Literal["error", "clean"] | None = None
     """How to handle column names that QuestDB refuses. error: fail the query. clean: replace the
     refused characters, so that avg(v) becomes avg_v. Other options may use either name. Default:
@@ -142,7 +152,9 @@ class OptionFields:
     """
 
     decimals_double: str | Sequence[str] | None = None
-    """Decimal columns to write as DOUBLE, which may lose precision."""
+    """Decimal columns to write as DOUBLE, which may lose precision. It also lets the sink round
+    a DOUBLE field of json_schema.
+    """
 
     create_table: bool | None = None
     """Create a missing table before sending any rows, using partition_by, ttl and dedup_keys.
@@ -476,6 +488,9 @@ class MetricFields:
 
     rows_dropped: int = 0
     """Rows that went to dead_letter_dir instead of the table. (rows)"""
+
+    tombstones_skipped: int = 0
+    """Rows that were skipped because their message in json_column was null. (rows)"""
 
     unacked_frames: int = 0
     """Frames that wait for acknowledgement. (frames)"""

@@ -256,10 +256,7 @@ public final class ColumnConverter {
   /** Text is how doubles are printed, so it fits if the column prints the same number. */
   private void putSpelled(BigDecimal value, boolean negative, ColumnBuffer out) {
     double nearest = nearest(value);
-    String printed =
-        type == QwpType.FLOAT ? Float.toString((float) nearest) : Double.toString(nearest);
-    boolean same = Double.isFinite(nearest) && new BigDecimal(printed).compareTo(value) == 0;
-    if (!same && !isExact(nearest, value)) {
+    if (!SpelledNumbers.fits(value, nearest, type == QwpType.FLOAT)) {
       throw tooManyDigits(value);
     }
     putDouble(Math.copySign(nearest, negative ? -1 : 1), out);

@@ -15,15 +15,15 @@ import org.questdbsf.qwp.QwpType;
 
 /** Converts times between units, and from and to text. A unit is given in nanoseconds. */
 final class TimeValues {
-  private static final long SECOND = 1_000_000_000;
+  static final long SECOND = 1_000_000_000;
   private static final long MILLI = 1_000_000;
   private static final long MICRO = 1_000;
-  private static final long YEAR_10000 = 253_402_300_800L;
+  static final long YEAR_10000 = 253_402_300_800L;
 
   /** Seconds of the years 1973 to 2286: a number in this range is probably a time. */
-  private static final long PLAUSIBLE_FROM = 100_000_000L;
+  static final long PLAUSIBLE_FROM = 100_000_000L;
 
-  private static final long PLAUSIBLE_TO = 10_000_000_000L;
+  static final long PLAUSIBLE_TO = 10_000_000_000L;
 
   private static final DateTimeFormatter ISO =
       new DateTimeFormatterBuilder()

@@ -6,7 +6,8 @@
  * org.questdbsf.convert.ConversionRules}, what the user allows; {@link
  * org.questdbsf.convert.ColumnConverter}, which checks each value, with {@code TextValues} and
  * {@code TimeValues}; {@link org.questdbsf.convert.NestedLists} for arrays that come as lists;
- * {@link org.questdbsf.convert.ConvertedFrame}, which does the same to an encoded frame.
+ * {@link org.questdbsf.convert.ConvertedFrame}, which does the same to an encoded frame. {@code
+ * SpelledNumbers}, {@code MessageTimes} and {@code MessageBytes} read what JSON messages spell.
  *
  * <p>No disk, no network, no threads. May depend on: {@code error}, {@code qwp} and its packages.
  */

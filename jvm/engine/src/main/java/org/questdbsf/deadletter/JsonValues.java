@@ -14,10 +14,10 @@ import java.time.ZoneOffset;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.convert.NestedLists;
+import org.questdbsf.convert.SpelledNumbers;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
@@ -34,7 +34,7 @@ import org.questdbsf.table.RecordedCast;
  * @param cast null unless the column has a recorded Spark type
  */
 record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, RecordedCast cast) {
-  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+
   private static final Pattern WHOLE = Pattern.compile("-?\\d+");
   private static final Pattern BASE64_OF_16_OR_32 = Pattern.compile(".{22}==|.{43}=");
   private static final String NOT_UTF8 = "not_utf8_base64";
@@ -44,9 +44,9 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
 
   /** Writes a value that is not null. */
   void put(Object value, String kind) {
-    if (value instanceof Map<?, ?> map && map.get(NOT_UTF8) instanceof String bytes) {
-      byte[] text = base64(bytes);
-      converter.putText(text, 0, text.length, out);
+    byte[] bytes = bytesOfText(value);
+    if (bytes != null) {
+      converter.putText(bytes, 0, bytes.length, out);
     } else if ("JSON".equals(kind) || value instanceof Map) {
       converter.putText(json(value), out);
     } else if (value instanceof Boolean flag) {
@@ -61,6 +61,13 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
       int dimensions = column() == ValueKind.ARRAY ? converter.target().precision() : 1;
       NestedLists.put((List<?>) elements(value), dimensions, converter, out);
     }
+  }
+
+  /** The bytes of a text that was saved in Base64; null for any other value. */
+  static byte[] bytesOfText(Object value) {
+    return value instanceof Map<?, ?> map && map.get(NOT_UTF8) instanceof String bytes
+        ? base64(bytes)
+        : null;
   }
 
   private ValueKind column() {
@@ -130,7 +137,8 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
           out);
     } else if (kind.equals("BINARY")) {
       converter.putBinary(base64(text), out);
-    } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE")) && NOT_FINITE.contains(text)) {
+    } else if ((kind.equals("FLOAT") || kind.equals("DOUBLE"))
+        && SpelledNumbers.isNotFinite(text)) {
       converter.putDouble(Double.parseDouble(text), out);
     } else {
       converter.putText(text, out);
@@ -183,10 +191,12 @@ record JsonValues(ColumnConverter converter, ColumnBuffer out, ZoneId zone, Reco
               && BigDecimal.valueOf(nearest).compareTo(decimal) == 0;
       return same ? (Number) nearest : number;
     }
-    return value instanceof String text && NOT_FINITE.contains(text) ? Double.valueOf(text) : value;
+    return value instanceof String text && SpelledNumbers.isNotFinite(text)
+        ? Double.valueOf(text)
+        : value;
   }
 
-  private static String json(Object value) {
+  static String json(Object value) {
     if (value instanceof Map<?, ?> map) {
       if (map.containsKey(NOT_UTF8)) {
         throw invalid("a nested text is not UTF-8; correct it");

@@ -51,17 +51,22 @@ record Letter(
   }
 
   private static Letter of(int index, Map<?, ?> flags, Map<?, ?> line) {
-    if (!(flags.get("table") instanceof String table)) {
-      throw invalid("the line names no table; name it with --table NAME");
-    }
     Map<String, String> types = texts(line.get("types"));
     Map<String, Object> fields = new LinkedHashMap<>();
     ((Map<?, ?>) line.get("row")).forEach((name, value) -> fields.put((String) name, value));
-    fields.remove(option("table_column", flags, line));
-    fields.keySet().removeIf(name -> "SKIPPED".equals(types.get(name)));
     ConversionRules rules = ConversionRules.fromMap(texts(line.get("rules"))).withoutOptions();
     if (flags.get("timestamp_unit") instanceof String unit) {
       rules = rules.amendedBy(ConversionRules.fromMap(Map.of("unit", unit)));
+    }
+    if (line.get("json") instanceof Map<?, ?> layout) {
+      MessageFields.expand(layout, fields, rules);
+    }
+    Object ofRow = fields.remove(option("table_column", flags, line));
+    fields.keySet().removeIf(name -> "SKIPPED".equals(types.get(name)));
+    // The sink cannot tell the table of a message that it could not parse.
+    boolean rowNamesIt = line.containsKey("json") && line.get("table") == null && ofRow != null;
+    if (!((rowNamesIt ? ofRow : flags.get("table")) instanceof String table)) {
+      throw invalid("the line names no table; name it with --table NAME");
     }
     return new Letter(
         index,

@@ -25,10 +25,11 @@ class PackagesTest {
       deadletter options
       plan       deadletter options
       encode     options plan
+      json       encode options plan
       report
-      lane       deadletter encode options plan report
+      lane       deadletter encode json options plan report
       driver     deadletter options plan report
-      write      deadletter driver encode lane options plan read report
+      write      deadletter driver encode json lane options plan read report
       catalog    driver optimizer options plan read report write
       top        catalog driver lane optimizer options read report write
       """;

@@ -32,6 +32,7 @@ public final class JsonReader {
   private final boolean keepDigits;
   private int at;
   private int depth;
+  private boolean takesNotFinite;
 
   private JsonReader(String text, boolean keepDigits) {
     this.text = text;
@@ -40,20 +41,27 @@ public final class JsonReader {
 
   /** Reads a text that holds exactly one value. */
   public static Object read(String text) throws MalformedJsonException {
-    return read(text, false);
+    return read(new JsonReader(text, false));
   }
 
   /** As {@link #read(String)}, but every number becomes {@link Digits}. */
   public static Object readExactly(String text) throws MalformedJsonException {
-    return read(text, true);
+    return read(new JsonReader(text, true));
   }
 
-  private static Object read(String text, boolean keepDigits) throws MalformedJsonException {
-    JsonReader reader = new JsonReader(text, keepDigits);
+  /** As {@link #readExactly}, but takes a byte-order mark, infinities, and NaN for null. */
+  public static Object readMessage(String text) throws MalformedJsonException {
+    JsonReader reader = new JsonReader(text, true);
+    reader.takesNotFinite = true;
+    reader.skip('\uFEFF');
+    return read(reader);
+  }
+
+  private static Object read(JsonReader reader) throws MalformedJsonException {
     reader.skipSpace();
     Object value = reader.readValue();
     reader.skipSpace();
-    if (reader.at < text.length()) {
+    if (reader.at < reader.text.length()) {
       throw reader.malformed("unexpected text after the value");
     }
     return value;
@@ -172,8 +180,14 @@ public final class JsonReader {
   }
 
   private Object readNumber() throws MalformedJsonException {
+    if (takesNotFinite && peek() == 'N') {
+      return readLiteral("NaN", null);
+    }
     int start = at;
     skip('-');
+    if (takesNotFinite && peek() == 'I') {
+      return readLiteral("Infinity", new Digits(text.substring(start, at) + "Infinity"));
+    }
     if (!skip('0')) {
       skipDigits();
     }

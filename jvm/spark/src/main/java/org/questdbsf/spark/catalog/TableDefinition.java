@@ -74,6 +74,9 @@ public final class TableDefinition {
           inherits
               ? flat.options().with(SfOption.PARTITION_BY, replaced.partitionBy())
               : flat.options();
+    } else if (flat.message().isPresent()) {
+      throw OptionRules.missing(
+          "A new table for json_column needs timestamp; set it to the field that holds the time.");
     } else {
       SchemaCheck.precheck(flat.options(), schema); // before the rows are read
       this.choice = new TimeChoice(flat, columns, rows, replaced);

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
-import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
@@ -75,8 +74,8 @@ public final class JsonText implements FieldWriter {
       case STRING -> text(to, row.getUTF8String(i), invalid);
       case BINARY -> JsonString.quote(to, Base64.getEncoder().encodeToString(row.getBinary(i)));
       case DATE -> JsonString.quote(to, LocalDate.ofEpochDay(row.getInt(i)).toString());
-      case TIMESTAMP -> JsonString.quote(to, instant(row.getLong(i)).toString());
-      case TIMESTAMP_NTZ -> JsonString.quote(to, wallClock(instant(row.getLong(i))).toString());
+      case TIMESTAMP -> JsonString.quote(to, TimeWriters.instant(row, i).toString());
+      case TIMESTAMP_NTZ -> JsonString.quote(to, wallClock(TimeWriters.instant(row, i)).toString());
       case TIMESTAMP_LTZ_NANOS -> JsonString.quote(to, instantOf(kind, row, i).toString());
       case TIMESTAMP_NTZ_NANOS ->
           JsonString.quote(to, wallClock(instantOf(kind, row, i)).toString());
@@ -153,10 +152,6 @@ public final class JsonText implements FieldWriter {
     } else {
       JsonString.quote(to, text);
     }
-  }
-
-  private static Instant instant(long micros) {
-    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
   private static Instant instantOf(SparkType kind, SpecializedGetters row, int i) {

@@ -7,7 +7,9 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
+import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.SpecializedGetters;
+import org.apache.spark.sql.catalyst.util.GenericArrayData;
 import org.questdbsf.convert.ColumnConverter;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.spark.encode.FieldWriters.FieldWriter;
@@ -41,7 +43,30 @@ final class TimeWriters {
     }
     LongReader reader = longs(kind, options);
     QwpType unit = unit(kind);
-    return (row, i, out) -> converter.putTime(reader.read(row, i), unit, out);
+    return (row, i, out) -> {
+      if (withNanos(row, i) == null) {
+        converter.putTime(reader.read(row, i), unit, out);
+      } else {
+        converter.putTime(instant(row, i), out);
+      }
+    };
+  }
+
+  /**
+   * A Timestamp from a JSON message is an Instant if it has nanoseconds. Otherwise returns null.
+   */
+  private static Instant withNanos(SpecializedGetters row, int i) {
+    Object value =
+        row instanceof GenericInternalRow generic
+            ? generic.values()[i]
+            : row instanceof GenericArrayData array ? array.array()[i] : null;
+    return value instanceof Instant time ? time : null;
+  }
+
+  /** Reads a Timestamp, or a TimestampNTZ as if it were in UTC. */
+  static Instant instant(SpecializedGetters row, int i) {
+    Instant fine = withNanos(row, i);
+    return fine != null ? fine : Instant.EPOCH.plus(row.getLong(i), ChronoUnit.MICROS);
   }
 
   /** Reads the designated timestamp in the unit of its column. */
@@ -62,7 +87,11 @@ final class TimeWriters {
             byte[] text = row.getUTF8String(i).getBytes();
             return converter.timeOfText(text, 0, text.length);
           };
-      default -> (row, i) -> converter.time(reader.read(row, i), unit);
+      default ->
+          (row, i) ->
+              withNanos(row, i) == null
+                  ? converter.time(reader.read(row, i), unit)
+                  : converter.time(instant(row, i));
     };
   }
 
@@ -125,7 +154,7 @@ final class TimeWriters {
     return switch (kind) {
       case DATE -> (row, i) -> Instant.ofEpochMilli(row.getInt(i) * MILLIS_IN_DAY);
       case STRING -> (row, i) -> ColumnConverter.instantOfText(row.getUTF8String(i).getBytes());
-      default -> (row, i) -> Instant.EPOCH.plus(row.getLong(i), ChronoUnit.MICROS);
+      default -> TimeWriters::instant;
     };
   }
 

@@ -21,6 +21,7 @@ import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.deadletter.RowHash;
 import org.questdbsf.spark.encode.JsonText;
 import org.questdbsf.spark.encode.RowFault;
+import org.questdbsf.spark.json.MessageLetters;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -45,6 +46,7 @@ public final class RowDeadLetters {
   private final Clock clock;
   private final long maxRows;
   private final Map<String, ColumnType> targets = new HashMap<>();
+  private MessageLetters messages;
   private DeadLetterFile file;
   private String committedPath;
   private long rows;
@@ -65,6 +67,12 @@ public final class RowDeadLetters {
     this.task = task;
     this.options = settings.options();
     this.maxRows = options.number(SfOption.MAX_DEAD_LETTER_ROWS).orElseThrow();
+  }
+
+  /** Makes {@link #add} take rows of the frame, and save their JSON messages as they came. */
+  public RowDeadLetters keeping(MessageLetters letters) {
+    this.messages = letters;
+    return this;
   }
 
   /** Identifies an attempt of a task, with the name for its rows and frames in dead letters. */
@@ -126,7 +134,12 @@ public final class RowDeadLetters {
     line.put("ntz_zone", options.get(SfOption.NTZ_ZONE));
     line.put("session_zone", options.on(SfOption.RECORD_TYPES) ? session.getId() : null);
     StringBuilder values = new StringBuilder(256);
-    JsonText.struct(values, row, schema, JsonText.Invalid.SHOWN);
+    if (messages == null) {
+      JsonText.struct(values, row, schema, JsonText.Invalid.SHOWN);
+    } else {
+      line.set("json", messages.layout());
+      messages.appendRow(values, row);
+    }
     String head = Json.text(line.put("row_hash", RowHash.of(table, values.toString())));
     return head.substring(0, head.length() - 1) + ",\"row\":" + values + "}\n";
   }

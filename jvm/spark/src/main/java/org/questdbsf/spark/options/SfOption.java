@@ -78,6 +78,16 @@ public enum SfOption {
       null,
       "Units by column, for example \"created s, updated ms\". They take precedence over"
           + " timestamp_unit."),
+  JSON_COLUMN(
+      of(STRING),
+      null,
+      "String or binary column with one JSON object in each row. The sink parses it, and the fields"
+          + " of json_schema take its place. A row whose message is null is counted and skipped."),
+  JSON_SCHEMA(
+      of(STRING),
+      null,
+      "The fields of the messages in json_column, in Spark's DDL, for example \"at TIMESTAMP, fare"
+          + " DOUBLE\". All other options treat them as columns."),
   COLUMN_NAMES(
       oneOf("error", "clean"),
       "error",
@@ -119,7 +129,11 @@ public enum SfOption {
       "Record in the table questdb_sf_types which new columns hold a Date, a TimestampNTZ or"
           + " nanoseconds, so that reads give these types back. off: record nothing, and ignore"
           + " what is recorded."),
-  DECIMALS_DOUBLE(of(LIST), null, "Decimal columns to write as DOUBLE, which may lose precision."),
+  DECIMALS_DOUBLE(
+      of(LIST),
+      null,
+      "Decimal columns to write as DOUBLE, which may lose precision. It also lets the sink round a"
+          + " DOUBLE field of json_schema."),
 
   // Tables
   CREATE_TABLE(

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,10 +25,10 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 
 /**
- * A frame's columns as QuestDB gets them, after {@code unsupported=flatten}, {@code
- * column_names=clean} and a nested {@code timestamp}. Plans, encoders and dead letters see only
- * these. The options that {@link #options} returns give the same columns again, which is how a task
- * finds them.
+ * A frame's columns as QuestDB gets them, after {@code json_column}, {@code unsupported=flatten},
+ * {@code column_names=clean} and a nested {@code timestamp}. Plans, encoders and dead letters see
+ * only these. The options that {@link #options} returns give the same columns again, which is how a
+ * task finds them.
  */
 public final class FlatSchema {
   private static final String ALONE = "^(%s)$";
@@ -81,6 +82,7 @@ public final class FlatSchema {
   }
 
   private final SfOptions given;
+  private final Optional<MessageColumn> message;
   private final List<Source> columns = new ArrayList<>();
 
   /**
@@ -90,7 +92,8 @@ public final class FlatSchema {
    */
   public FlatSchema(SfOptions options, StructType frame) {
     this.given = options;
-    List<Source> top = fieldsOf(null, frame).toList();
+    this.message = MessageColumn.of(options, frame);
+    List<Source> top = fieldsOf(null, message.map(MessageColumn::expanded).orElse(frame)).toList();
     Source time = nestedTimestamp(top);
     boolean flatten = options.is(SfOption.UNSUPPORTED, "flatten");
     for (Source column : top) {
@@ -159,9 +162,27 @@ public final class FlatSchema {
     if (!collisions.isEmpty()) {
       throw new SfException(
           ErrorCode.NAME_INVALID,
-          "columns %s in QuestDB, which ignores case; rename one."
-              .formatted(String.join(", and ", collisions)));
+          "columns %s in QuestDB, which ignores case; rename one.%s"
+              .formatted(
+                  String.join(", and ", collisions),
+                  message.isEmpty() ? "" : " The fields of json_schema count as columns."));
     }
+  }
+
+  /** The column of JSON messages, if there is one. */
+  public Optional<MessageColumn> message() {
+    return message;
+  }
+
+  /** The keys that lead to a column of {@link #schema} in a message; empty for other columns. */
+  public List<String> pathInMessage(int column) {
+    Source source = columns.get(column);
+    List<String> path = new ArrayList<>(List.of(source.field().name()));
+    while (source.parent() != null) {
+      source = source.parent();
+      path.add(0, source.field().name());
+    }
+    return message.isPresent() && message.get().holds(source.ordinal()) ? path : List.of();
   }
 
   /** The columns under their names in QuestDB. */
@@ -221,7 +242,8 @@ public final class FlatSchema {
 
   /**
    * Returns a function from a row of the frame to a row of {@link #schema}, which is valid until
-   * the next call. Rows are copied only if a struct is taken apart.
+   * the next call. The fields of a message must be in its place already. Rows are copied only if a
+   * struct is taken apart.
    */
   public UnaryOperator<InternalRow> rows() {
     if (columns.stream().allMatch(column -> column.parent() == null)) {

@@ -218,7 +218,9 @@ public final class SchemaCheck {
   private void checkDecimals() {
     for (String name : options.list(SfOption.DECIMALS_DOUBLE)) {
       int at = find(name, SfOption.DECIMALS_DOUBLE);
-      if (SparkType.of(fields[at].dataType()) != SparkType.DECIMAL) {
+      SparkType leaf = SparkType.of(SparkType.leaf(fields[at].dataType()));
+      boolean fromDigits = options.isSet(SfOption.JSON_COLUMN) && leaf == SparkType.DOUBLE;
+      if (SparkType.of(fields[at].dataType()) != SparkType.DECIMAL && !fromDigits) {
         throw types.wrongType(fields[at], "decimals_double needs decimal columns");
       }
     }

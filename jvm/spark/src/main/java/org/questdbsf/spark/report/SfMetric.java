@@ -68,6 +68,10 @@ public enum SfMetric {
       Kind.COUNTER,
       "rows in dead letters",
       "Rows that went to dead_letter_dir instead of the table."),
+  TOMBSTONES_SKIPPED(
+      "rows",
+      Kind.COUNTER,
+      "Rows that were skipped because their message in json_column was null."),
   UNACKED_FRAMES("frames", Kind.GAUGE, "Frames that wait for acknowledgement."),
   UNACKED_BYTES("bytes", Kind.GAUGE, "Bytes of frames that wait for acknowledgement."),
   OLDEST_UNACKED_MILLIS(

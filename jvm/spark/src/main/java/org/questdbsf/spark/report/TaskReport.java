@@ -19,15 +19,24 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events)
    * @param parts the rows by lane, in the order of writing
    * @param bytes the encoded size of the rows
    * @param rowsDropped rows written to the dead letters instead
+   * @param tombstones rows that were skipped because their JSON message was null
    */
-  public record Output(List<Part> parts, long rows, long bytes, long rowsDropped)
+  public record Output(List<Part> parts, long rows, long bytes, long rowsDropped, long tombstones)
       implements Serializable {
     public static final Output NONE = new Output(List.of(), 0, 0, 0);
+
+    public Output(List<Part> parts, long rows, long bytes, long rowsDropped) {
+      this(parts, rows, bytes, rowsDropped, 0);
+    }
 
     /** Returns this output with all its parts, but only the counts that an earlier one lacks. */
     public Output since(Output earlier) {
       return new Output(
-          parts, rows - earlier.rows, bytes - earlier.bytes, rowsDropped - earlier.rowsDropped);
+          parts,
+          rows - earlier.rows,
+          bytes - earlier.bytes,
+          rowsDropped - earlier.rowsDropped,
+          tombstones - earlier.tombstones);
     }
 
     /** Adds this output to the counters. */
@@ -35,6 +44,7 @@ public record TaskReport(Output output, Snapshot snapshot, List<SfEvent> events)
       counters.add(SfMetric.ROWS_WRITTEN, rows);
       counters.add(SfMetric.BYTES_WRITTEN, bytes);
       counters.add(SfMetric.ROWS_DROPPED, rowsDropped);
+      counters.add(SfMetric.TOMBSTONES_SKIPPED, tombstones);
     }
   }
 

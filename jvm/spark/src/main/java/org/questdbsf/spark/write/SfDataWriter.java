@@ -20,6 +20,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.json.MessageRows;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
@@ -52,6 +53,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final Clock clock;
   private final TaskLanes lanes;
   private final UnaryOperator<InternalRow> flatten;
+  private final MessageRows messages; // null without json_column
   private final StagedRows staged;
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
@@ -59,6 +61,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private long bytesBefore;
   private long seen;
   private long written;
+  private long tombstones;
   private long rowsInParts;
   private long metricsDue;
   private boolean committed;
@@ -83,7 +86,11 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     this.clock = pools.clock();
     this.lanes = new TaskLanes(pools, settings);
     FlatSchema flat = new FlatSchema(settings.options(), schema);
-    this.flatten = flat.rows();
+    this.messages =
+        flat.message().isEmpty()
+            ? null
+            : new MessageRows(flat, settings.options(), settings.recorded().session());
+    this.flatten = messages == null ? flat.rows() : UnaryOperator.identity();
     this.staged = new StagedRows(flat.schema().fields().length);
     this.metricsDue = clock.nanoTime();
     this.deadLetters = deadLetters(flat.schema());
@@ -97,13 +104,14 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (!settings.options().is(SfOption.ON_ROW_ERROR, "dead_letter")) {
       return null;
     }
-    return new RowDeadLetters(settings, task, schema, clock);
+    RowDeadLetters letters = new RowDeadLetters(settings, task, schema, clock);
+    return messages == null ? letters : letters.keeping(messages.letters());
   }
 
   @Override
   public void write(InternalRow given) throws IOException {
     InternalRow row = flatten.apply(given);
-    if (staged.add(row)) {
+    if (messages == null && staged.add(row)) {
       if (staged.isFull()) {
         writeRows(null);
       }
@@ -178,11 +186,15 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private void writeRow(InternalRow row) throws IOException, InterruptedException {
     seen++;
+    if (messages != null && messages.isTombstone(row)) {
+      tombstones++;
+      return;
+    }
     try {
       if (rows == null) {
         rows = new TaskRows(settings, lanes.borrow(), task, clock);
       }
-      rows.append(row, seen);
+      rows.append(messages == null ? row : messages.parse(row), seen);
     } catch (SfException e) {
       if (!isRowError(e)) {
         throw withContext(e);
@@ -314,7 +326,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
 
   private TaskReport.Output output() {
     long dropped = deadLetters == null ? 0 : deadLetters.rows();
-    return new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped);
+    return new TaskReport.Output(List.copyOf(parts), written, bytes(), dropped, tombstones);
   }
 
   /** Never throws, so the cause of the abort is not hidden. */

@@ -1,0 +1,123 @@
+package org.questdbsf.spark.plan;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.spark.sql.types.ArrayType;
+import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.MapType;
+import org.apache.spark.sql.types.StructField;
+import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
+import org.questdbsf.qwp.Names;
+import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.options.SfOptions;
+
+/**
+ * The column that {@code json_column} names, and the fields of {@code json_schema}.
+ *
+ * @param ordinal the column's place in the frame
+ */
+public record MessageColumn(StructType frame, int ordinal, StructType fields) {
+  /**
+   * Checks both options against a frame; empty if they are not set.
+   *
+   * @throws SfException CONFIG_INVALID_VALUE, TYPE_UNSUPPORTED, NAME_INVALID
+   */
+  static Optional<MessageColumn> of(SfOptions options, StructType frame) {
+    return options
+        .text(SfOption.JSON_COLUMN)
+        .map(name -> new MessageColumn(frame, find(name, frame), parse(options)));
+  }
+
+  public StructField column() {
+    return frame.fields()[ordinal];
+  }
+
+  /** The frame with the fields in place of the column. */
+  StructType expanded() {
+    List<StructField> all = new ArrayList<>(List.of(frame.fields()));
+    all.remove(ordinal);
+    all.addAll(ordinal, List.of(fields.fields()));
+    return new StructType(all.toArray(StructField[]::new));
+  }
+
+  /** Whether a column of {@link #expanded} comes from the message. */
+  boolean holds(int column) {
+    return column >= ordinal && column < ordinal + fields.fields().length;
+  }
+
+  private static int find(String name, StructType frame) {
+    List<String> names = Stream.of(frame.fieldNames()).map(Names::fold).toList();
+    int at = names.indexOf(Names.fold(name));
+    if (at < 0 || at != names.lastIndexOf(Names.fold(name))) {
+      throw OptionRules.invalid(
+          "option json_column names column '%s', which must be in the schema once. Columns: %s."
+              .formatted(name, String.join(", ", frame.fieldNames())));
+    }
+    DataType type = frame.fields()[at].dataType();
+    if (SparkType.of(type) != SparkType.STRING && SparkType.of(type) != SparkType.BINARY) {
+      throw new SfException(
+          ErrorCode.TYPE_UNSUPPORTED,
+          "json_column needs a string or binary column, but '%s' is %s; select the message itself."
+              .formatted(name, SparkType.displayName(type)));
+    }
+    return at;
+  }
+
+  private static StructType parse(SfOptions options) {
+    String ddl = options.get(SfOption.JSON_SCHEMA).strip();
+    String advice =
+        "json_schema must list fields with Spark's types, such as \"at TIMESTAMP, fare DOUBLE\"."
+            + " QuestDB's types go into symbols and column_types.";
+    DataType type;
+    try {
+      type = ddl.startsWith("{") ? DataType.fromJson(ddl) : DataType.fromDDL(ddl);
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare
+      String why = String.valueOf(e.getMessage()).strip().split("\n| SQLSTATE", 2)[0];
+      throw OptionRules.invalid(advice + " Spark says: " + why);
+    }
+    if (!(type instanceof StructType struct) || struct.fields().length == 0) {
+      throw OptionRules.invalid(advice);
+    }
+    checkFields("", struct);
+    return struct;
+  }
+
+  private static void checkFields(String prefix, StructType struct) {
+    Set<String> names = new HashSet<>();
+    for (StructField field : struct.fields()) {
+      if (!names.add(Names.fold(field.name()))) {
+        throw new SfException(
+            ErrorCode.NAME_INVALID,
+            "json_schema has field '%s' twice, because names ignore case; keep one."
+                .formatted(prefix + field.name()));
+      }
+      check(prefix + field.name(), field.dataType());
+    }
+  }
+
+  private static void check(String path, DataType type) {
+    if (type instanceof StructType struct) {
+      checkFields(path + ".", struct);
+    } else if (type instanceof ArrayType array) {
+      check(path, array.elementType());
+    } else if (type instanceof MapType map && SparkType.of(map.keyType()) == SparkType.STRING) {
+      check(path, map.valueType());
+    } else if (SparkType.of(type).valueKind() == null || SparkType.of(type).isNanos()) {
+      String remedy =
+          SparkType.of(type).isNanos()
+              ? "TIMESTAMP, which keeps its nanoseconds in a TIMESTAMP_NS column"
+              : "STRING, which takes any value";
+      throw new SfException(
+          ErrorCode.TYPE_UNSUPPORTED,
+          "field '%s' of json_schema has type %s, which is not read from JSON; declare it as %s."
+              .formatted(path, SparkType.displayName(type), remedy));
+    }
+  }
+}
