@@ -19,9 +19,9 @@ Write = Callable[[Any, list[str], str, str], None]
 """Writes a DataFrame with these symbol columns to an address and a table."""
 
 
-def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str) -> None:
+def _save(sink: str, frame: Any, symbols: list[str], addr: str, table: str, **more: str) -> None:
     options = {"addr": addr, "table": table, "timestamp": "ts", "symbols": ",".join(symbols)}
-    frame.write.format(sink).mode("append").options(**options).save()
+    frame.write.format(sink).mode("append").options(**options, **more).save()
 
 
 _sink, _java = partial(_save, "questdb-sf"), partial(_save, _JAVA_CLIENT)
@@ -119,6 +119,19 @@ def wide(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """Many columns, and about as many cells as in the other cases."""
     data = Source.of(source.wide(rig.effort.rows // 40), rig.work / "wide")
     return _to_ack_server(rig, data, "wide", keys)
+
+
+def messages(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The same rows as JSON in a binary column, which the sink or a bare ``from_json`` parses."""
+    data, directory = rig.trades(rig.effort.rows // 4), str(rig.work / "messages")
+    typed = rig.spark.read.parquet(str(data.directory))
+    typed.selectExpr("binary(to_json(struct(*))) AS value").write.parquet(directory)
+    frame, schema = rig.spark.read.parquet(directory), typed.schema.simpleString()
+    parsed = frame.selectExpr(f"from_json(string(value), '{schema}') AS m").select("m.*")
+    parsing = partial(_sink, json_column="value", json_schema=schema)
+    sink = partial(_acknowledged, rig, "sink", parsing, frame, data)
+    other = partial(_acknowledged, rig, "from_json", _sink, parsed, data)
+    return _compare(rig, sink, {"json_vs_from_json": other}, keys, new_jvm=False)
 
 
 def database(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:

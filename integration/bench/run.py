@@ -29,6 +29,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.batch: ("batch_vs_floor", "batch_vs_java", "batch_vs_released"),
     batches.symbols: ("symbols_vs_floor",),
     batches.wide: ("wide_vs_floor",),
+    batches.messages: ("json_vs_from_json",),
     streams.store: ("store_vs_ack",),
     senders.arrow: ("arrow_vs_released",),
     # The database starts last, because even an idle one takes CPU.
