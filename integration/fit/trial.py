@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from integration.fit import pairs
+from integration.fit.messages import JSON_WAYS
 from integration.fit.pairs import KEY, Group, Pair, Row
 from integration.fit.verdict import Verdict, read
 from integration.fit.ways import WAYS, Setting, Way
@@ -17,6 +18,7 @@ from tests.harness.database import QuestDb
 from tests.harness.relay import Relay
 from tests.harness.spark import end_writes
 
+ALL_WAYS = (*WAYS, *JSON_WAYS)
 LOOKUP_SECONDS = 0.1
 """How long a sender may rely on what it knows of a table."""
 Trial = tuple[str, Mapping[str, Group]]
@@ -46,7 +48,7 @@ def _cases(trial: Trial) -> int:
     situation, tables = trial
     return sum(
         situation in way.situations and way.api in group.apis and way.api in pair.source.apis
-        for way in WAYS
+        for way in ALL_WAYS
         for group in tables.values()
         for pair in group.pairs
     )
@@ -62,7 +64,7 @@ def run(spark: Any, server: QuestDb, work: Path, trial: Trial, verdict: Verdict)
             rows = [
                 Row(next(ids), pair, value)
                 for pair in group.pairs
-                for value in pair.values[: 1 if ordinary else None]
+                for value in way.values(pair)[: 1 if ordinary else None]
                 if way.api in group.apis and way.takes(pair, value)
             ]
             if rows:
@@ -76,7 +78,9 @@ def run(spark: Any, server: QuestDb, work: Path, trial: Trial, verdict: Verdict)
         stack.callback(end_writes, spark)
         addr = relay.addr if situation == "down" else server.addr
         setting = Setting(spark, addr, work / next(iter(tables)), situation)
-        ways = [stack.enter_context(closing(w(setting))) for w in WAYS if situation in w.situations]
+        ways = [
+            stack.enter_context(closing(w(setting))) for w in ALL_WAYS if situation in w.situations
+        ]
         if situation == "altered":
             for way in ways:
                 first = [row for _, _, row in write(way, ordinary=True)]

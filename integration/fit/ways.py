@@ -62,6 +62,10 @@ class Way(ABC):
         """Whether the API can express the value."""
         return cls.api in pair.source.apis
 
+    def values(self, pair: Pair) -> Sequence[Any]:
+        """The values to try, of which the first is ordinary."""
+        return pair.values
+
     def unit(self, column: str) -> int:
         """Nanoseconds in the unit in which this way reads an integer as a time."""
         return oracle.NANOS["TIMESTAMP"] if self.api == "spark" else oracle.NANOS.get(column, 1000)
