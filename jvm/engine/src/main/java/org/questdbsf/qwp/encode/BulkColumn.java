@@ -176,13 +176,13 @@ public final class BulkColumn {
   }
 
   private void putSymbols(int slot, SourceRows source, SourceSpans spans) {
+    if (!source.hasNulls()) {
+      ((SymbolStore) rows.store()).put(slot, source, spans, dictionary, cell);
+      return;
+    }
     int[] starts = spans.starts(source, cell);
     int first = starts[0];
     byte[] bytes = spans.bytes(first, starts[source.rows()]);
-    if (!source.hasNulls()) {
-      ((SymbolStore) rows.store()).put(slot, source, bytes, starts, dictionary, cell);
-      return;
-    }
     IntUnaryOperator ids =
         i -> dictionary.idOf(bytes, starts[i] - first, starts[i + 1] - starts[i], cell);
     ((SymbolStore) rows.store()).put(slot, source, ids, cell);

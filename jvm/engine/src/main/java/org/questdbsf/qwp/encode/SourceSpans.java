@@ -20,6 +20,7 @@ public final class SourceSpans {
   private final int elementBytes;
   private int[] starts = {};
   private byte[] bytes = {};
+  private SourceSymbols.Recent recent;
 
   /**
    * @param offsets one per row plus an end offset; 32 bits each, or 64 if {@code wide}
@@ -34,6 +35,13 @@ public final class SourceSpans {
     this.base = base;
     this.data = SourceRows.littleEndian(data);
     this.elementBytes = elementBytes;
+  }
+
+  SourceSymbols.Recent recentSymbols() {
+    if (recent == null) {
+      recent = new SourceSymbols.Recent();
+    }
+    return recent;
   }
 
   ByteBuffer data() {
@@ -107,8 +115,9 @@ public final class SourceSpans {
 
   /** Copies the bytes [from, to) to the start of an array that is valid until the next call. */
   byte[] bytes(int from, int to) {
-    if (bytes.length < to - from) {
-      bytes = new byte[Math.max(to - from, bytes.length * 2)];
+    int needed = to - from + Long.BYTES; // symbols are read by the word
+    if (bytes.length < needed) {
+      bytes = new byte[Math.max(needed, bytes.length * 2)];
     }
     data.get(from, bytes, 0, to - from);
     return bytes;

@@ -116,6 +116,13 @@ class SpanStore extends ColumnStore {
     int at = out.claim(4L * (values + 1L));
     byte[] target = out.array();
     LittleEndian.putInt(target, at, 0);
+    if (values == to - from) {
+      for (int i = 0; i < values; i++) {
+        LittleEndian.putInt(target, at + 4 + (i << 2), ends[from + i] - base);
+      }
+      writeSpan(out, from, to);
+      return;
+    }
     for (int first = from; first < to; first += 64) {
       for (long bits = nulls.values(first, to); bits != 0; bits &= bits - 1) {
         at += 4;

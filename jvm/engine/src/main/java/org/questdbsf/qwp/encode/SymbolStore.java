@@ -52,23 +52,24 @@ final class SymbolStore extends FixedStore {
     highestBefore = most;
   }
 
-  /**
-   * The same for texts without nulls. The loop does nothing but look them up.
-   *
-   * @param starts where each text begins and the last ends; {@code texts} begins with the first
-   */
+  /** The same for texts without nulls. The loop does nothing but look them up. */
   void put(
       int slot,
       SourceRows source,
-      byte[] texts,
-      int[] starts,
+      SourceSpans spans,
       SymbolDictionary dictionary,
       CellLocation cell) {
     int count = source.rows();
     ensureSlots(slot + (long) count);
     byte[] target = data;
+    int[] starts = spans.starts(source, cell);
     int first = starts[0];
-    for (int i = 0; i < count; i++) {
+    byte[] texts = spans.bytes(first, starts[count]);
+    int found =
+        count < SourceSymbols.Recent.MIN_ROWS
+            ? 0
+            : spans.recentSymbols().find(texts, starts, count, dictionary, target, slot);
+    for (int i = found; i < count; i++) {
       int at = starts[i] - first;
       int length = starts[i + 1] - starts[i];
       int id = dictionary.find(texts, at, length);

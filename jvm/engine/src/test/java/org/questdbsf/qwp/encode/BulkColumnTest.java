@@ -116,6 +116,38 @@ class BulkColumnTest {
     return Arrays.copyOf(encoder.array(), encoder.length());
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {3, 300, 20_000})
+  void longRunsOfShortSymbolsAcrossDictionaries(int distinct) {
+    int run = 2 * SourceSymbols.Recent.MIN_ROWS;
+    String[] pool = new String[distinct];
+    // Many differ only in their final NULs.
+    Arrays.setAll(pool, i -> (i < 3 ? "" : Integer.toString(i / 3, 7)) + "\0".repeat(i % 3));
+    String[] texts = new String[12 * run];
+    Arrays.setAll(texts, i -> i % 5_000 == 0 ? "8 bytes." : pool[random.nextInt(distinct)]);
+    int[] offsets = new int[texts.length + 1];
+    Arrays.setAll(offsets, i -> i == 0 ? 0 : offsets[i - 1] + texts[i - 1].length());
+    ByteBuffer data = ByteBuffer.wrap(String.join("", texts).getBytes(StandardCharsets.UTF_8));
+    SourceSpans spans = new SourceSpans(BulkBuffers.ints(offsets), false, 0, data, 1);
+    for (int from = 0; from < texts.length; ) {
+      TableBlock inBulk = new TableBlock("t", new SymbolDictionary(), 127);
+      TableBlock oneByOne = new TableBlock("t", new SymbolDictionary(), 127);
+      for (int part = 0; part < 4; part++) {
+        new BulkColumn(inBulk.column("x", QwpType.SYMBOL))
+            .putSpans(new SourceRows(null, from, run, 0), spans);
+        inBulk.endRows(run);
+        for (int end = from + run; from < end; from++) {
+          oneByOne.column("x", QwpType.SYMBOL).putText(texts[from]);
+          oneByOne.endRow();
+        }
+      }
+      assertArrayEquals(
+          encoded(oneByOne, oneByOne.dictionary()),
+          encoded(inBulk, inBulk.dictionary()),
+          "seed " + seed);
+    }
+  }
+
   private static boolean hasNull(QwpType type) {
     return type != QwpType.BYTE && type != QwpType.SHORT;
   }
