@@ -32,6 +32,7 @@ CASES: dict[Case, tuple[str, ...]] = {
     batches.messages: ("json_vs_from_json",),
     streams.store: ("store_vs_ack",),
     senders.arrow: ("arrow_vs_released",),
+    senders.rows: ("row_vs_released",),
     # The database starts last, because even an idle one takes CPU.
     batches.database: ("database_vs_java", "database_vs_released", "database_vs_jdbc"),
     streams.small_batch: ("small_batch_vs_noop",),

@@ -37,21 +37,42 @@ def _drain(sender: Sender) -> None:
 
 
 def _drain_released(sender: Any) -> None:
-    if not sender.await_acked_fsn(sender.flush_and_get_fsn(), 1000 * _TIMEOUT_SECONDS):
+    sender.flush_and_get_fsn()  # None if an auto-flush has taken all rows
+    if not sender.await_acked_fsn(sender.published_fsn(), 1000 * _TIMEOUT_SECONDS):
         raise TimeoutError("the released client's rows were not acknowledged")
+
+
+def _race(
+    rig: Rig, key: str, count: int, **writers: Callable[[str], object]
+) -> dict[str, Comparison]:
+    """``sender`` and ``released`` each write ``count`` rows to a table of the server that only acknowledges."""
+
+    def turn(name: str) -> Sample:
+        table = rig.unique(name)
+        sample = timed(count, partial(writers[name], table), time.process_time)
+        check_rows(name, rig.ack_server.received(table).rows, count)
+        return sample
+
+    contenders = {name: partial(turn, name) for name in writers}
+    # This JVM is new, and its turns are short.
+    samples = interleave(contenders, 3 * rig.effort.warm_up, 2 * rig.effort.rounds)
+    if rig.profile:
+        jfr.profile(_Jvm(), key, contenders["sender"])
+    return {key: Comparison.of_rates(samples["sender"], samples["released"])}
+
+
+def _single_rows(count: int, first: int = 0) -> list[tuple[Any, dict[str, Any], dict[str, Any]]]:
+    """The time, the symbols and the other columns of each trade."""
+    return [
+        (row.pop("ts"), {name: row.pop(name) for name in source.SYMBOLS}, row)
+        for row in source.trades(count, first=first).to_pylist()
+    ]
 
 
 def arrow(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """An Arrow table, to the server that only acknowledges. Only ours goes through a log: ``dataframe()`` has none."""
-    data, server = source.trades(rig.effort.rows), rig.ack_server
-    conf = f"ws::addr={server.addr};"
-
-    def turn(name: str, write: Callable[[str], object]) -> Sample:
-        table = rig.unique(name)
-        sample = timed(data.num_rows, partial(write, table), time.process_time)
-        check_rows(name, server.received(table).rows, data.num_rows)
-        return sample
-
+    data = source.trades(rig.effort.rows)
+    conf = f"ws::addr={rig.ack_server.addr};"
     with (
         Sender(f"{conf}sf_dir={rig.work / 'sender'};") as sender,
         questdb.QuestDB.from_conf(f"{conf}query_pool_min=0;") as client,
@@ -64,15 +85,22 @@ def arrow(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
         def theirs(table: str) -> None:
             client.dataframe(data, table_name=table, at="ts", symbols=source.SYMBOLS)
 
-        contenders = {
-            "sender": partial(turn, "sender", ours),
-            "released": partial(turn, "released", theirs),
-        }
-        # This JVM is new, and its turns are short.
-        samples = interleave(contenders, 3 * rig.effort.warm_up, 2 * rig.effort.rounds)
-        if rig.profile:
-            jfr.profile(_Jvm(), "arrow_vs_released", contenders["sender"])
-    return {"arrow_vs_released": Comparison.of_rates(samples["sender"], samples["released"])}
+        return _race(rig, "arrow_vs_released", data.num_rows, sender=ours, released=theirs)
+
+
+def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
+    """The same calls of ``row()``, with each client's default settings."""
+    data = _single_rows(rig.effort.rows // 80)
+    conf = f"ws::addr={rig.ack_server.addr};"
+
+    def write(client: Any, drain: Callable[[Any], None], table: str) -> None:
+        for at, symbols, columns in data:
+            client.row(table, symbols=symbols, columns=columns, at=at)
+        drain(client)
+
+    with Sender(conf) as sender, questdb.Sender.from_conf(conf) as released:
+        ours, theirs = partial(write, sender, _drain), partial(write, released, _drain_released)
+        return _race(rig, "row_vs_released", len(data), sender=ours, released=theirs)
 
 
 class _Flusher:
@@ -87,9 +115,8 @@ class _Flusher:
 
     def turn(self, chance: random.Random | None = None) -> Sample:
         """Flushes at once, or after a pause that ``chance`` draws."""
-        for row in source.trades(_FLUSH_ROWS, first=self._rows).to_pylist():
-            at, symbols = row.pop("ts"), {name: row.pop(name) for name in source.SYMBOLS}
-            self._sender.row(self._table, symbols=symbols, columns=row, at=at)
+        for at, symbols, columns in _single_rows(_FLUSH_ROWS, self._rows):
+            self._sender.row(self._table, symbols=symbols, columns=columns, at=at)
         self._rows += _FLUSH_ROWS
         if chance:
             time.sleep(chance.uniform(*_PAUSE_SECONDS))

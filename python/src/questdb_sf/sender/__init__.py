@@ -26,14 +26,13 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
 from questdb_sf.sender._jvm import Jvm, jvm
+from questdb_sf.sender._packer import RowPacker
 from questdb_sf.sender._rows import (
     SERVER_TIMESTAMP,
     Micros,
     Nanos,
-    RowCells,
     ServerTime,
     Time,
-    check_columns,
     check_table,
 )
 from questdb_sf.sender._status import (
@@ -93,12 +92,12 @@ class Sender:
         self._closed = False
         self._rows_buffered = False
         self._handler_failures = 0
-        self._cells = RowCells(self._jvm)
         self._writer: Any = None
         self._requested: dict[str, NewTable] = {}
         config = self._jvm.translated(lambda: self._jvm.sender_config.parse(connect_string))
         self._names = ColumnNames(self._jvm, int(config.maxNameLen()))
         self._sender: Any = self._jvm.call(lambda: self._open(config, on_error))
+        self._packer = RowPacker(self._jvm, self._sender)
         self._jvm.close_at_exit(self)
 
     @classmethod
@@ -202,20 +201,18 @@ class Sender:
         :raises ~questdb_sf.errors.DataError: if QuestDB cannot hold a value; the whole row is discarded
         :raises ~questdb_sf.errors.UseError: if the sender is closed
         """
-        with self._writing():
-            check_table(table)
-            check_columns(table, symbols or {}, columns or {})
-            try:
-                self._jvm.translated(
-                    lambda: self._cells.fill(
-                        self._sender.table(table), table, symbols or {}, columns or {}, at
-                    )
-                )
-            except BaseException:
-                self._sender.cancelRow()
-                raise
-            # Auto-flush is here: the row is kept whatever happens.
+        # As _writing() and translated(), which would cost as much as packing the row.
+        self._jvm.check_process()
+        with self._lock:
+            if self._closed:
+                raise _closed()
+            # Set first, because the row is kept if its auto-flush fails.
             self._rows_buffered = True
+            try:
+                if not self._packer.like_last(table, symbols or {}, columns or {}, at):
+                    self._packer.add(table, symbols or {}, columns or {}, at)
+            except self._jvm.jpype.JException as thrown:
+                raise self._jvm.error(thrown) from thrown
 
     def write(
         self,
@@ -425,5 +422,9 @@ class Sender:
         self._jvm.check_process()
         with self._lock:
             if self._closed:
-                raise UseError(ErrorCode.SENDER_CLOSED, "the sender is closed; open another one")
+                raise _closed()
             yield
+
+
+def _closed() -> UseError:
+    return UseError(ErrorCode.SENDER_CLOSED, "the sender is closed; open another one")

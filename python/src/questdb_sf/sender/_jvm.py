@@ -10,12 +10,14 @@ import atexit
 import ctypes
 import gc
 import logging
+import mmap
 import os
 import queue
 import sys
 import threading
 import weakref
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, Protocol, TypeVar
 
 from questdb_sf import __version__
@@ -38,6 +40,7 @@ _ADVICE = (
     f"point QUESTDB_SF_STANDALONE_JAR to questdb-sf-standalone-{__version__}.jar, or unset it to use the bundled jar; "
     "if you started the JVM yourself, remove the other jar from its class path"
 )
+_MADV_WIPEONFORK = 18
 _OPENS = ("java.nio", "sun.nio.ch", "jdk.internal.misc")
 
 
@@ -52,7 +55,8 @@ def missing(package: str) -> SetupError:
     """The error for an optional package that is not installed."""
     return SetupError(
         ErrorCode.PACKAGE_MISSING,
-        f"the Python package {package} is required but not installed: pip install jpype1 pyarrow",
+        f"the Python package {package} is required but not installed: pip install jpype1 pyarrow"
+        + ("" if package in ("jpype1", "pyarrow") else f" {package}"),
     )
 
 
@@ -68,6 +72,7 @@ class Jvm:
             raise missing("jpype1") from error
         self.jpype = jpype
         self._pid = os.getpid()
+        self._not_forked = _byte_that_fork_clears()
         self._open: weakref.WeakSet[Closeable] = weakref.WeakSet()
         _start(jpype)
         try:
@@ -90,9 +95,7 @@ class Jvm:
             self.column_type = jpype.JClass("org.questdbsf.convert.ColumnType")
             self.table_spec = jpype.JClass("org.questdbsf.table.TableSpec")
             self.list = jpype.JClass("java.util.ArrayList")
-            self.units = jpype.JClass("java.time.temporal.ChronoUnit")
-            self.big_decimal = jpype.JClass("java.math.BigDecimal")
-            self.uuid = jpype.JClass("java.util.UUID")
+            self.packed_rows = jpype.JClass("org.questdbsf.sender.PackedRows")
             self.empty_buffer = jpype.JClass("java.nio.ByteBuffer").allocate(0)
         except TypeError as error:
             raise SetupError(
@@ -108,6 +111,7 @@ class Jvm:
 
     def _detach_after_fork(self) -> None:
         """Keeps JPype out of the JVM in a forked child, where it would wait for threads that do not exist."""
+        self._not_forked[0] = 0
         self._mark_stopped()
         self.jpype.config.onexit = False
         gc.callbacks[:] = [
@@ -121,7 +125,7 @@ class Jvm:
 
     def check_process(self) -> None:
         """Raises in a forked child, which has none of the JVM's threads."""
-        if self.in_forked_child:
+        if not self._not_forked[0] and self.in_forked_child:
             raise UseError(
                 ErrorCode.SENDER_CLOSED,
                 "the JVM does not survive fork(); use the 'spawn' start method and open the sender in the child "
@@ -265,6 +269,20 @@ def jvm() -> Jvm:
             _Holder.instance = Jvm()
         _Holder.instance.check_process()
         return _Holder.instance
+
+
+def _byte_that_fork_clears() -> mmap.mmap | bytearray:
+    """Spares each row a system call. It also notices the forks of C code, which skip Python's hooks.
+
+    On a system without such memory, the byte is always 0.
+    """
+    if sys.platform == "linux":
+        with suppress(OSError):
+            page = mmap.mmap(-1, 1, flags=mmap.MAP_PRIVATE)
+            page.madvise(_MADV_WIPEONFORK)
+            page[0] = 1
+            return page
+    return bytearray(1)
 
 
 def _stopped_marker() -> Callable[[], object]:

@@ -68,8 +68,15 @@ public final class Names {
    * differs for a dotted capital I and a final sigma.
    */
   public static String fold(String name) {
+    int same = 0;
+    while (same < name.length() && Character.toLowerCase(name.charAt(same)) == name.charAt(same)) {
+      same++;
+    }
+    if (same == name.length()) {
+      return name; // asked for each row, so the usual name is not copied
+    }
     char[] chars = name.toCharArray();
-    for (int i = 0; i < chars.length; i++) {
+    for (int i = same; i < chars.length; i++) {
       chars[i] = Character.toLowerCase(chars[i]);
     }
     return new String(chars);

@@ -40,6 +40,10 @@ final class RowWriter {
   private final FilledBlocks filled = new FilledBlocks(TableBlock::encodedBytes);
   private final Map<String, String> nullNames = new HashMap<>(); // valid ones, with their folds
   private final Set<String> nulls = new HashSet<>(); // the open row's, folded
+  // Settings that every row needs; the configuration looks each one up in a map.
+  private final boolean autoFlush;
+  private final int flushRows;
+  private final long flushNanos;
   private TableBlock row;
   private int symbolsBeforeRow;
   private int rows;
@@ -57,6 +61,9 @@ final class RowWriter {
     this.symbols = outbox.symbols();
     this.publisher = publisher;
     this.tables = tables;
+    this.autoFlush = config.autoFlush();
+    this.flushRows = config.autoFlushRows();
+    this.flushNanos = MILLISECONDS.toNanos(config.autoFlushIntervalMillis());
   }
 
   void begin(String table) {
@@ -152,24 +159,26 @@ final class RowWriter {
   boolean isFlushDue() {
     // Computing the size scans the rows, so do it only periodically.
     boolean checkSize = rows % ROWS_PER_SIZE_CHECK == 0;
-    if (!config.autoFlush()) {
+    if (!autoFlush) {
       if (checkSize) {
         checkBufferLimit();
       }
       return false;
     }
-    if (config.autoFlushRows() > 0 && rows >= config.autoFlushRows()) {
+    if (flushRows > 0 && rows >= flushRows) {
       return true;
     }
-    long interval = config.autoFlushIntervalMillis();
-    if (interval > 0 && clock.nanoTime() - firstRowAt >= MILLISECONDS.toNanos(interval)) {
+    if (flushNanos > 0 && clock.nanoTime() - firstRowAt >= flushNanos) {
       return true;
+    }
+    if (!checkSize) {
+      return false;
     }
     long limit = config.maxBufSize();
     if (config.autoFlushBytes() > 0) {
       limit = Math.min(limit, config.autoFlushBytes());
     }
-    return checkSize && filled.bytes() >= limit;
+    return filled.bytes() >= limit;
   }
 
   private void checkBufferLimit() {

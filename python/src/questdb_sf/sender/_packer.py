@@ -1,0 +1,201 @@
+"""Packs a row into bytes, so that it enters the JVM in one call. The engine's ``PackedRows`` describes the layout.
+
+Any row can be packed cell by cell, and only that way raises errors. But Python's loop over the cells costs more than
+all the rest of ``row()``. So a shape of row that keeps coming gets a *template*: a generated function that checks the
+types and packs all values with one ``struct``. It declines a row that it is not sure about.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Callable, Mapping
+from datetime import datetime, timezone
+from typing import Any, NamedTuple
+from zoneinfo import ZoneInfo
+
+from questdb_sf._text.times import EPOCH
+from questdb_sf.errors import DataError
+from questdb_sf.sender import _cells
+from questdb_sf.sender._jvm import Jvm
+from questdb_sf.sender._rows import Micros, Nanos, check_columns, check_table
+
+ROWS_PER_TEMPLATE = 200
+"""A shape gets a template, or a more general one, after so many rows went cell by cell."""
+_MAX_NAMES = 1 << 16
+
+Values = Mapping[str, Any]
+Template = Callable[[str, Values, Values, Any], bool]
+"""Adds a row, or returns False."""
+
+# No name or value of the caller becomes code. `busy` guards the memory against a row from a signal handler.
+_TEMPLATE = """
+def template(table, symbols, columns, {at}):
+    global busy
+    if busy or type(table) is not str or type(symbols) is not dict or type(columns) is not dict:
+        return False
+    try:
+        busy = True
+        if [table, *symbols, *columns] != names:
+            return False
+        [{symbols}] = symbols.values()
+        [{columns}] = columns.values()
+        if not ({guards}):
+            return False
+        pack(memory, 0, {arguments})
+    except (Unfit, struct.error, TypeError, ValueError):
+        return False
+    else:
+        add()
+        return True
+    finally:
+        busy = False
+"""
+
+
+class _Slot(NamedTuple):
+    """A cell of a template. In its two pieces of code, $ stands for the value."""
+
+    letter: str
+    format: str
+    guard: str
+    argument: str = "$"
+
+
+_SHORT_TEXT = "type($) is str and len($ := $.encode()) < 256"
+_TIMES: dict[type, _Slot] = {
+    Micros: _Slot("t", "q", "type($) is Micros", "$.value"),
+    Nanos: _Slot("n", "q", "type($) is Nanos", "$.value"),
+    datetime: _Slot(
+        "T",
+        "iii",
+        "type($) is datetime",
+        "($ := $ - (NAIVE_EPOCH if $.tzinfo is None else epoch)).days, $.seconds, $.microseconds",
+    ),
+}
+# By the function of _cells that packs any other value in that place.
+_SLOTS: dict[str, dict[type, _Slot]] = {
+    "symbol": {str: _Slot("S", "256p", _SHORT_TEXT)},
+    "column": {
+        str: _Slot("V", "256p", _SHORT_TEXT),
+        bool: _Slot("b", "q", "type($) is bool"),
+        int: _Slot("l", "q", "type($) is int"),
+        float: _Slot("d", "d", "type($) is float"),
+        **_TIMES,
+    },
+    "designated": _TIMES,
+}
+
+
+def _decline(*_: Any) -> bool:
+    return False
+
+
+def _epoch_for(at: Any) -> datetime:
+    """Python subtracts two times of one zone quickly, by their clocks. That is right only if its offset is fixed."""
+    zone = getattr(at, "tzinfo", None)
+    fixed = isinstance(zone, (timezone, ZoneInfo)) and zone.utcoffset(None) is not None
+    return EPOCH.astimezone(zone) if fixed else EPOCH
+
+
+class _Shape:
+    """The checked names of a table and of a row's columns."""
+
+    def __init__(self, names: tuple[str, ...]) -> None:
+        texts = [struct.pack("<i", len(utf8)) + utf8 for utf8 in map(str.encode, names)]
+        self.names = names
+        self.packed = struct.pack("<i", len(names)) + b"".join(texts)
+        self.slow_rows = 0
+        self.slots: list[_Slot] = []
+        self.template: Template = _decline
+
+
+class RowPacker:
+    """Passes the rows of one sender to the engine. Not thread-safe."""
+
+    def __init__(self, jvm: Jvm, sender: Any) -> None:
+        self._jvm = jvm
+        self._engine = jvm.packed_rows(sender)
+        self._shapes: dict[tuple[str, ...], _Shape] = {}
+        self._names = 0
+        self.like_last: Template = _decline
+        """The template that took the last row. Try it before :meth:`add`."""
+
+    def add(self, table: str, symbols: Values, columns: Values, at: Any) -> None:
+        """Adds a row, or raises for the first of its faults."""
+        if type(table) is not str or type(symbols) is not dict or type(columns) is not dict:
+            check_table(table)
+            check_columns(table, symbols, columns)
+        # Copies, so that no other thread can shift the values against their names.
+        symbols, columns = dict(symbols), dict(columns)
+        names = (table, *symbols, *columns)
+        shape = self._shapes.get(names)
+        if shape is None:
+            check_table(table)
+            check_columns(table, symbols, columns)
+            if self._names > _MAX_NAMES:
+                self._shapes, self._names = {}, 0
+            self._names += len(names)
+            shape = self._shapes[names] = _Shape(names)
+        if shape.template(table, symbols, columns, at):
+            self.like_last = shape.template
+            return
+        self.like_last = _decline
+        self._add_by_cell(shape, symbols, columns, at)
+        shape.slow_rows += 1
+        if shape.slow_rows % ROWS_PER_TEMPLATE == 0:
+            self._learn(shape, symbols, columns, at)
+
+    def _add_by_cell(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
+        parts = [shape.packed]
+        try:
+            for value in symbols.values():
+                parts.append(_cells.symbol(value))
+            for value in columns.values():
+                parts.append(_cells.column(value))
+            parts.append(_cells.designated(at))
+        except _cells.Unfit as unfit:
+            table, *names = shape.names
+            place = [*(f"column '{name}'" for name in names), "designated timestamp"][
+                len(parts) - 1
+            ]
+            # The engine discards this unfinished row, but may find an earlier fault in it.
+            self._engine.add(b"".join(parts))
+            raise DataError(unfit.code, f"table '{table}', {place}: {unfit}") from unfit.__cause__
+        self._engine.add(b"".join(parts))
+
+    def _learn(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
+        """Makes a template for rows like this one. A cell whose type has changed takes any type from now on."""
+        roles = ["symbol"] * len(symbols) + ["column"] * len(columns) + ["designated"]
+        slots = []
+        for i, value in enumerate([*symbols.values(), *columns.values(), at]):
+            slot = _SLOTS[roles[i]].get(type(value))
+            if slot is None or (shape.slots and shape.slots[i] != slot):
+                slot = _Slot("*", "256s", f"len($ := {roles[i]}($)) <= 256")
+            slots.append(slot)
+        if slots == shape.slots:
+            return
+        named = {f"v{i}": slot for i, slot in enumerate(slots)}
+        *cells, last = named
+        code = _TEMPLATE.format(
+            symbols=", ".join(cells[: len(symbols)]),
+            columns=", ".join(cells[len(symbols) :]),
+            at=last,
+            guards=" and ".join(slot.guard.replace("$", v) for v, slot in named.items()),
+            arguments=", ".join(slot.argument.replace("$", v) for v, slot in named.items()),
+        )
+        layout = struct.Struct("<" + "".join(slot.format for slot in slots))
+        # Passing bytes to Java triples the cost of a call, so both sides see this memory.
+        memory = bytearray(layout.size)
+        letters = "".join(slot.letter for slot in slots).encode()
+        reader = self._engine.template(shape.packed, letters, self._jvm.direct(memory))
+        scope = dict(
+            vars(_cells),
+            names=[*shape.names],
+            pack=layout.pack_into,
+            memory=memory,
+            add=reader.add,
+            busy=False,
+            epoch=_epoch_for(at),
+        )
+        exec(code, scope)
+        shape.slots, shape.template = slots, scope.pop("template")
