@@ -2,6 +2,7 @@
 
 A case is a pair of source type and column type (:mod:`integration.fit.pairs`), a way in (:mod:`integration.fit.ways`)
 and a situation (:mod:`integration.fit.trial`). :mod:`integration.fit.oracle` says what must become of its rows.
+:mod:`integration.fit.objects` adds Python's own values in columns of objects.
 
 Prints progress and wrong rows to stderr, and one JSON line to stdout. Exits 0 if no row is wrong.
 """
@@ -17,9 +18,10 @@ import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 
-from integration.fit import trial
+from integration.fit import objects, trial
 from integration.fit.verdict import FAULTS, Verdict
 from integration.kills.run import running_server, say
 from tests.harness import class_archives, servers
@@ -43,11 +45,18 @@ def main(arguments: Sequence[str] | None = None) -> int:
         spark = session("fit", work, settings=fast_settings() | {"spark.ui.enabled": "false"})
         stack.callback(spark.stop)
         say(f"{servers.kind()} {server.version()}, seed {chosen.seed}")
-        for one in trial.plan(chosen.seed, chosen.cases):
+        steps = [
+            (one[0], partial(trial.run, spark, server, work, one))
+            for one in trial.plan(chosen.seed, chosen.cases)
+        ]
+        steps.append(
+            ("objects", partial(objects.run, server, objects.plan(chosen.seed, chosen.cases)))
+        )
+        for name, step in steps:
             began, before = time.monotonic(), verdict.summary()
-            trial.run(spark, server, work, one, verdict)
+            step(verdict)
             seconds = time.monotonic() - began
-            say(f"{one[0]:8}{seconds:5.1f} s; so far {verdict.rows} rows, {verdict.summary()}")
+            say(f"{name:8}{seconds:5.1f} s; so far {verdict.rows} rows, {verdict.summary()}")
             for fault, lines in verdict.faults.items():
                 for line in lines[before[fault] :][: chosen.show]:
                     say(f"{fault}: {line}")

@@ -31,7 +31,7 @@ class Verdict:
     """The cases so far, and a line for each row that went wrong."""
 
     def __init__(self) -> None:
-        self.cases: set[tuple[Pair, str, str]] = set()
+        self.cases: set[tuple[object, str, str]] = set()
         self.rows = 0
         self.faults: dict[str, list[str]] = {name: [] for name in FAULTS}
         self._first: dict[tuple[Pair, str, int], tuple[str, Any]] = {}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Literal
 
 import pyarrow as pa
@@ -91,9 +92,15 @@ def as_table(data: Any, table: str) -> Any:
         return data
     if isinstance(data, pa.RecordBatch):
         return pa.Table.from_batches([data])
-    if type(data).__module__.split(".")[0] == "pandas" and hasattr(data, "columns"):
+    # The package of the data's class, and those of its base classes.
+    packages = [kind.__module__.split(".")[0] for kind in type(data).__mro__]
+    if packages[0] == "pandas" and hasattr(data, "columns"):
         return _from_pandas(data, table)
     if hasattr(data, "__arrow_c_stream__"):
+        if "pandas" in packages and hasattr(data, "columns"):
+            return _with_exact_objects(data, table, pa.table)
+        if "polars" in packages and hasattr(data, "get_columns"):
+            return _from_polars(data, table)
         return pa.table(data)
     raise TypeError(
         "write() takes a pyarrow Table or RecordBatch, a pandas DataFrame, or an object with __arrow_c_stream__, not "
@@ -114,10 +121,53 @@ def _from_pandas(frame: Any, table: str) -> Any:
             "write it (frame.rename_axis('name')), or leave it out (frame.reset_index(drop=True))",
         )
     try:
-        arrow = pa.Table.from_pandas(frame, preserve_index=not default_index)
+        convert = partial(pa.Table.from_pandas, preserve_index=not default_index)
+        arrow = _with_exact_objects(frame, table, convert)
     except pa.ArrowException as error:
         raise DataError(
             ErrorCode.TYPE_UNSUPPORTED,
             f"table '{table}': cannot convert the DataFrame to Arrow: {error}; use one type per column",
         ) from error
     return arrow.replace_schema_metadata(None)
+
+
+def _with_exact_objects(frame: Any, table: str, convert: Callable[[Any], Any]) -> Any:
+    """Converts a pandas frame with placeholders for its objects, and then puts those in."""
+    import numpy as np
+    import pandas as pd
+
+    from questdb_sf.sender._objects import exact_array
+
+    levels = [frame.index.get_level_values(level) for level in range(frame.index.nlevels)]
+    width = frame.shape[1]
+    placeholder: Any = np.zeros(len(frame), "int8")
+    rest, exact = frame.copy(deep=False), {}
+    # Arrow puts the levels of the index after the columns.
+    for at, dtype in enumerate([*frame.dtypes, *(level.dtype for level in levels)]):
+        categories = getattr(dtype, "categories", None)
+        as_it_is = categories is None or categories.inferred_type in ("string", "empty")
+        if (dtype if as_it_is else dtype.categories.dtype) != "object":
+            continue
+        values = frame.iloc[:, at] if at < width else levels[at - width]
+        exact[at] = exact_array(values.to_numpy(object), table, values.name)
+        if at < width:
+            rest.isetitem(at, placeholder)
+        else:
+            levels[at - width] = pd.Index(placeholder, name=values.name)
+            rest.index = pd.MultiIndex.from_arrays(levels)
+    arrow = convert(rest if exact else frame)
+    for at, array in exact.items():
+        arrow = arrow.set_column(at, arrow.field(at).name, array)
+    return arrow
+
+
+def _from_polars(frame: Any, table: str) -> Any:
+    """Converts a polars frame. For a column of objects, polars would export their addresses."""
+    names = [name for name, dtype in frame.schema.items() if str(dtype) == "Object"]
+    if not names:
+        return pa.table(frame)
+    from questdb_sf.sender._objects import exact_array
+
+    exact = {name: exact_array(frame[name].to_list(), table, name) for name in names}
+    rest = pa.table(frame.drop(names))
+    return pa.table({name: exact[name] if name in exact else rest[name] for name in frame.columns})
