@@ -90,7 +90,7 @@ def arrow(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
 
 def rows(rig: Rig, keys: Collection[str]) -> dict[str, Comparison]:
     """The same calls of ``row()``, with each client's default settings."""
-    data = _single_rows(rig.effort.rows // 80)
+    data = _single_rows(rig.effort.rows // 40)
     conf = f"ws::addr={rig.ack_server.addr};"
 
     def write(client: Any, drain: Callable[[Any], None], table: str) -> None:
