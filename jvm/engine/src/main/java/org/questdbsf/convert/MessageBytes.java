@@ -32,7 +32,7 @@ public final class MessageBytes {
     if (begins(text, 0x1F, 0x8B)) {
       throw invalid("the message is compressed with gzip; decompress it first");
     }
-    for (int i = 0; i < Math.min(SNIFFED, text.length); i++) {
+    for (int i = 0; i < Math.min(start(text) + SNIFFED, text.length); i++) {
       if (text[i] == 0) {
         throw invalid(
             "the message has a zero byte near its start. If it has a schema registry's header,"
@@ -47,6 +47,11 @@ public final class MessageBytes {
               .formatted(bad + 1, text[bad]));
     }
     return text;
+  }
+
+  /** Where the text of valid UTF-8 begins, after any byte-order mark. */
+  public static int start(byte[] utf8) {
+    return begins(utf8, 0xEF, 0xBB) && utf8.length > 2 && utf8[2] == (byte) 0xBF ? 3 : 0;
   }
 
   private static boolean begins(byte[] bytes, int first, int second) {

@@ -4,7 +4,6 @@ import static org.questdbsf.convert.ColumnConverter.invalid;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonFactoryBuilder;
-import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -40,6 +39,7 @@ final class MessageParser {
                   .maxStringLength(Integer.MAX_VALUE)
                   .build())
           .build();
+  private final MessageFeed feed = new MessageFeed(factory);
   private final NestedReaders.Fields fields;
 
   MessageParser(NestedReaders.Fields fields) {
@@ -53,20 +53,33 @@ final class MessageParser {
    */
   void parse(byte[] message, Object[] values, int first) {
     byte[] utf8 = MessageBytes.utf8(message);
+    int from = MessageBytes.start(utf8);
     try {
-      try {
-        read(factory.createParser(utf8), values, first);
-      } catch (JsonParseException e) {
-        // Jackson's parser of bytes blames the encoding for any misplaced character outside ASCII,
-        // and some versions refuse escaped surrogates in keys. So the slower one has the last word.
-        String text = new String(utf8, StandardCharsets.UTF_8);
-        read(
-            factory.createParser(text.substring(text.startsWith("\uFEFF") ? 1 : 0)), values, first);
+      if (!readQuickly(feed.open(utf8, from), values, first)) {
+        String text = new String(utf8, from, utf8.length - from, StandardCharsets.UTF_8);
+        read(factory.createParser(text), values, first);
       }
     } catch (JsonProcessingException e) {
       throw malformed(e);
     } catch (IOException e) {
       throw new UncheckedIOException(e); // cannot happen in memory
+    }
+  }
+
+  /**
+   * Reads a good message, and leaves the verdict on any other to the parser of characters.
+   * Jackson's parser of bytes blames the encoding for any misplaced character outside ASCII, and
+   * some versions refuse escaped surrogates in keys.
+   */
+  private boolean readQuickly(JsonParser in, Object[] values, int first) throws IOException {
+    try {
+      if (in.nextToken() != JsonToken.START_OBJECT) {
+        return false;
+      }
+      fields.readInto(in, values, first);
+      return feed.finish();
+    } catch (JsonProcessingException | FieldFault e) {
+      return false;
     }
   }
 

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +23,6 @@ import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
-import org.questdbsf.qwp.Names;
 
 /**
  * Creates the readers of objects and arrays.
@@ -87,19 +85,11 @@ record NestedReaders(ScalarReaders scalars, Function<List<String>, String> colum
 
   /** Reads the declared fields of an object, in any order and letter case, and skips all others. */
   static final class Fields implements ValueReader {
-    private static final int UNKNOWN = -1;
-
-    /** Keys may be data, so only so many spellings of at most this length are remembered. */
-    private static final int MAX_SPELLINGS = 4096;
-
-    private static final int MAX_SPELLING_LENGTH = 128;
-
     private final StructField[] fields;
     private final ValueReader[] readers;
     private final boolean[] seen;
     private final List<List<String>> paths = new ArrayList<>();
-    private final Map<String, Integer> byFoldedName = new HashMap<>();
-    private final Map<String, Integer> bySpelling = new HashMap<>();
+    private final Keys keys;
 
     Fields(NestedReaders factory, StructType type, List<String> path) {
       this.fields = type.fields();
@@ -108,8 +98,8 @@ record NestedReaders(ScalarReaders scalars, Function<List<String>, String> colum
       for (int i = 0; i < fields.length; i++) {
         paths.add(Stream.concat(path.stream(), Stream.of(fields[i].name())).toList());
         readers[i] = factory.of(fields[i].dataType(), paths.get(i));
-        byFoldedName.put(Names.fold(fields[i].name()), i);
       }
+      this.keys = new Keys(type.fieldNames());
     }
 
     @Override
@@ -125,16 +115,16 @@ record NestedReaders(ScalarReaders scalars, Function<List<String>, String> colum
     /** Fills the places from {@code first} on. Leaves those of missing fields as they are. */
     void readInto(JsonParser in, Object[] values, int first) throws IOException {
       Arrays.fill(seen, false);
-      for (String key = in.nextFieldName(); key != null; key = in.nextFieldName()) {
-        int at = find(key);
+      for (Keys.Key key = keys.first(in); key != null; key = keys.after(key, in)) {
+        int at = key.field;
         JsonToken token = in.nextToken();
-        if (at == UNKNOWN) {
+        if (at == Keys.UNKNOWN) {
           in.skipChildren();
           continue;
         }
         try {
           if (seen[at]) {
-            throw repeated(key);
+            throw repeated(key.spelling.getValue());
           }
           seen[at] = true;
           values[first + at] = nullable(readers[at], in, token);
@@ -147,17 +137,6 @@ record NestedReaders(ScalarReaders scalars, Function<List<String>, String> colum
           throw new FieldFault(paths.get(i), MISSING + ", but json_schema says NOT NULL");
         }
       }
-    }
-
-    private int find(String key) {
-      Integer at = bySpelling.get(key);
-      if (at == null) {
-        at = byFoldedName.getOrDefault(Names.fold(key), UNKNOWN);
-        if (bySpelling.size() < MAX_SPELLINGS && key.length() <= MAX_SPELLING_LENGTH) {
-          bySpelling.put(key, at);
-        }
-      }
-      return at;
     }
   }
 }

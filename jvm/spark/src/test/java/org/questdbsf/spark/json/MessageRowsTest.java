@@ -121,6 +121,27 @@ class MessageRowsTest {
   }
 
   @Test
+  void nothingOfOneMessageReachesTheNext() {
+    MessageRows rows = rows("x INT");
+    // The last two end where a buffer of Jackson does.
+    for (String value :
+        List.of(
+            "1}{\"x\":2",
+            "1}",
+            "1,\"y\":{",
+            "1,\"y\":\"",
+            "9".repeat(30),
+            " ".repeat(7993) + "1}",
+            " ".repeat(7993) + "1} {")) {
+      assertThrows(RowFault.class, () -> rows.parse(message(value)));
+      for (int n = 0; n < 3; n++) {
+        assertEquals(n, rows.parse(message(n + ",\"\\ud83d\":1.5")).getInt(0));
+        assertEquals(n, rows.parse(message(Integer.toString(n))).getInt(0));
+      }
+    }
+  }
+
+  @Test
   void limitsAlsoApplyToUnknownFields() {
     MessageRows rows = rows("y INT");
     Map<Integer, IntFunction<String>> limits =
