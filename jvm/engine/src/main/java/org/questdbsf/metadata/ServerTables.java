@@ -7,14 +7,14 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.HostRound;
+import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 
 /**
- * The tables of a list of servers. Each call tries the servers in order, once, until one answers.
- * Blocking and thread-safe.
+ * The tables of a list of servers. Each call tries the servers until one answers or its {@link
+ * Retry} gives up. Blocking and thread-safe.
  *
  * <p>Calls throw {@link SfException}: TABLE_MISSING or SERVER_REJECTED if a server refuses a
  * statement, with the {@link SqlFailure} as the cause; AUTH_FAILED; CONNECT_FAILED, also when the
@@ -32,14 +32,21 @@ public final class ServerTables {
 
   private final SqlOverHttp sql;
   private final List<Endpoint> hosts;
+  private final Retry retry;
 
   public ServerTables(ConnectSettings settings) {
     this(new SqlOverHttp(settings), settings.endpoints());
   }
 
   public ServerTables(SqlOverHttp sql, List<Endpoint> hosts) {
-    this.sql = sql;
+    this(sql, hosts, Retry.NEVER);
+  }
+
+  /** With one host, only the statement that failed is repeated, which a rate limit lets through. */
+  public ServerTables(SqlOverHttp sql, List<Endpoint> hosts, Retry retry) {
+    this.sql = hosts.size() == 1 && !retry.equals(Retry.NEVER) ? sql.with(retry) : sql;
     this.hosts = List.copyOf(hosts);
+    this.retry = retry;
   }
 
   /** The names of all tables and views, sorted. */
@@ -60,6 +67,11 @@ public final class ServerTables {
     return run((sql, host) -> sql.query(host, statement));
   }
 
+  /** As {@link #query}, for one that reads rows and so may be slow. */
+  public SqlResult queryAside(String statement) {
+    return run((sql, host) -> sql.queryAside(host, statement));
+  }
+
   /** Runs a statement that must not run twice, such as DDL, on the first server that allows it. */
   public void execute(String statement) {
     run(
@@ -68,7 +80,7 @@ public final class ServerTables {
           try {
             return sql.query(host, statement);
           } catch (SqlFailure e) {
-            if (!e.isUnanswered()) {
+            if (!e.mayHaveRun()) {
               throw e;
             }
             throw new SfException(
@@ -117,26 +129,24 @@ public final class ServerTables {
 
   /** Does the work on the first server that answers all of it. */
   public <T> T run(Work<T> work) {
-    HostRound round = new HostRound();
-    Optional<Optional<T>> result;
     try {
-      result = round.first(hosts, host -> Optional.ofNullable(attempt(work, host)));
+      return retry
+          .first(sql.server(), hosts, host -> Optional.ofNullable(attempt(work, host)))
+          .orElse(null);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new SfException(ErrorCode.CONNECT_FAILED, "interrupted while asking " + hosts, e);
+    } catch (ConnectFailure e) {
+      boolean denied = e.kind() == ConnectFailure.Kind.AUTH;
+      String advice =
+          denied
+              ? "Check username and password, or token, and the user's permissions"
+              : "Check addr, tls and sql_path, and that the server is running";
+      throw new SfException(
+          denied ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
+          "no server answered the SQL: %s. %s.".formatted(e.getMessage(), advice),
+          e.getCause());
     }
-    if (result.isPresent()) {
-      return result.get().orElse(null);
-    }
-    boolean denied = round.only(ConnectFailure.Kind.AUTH);
-    String advice =
-        denied
-            ? "Check username and password, or token, and the user's permissions"
-            : "Check addr, tls and sql_path, and that the server is running";
-    throw new SfException(
-        denied ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED,
-        "no server answered the SQL: %s. %s.".formatted(round.describe(), advice),
-        round.failures().get(0).getCause());
   }
 
   private <T> T attempt(Work<T> work, Endpoint host) throws ConnectFailure, InterruptedException {

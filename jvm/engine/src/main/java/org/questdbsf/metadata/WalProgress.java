@@ -20,45 +20,35 @@ public enum WalProgress {
    * Waits for what a table's log holds now.
    *
    * @param table the name as the server spells it
-   * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
+   * @param timeoutMillis how long the server may apply nothing; 0 for no limit
    */
   public static WalProgress await(SqlOverHttp sql, Endpoint host, String table, long timeoutMillis)
       throws SqlFailure, InterruptedException {
     String query =
         "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
             + Sql.literal(table);
-    long timeoutNanos =
-        timeoutMillis > 0 ? TimeUnit.MILLISECONDS.toNanos(timeoutMillis) : Long.MAX_VALUE;
     Clock clock = sql.context().clock();
-    long progressAt = clock.nanoTime();
     long applied = -1;
     long target = Long.MAX_VALUE;
-    while (true) {
-      boolean late = clock.nanoTime() - progressAt > timeoutNanos;
-      try {
-        SqlResult wal = sql.query(host, query);
-        if (wal.rows().isEmpty()) {
-          return APPLIED; // it has no log
-        }
-        long now = (Long) wal.value(0, "writerTxn");
-        target = Math.min(target, (Long) wal.value(0, "sequencerTxn"));
-        if (now >= target) {
-          return APPLIED;
-        }
-        if (Boolean.TRUE.equals(wal.value(0, "suspended"))) {
-          return SUSPENDED;
-        }
-        if (late && now == applied) {
-          return STALLED;
-        }
-        progressAt = now == applied ? progressAt : clock.nanoTime();
-        applied = now;
-      } catch (SqlFailure e) {
-        if (late || e.isPermanent()) {
-          throw e;
-        }
+    for (long idle = 0; timeoutMillis == 0 || idle <= timeoutMillis; ) {
+      long asked = clock.nanoTime();
+      SqlResult wal = sql.query(host, query);
+      if (wal.rows().isEmpty()) {
+        return APPLIED; // it has no log
+      }
+      long now = (Long) wal.value(0, "writerTxn");
+      target = Math.min(target, (Long) wal.value(0, "sequencerTxn"));
+      if (now >= target) {
+        return APPLIED;
+      }
+      if (Boolean.TRUE.equals(wal.value(0, "suspended"))) {
+        return SUSPENDED;
       }
       Thread.sleep(PAUSE_MILLIS);
+      long took = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - asked);
+      idle = now == applied ? idle + Math.min(took, 1000) : 0; // an outage is not a stall
+      applied = now;
     }
+    return STALLED;
   }
 }

@@ -30,7 +30,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.questdbsf.runtime.Clock;
+import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 
@@ -51,7 +51,7 @@ public final class Dialer implements AutoCloseable {
   private static final int THREADS =
       Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
 
-  private final Clock clock;
+  private final EngineContext context;
 
   // NioEventLoopGroup is deprecated in 4.2, whose replacement is not in 4.1
   private final EventLoopGroup eventLoops =
@@ -71,7 +71,7 @@ public final class Dialer implements AutoCloseable {
   private final Map<String, CompletableFuture<InetAddress[]>> lookups = new ConcurrentHashMap<>();
 
   private Dialer(EngineContext context) {
-    this.clock = context.clock();
+    this.context = context;
     resolvers.allowCoreThreadTimeOut(true);
   }
 
@@ -90,14 +90,16 @@ public final class Dialer implements AutoCloseable {
       Endpoint endpoint, ConnectSettings settings, Supplier<X> exchanges)
       throws ConnectFailure, InterruptedException {
     SslContext tls = settings.tls() ? tls(endpoint, settings.tlsSettings()) : null;
+    Server server = Server.of(settings, context);
     int timeout = settings.connectTimeoutMillis();
-    long deadline = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout);
-    InetAddress[] addresses = lookup(endpoint, timeout);
+    long deadline = server.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout);
+    InetAddress[] addresses = lookup(endpoint, timeout, server.host(endpoint));
     Throwable cause = null;
     for (int i = 0; i < addresses.length; i++) {
-      long left = TimeUnit.NANOSECONDS.toMillis(deadline - clock.nanoTime());
+      long left = TimeUnit.NANOSECONDS.toMillis(deadline - server.clock.nanoTime());
       int share = (int) Math.max(1, left / (addresses.length - i));
       X exchange = exchanges.get();
+      exchange.belongTo(server);
       Bootstrap bootstrap = bootstrap(tls, exchange, share);
       ChannelFuture connected =
           bootstrap.connect(new InetSocketAddress(addresses[i], endpoint.port()));
@@ -136,7 +138,7 @@ public final class Dialer implements AutoCloseable {
   }
 
   /** Returns all addresses of the host. Does not block for an IP literal. */
-  private InetAddress[] lookup(Endpoint endpoint, int timeout)
+  private InetAddress[] lookup(Endpoint endpoint, int timeout, Server.Host known)
       throws ConnectFailure, InterruptedException {
     String host = endpoint.host();
     String prefix = "cannot connect to " + endpoint + ": ";
@@ -147,7 +149,9 @@ public final class Dialer implements AutoCloseable {
           : new InetAddress[] {InetAddress.getByAddress(literal)};
     } catch (ExecutionException | UnknownHostException e) {
       if (Channels.root(e) instanceof UnknownHostException unknown) {
-        throw ConnectFailure.misconfigured(endpoint, prefix + "unknown host " + host, unknown);
+        // A container's name is gone while it restarts.
+        Kind kind = known.hasWorked() ? Kind.TRANSPORT : Kind.MISCONFIGURED;
+        throw new ConnectFailure(kind, endpoint, 0, prefix + "unknown host " + host, unknown);
       }
       throw new IllegalStateException("DNS lookup of " + host + " failed", e.getCause());
     } catch (TimeoutException e) {

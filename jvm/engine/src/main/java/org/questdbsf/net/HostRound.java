@@ -21,14 +21,26 @@ public final class HostRound {
 
   private final Map<Endpoint, ConnectFailure> failures = new LinkedHashMap<>();
 
-  /** Tries the servers in order, and returns the first result. */
-  public <T> Optional<T> first(List<Endpoint> hosts, Attempt<T> attempt)
+  private boolean mayPass;
+
+  /** Tries the hosts in order, but those that have just failed last. Returns the first result. */
+  public <T> Optional<T> first(Server server, List<Endpoint> hosts, Attempt<T> attempt)
       throws InterruptedException {
-    for (Endpoint host : hosts) {
+    for (Endpoint endpoint : server.byHealth(hosts)) {
+      Server.Host host = server.host(endpoint);
+      long began = server.clock.nanoTime();
       try {
-        return Optional.of(attempt.on(host));
+        T result = attempt.on(endpoint);
+        host.answered();
+        return Optional.of(result);
       } catch (ConnectFailure e) {
-        failures.put(host, e);
+        failures.put(endpoint, e);
+        if (e.kind() == Kind.TRANSPORT && e.httpStatus() == 0) {
+          host.failed(began);
+          mayPass |= host.hasWorked(); // otherwise the address is probably wrong
+        } else {
+          mayPass |= e.kind() == Kind.TRANSPORT || e.kind() == Kind.ROLE_TRANSIENT;
+        }
       }
     }
     return Optional.empty();
@@ -51,8 +63,15 @@ public final class HostRound {
 
   /** Whether another round may succeed with the same settings. */
   public boolean mayPass() {
-    return failures.values().stream()
-        .anyMatch(e -> e.kind() == Kind.TRANSPORT || e.kind() == Kind.ROLE_TRANSIENT);
+    return mayPass;
+  }
+
+  /** All failures as one, with the cause of the first. It is AUTH only if all of them are. */
+  ConnectFailure asOne() {
+    ConnectFailure first = failures().get(0);
+    Kind kind = only(first.kind()) ? first.kind() : Kind.TRANSPORT;
+    return new ConnectFailure(
+        kind, first.endpoint(), first.httpStatus(), describe(), first.getCause());
   }
 
   /** Each server's failure, in one line. */

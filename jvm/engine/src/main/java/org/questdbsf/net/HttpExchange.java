@@ -49,6 +49,9 @@ public abstract class HttpExchange<T, E extends Exception>
   private final CompletableFuture<T> result = new CompletableFuture<>();
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
   private final int maxBodyBytes;
+  private final String path;
+  private Server server;
+  private long sentAt;
   private ChannelHandlerContext context;
   private ScheduledFuture<?> timer;
   private boolean secured;
@@ -57,12 +60,40 @@ public abstract class HttpExchange<T, E extends Exception>
   private volatile boolean timedOut;
 
   protected HttpExchange(
-      Endpoint endpoint, ConnectSettings settings, String authorization, int maxBodyBytes) {
+      Endpoint endpoint,
+      ConnectSettings settings,
+      String authorization,
+      String path,
+      int maxBodyBytes) {
+    this.path = path;
     this.endpoint = endpoint;
     this.settings = settings;
     this.sanitizer = ResponseSanitizer.of(authorization);
     this.authorization = authorization;
     this.maxBodyBytes = maxBodyBytes;
+  }
+
+  /** Names the server whose history this exchange uses and adds to. Comes before its start. */
+  protected final void belongTo(Server known) {
+    server = known;
+  }
+
+  /** Records that the response is QuestDB's own. */
+  protected final void served() {
+    server.host(endpoint).served(path, sentAt);
+  }
+
+  /**
+   * Whether a status may pass by itself: a timeout, a rate limit, or a server that is down behind a
+   * proxy. Some proxies withdraw the route of such a server.
+   */
+  protected final boolean mayPass(int status) {
+    return switch (status) {
+      case 404 -> server.host(endpoint).hasServed(path);
+      case 408, 421, 425, 429 -> true;
+      case 501, 505 -> false;
+      default -> status >= 500;
+    };
   }
 
   /** Adds its own headers to Host and Authorization, and sends the request. */
@@ -165,6 +196,7 @@ public abstract class HttpExchange<T, E extends Exception>
   }
 
   private void start(ChannelHandlerContext ctx) {
+    sentAt = server.clock.nanoTime();
     int timeout = settings.authTimeoutMillis();
     timer = ctx.executor().schedule(this::onTimeout, timeout, TimeUnit.MILLISECONDS);
     HttpHeaders headers = new DefaultHttpHeaders().set(HttpHeaderNames.HOST, endpoint.toString());

@@ -2,12 +2,16 @@ package org.questdbsf.net;
 
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
@@ -29,7 +33,7 @@ public final class Server {
   /** The login names its secret as the user did, so it outlasts a rotation. Never display it. */
   private record Key(Set<Endpoint> hosts, List<Object> login) {}
 
-  private final Clock clock;
+  final Clock clock;
   private final ConnectionPermits permits;
   private final Map<Endpoint, Host> hosts = new ConcurrentHashMap<>();
   private final Map<Class<?>, Object> parts = new ConcurrentHashMap<>();
@@ -80,6 +84,18 @@ public final class Server {
     return endpoints.stream().sorted(Comparator.comparing(e -> host(e).isDown())).toList();
   }
 
+  /** The paths that have worked at each address, for {@link #learn} in another process. */
+  public Map<Endpoint, Set<String>> worked() {
+    Map<Endpoint, Set<String>> paths = new HashMap<>();
+    hosts.forEach((endpoint, host) -> paths.put(endpoint, new HashSet<>(host.paths)));
+    return paths;
+  }
+
+  /** Takes over what has worked elsewhere, so that an outage is not taken for a wrong address. */
+  public void learn(Map<Endpoint, Set<String>> worked) {
+    worked.forEach((endpoint, paths) -> host(endpoint).paths.addAll(paths));
+  }
+
   /** The server's one object of this type, which is created on first use. */
   public <T> T part(Class<T> type, Supplier<T> factory) {
     return type.cast(parts.computeIfAbsent(type, key -> factory.get()));
@@ -91,6 +107,8 @@ public final class Server {
     private static final int COST_FACTOR = 20;
 
     private final Map<Class<?>, Object> hostParts = new ConcurrentHashMap<>();
+    private final Set<String> paths = ConcurrentHashMap.newKeySet();
+    private final AtomicLong roundTrip = new AtomicLong(Long.MAX_VALUE);
     private volatile long downUntil = clock.nanoTime();
 
     /** Records that an attempt which began at this time got no usable answer. */
@@ -102,6 +120,26 @@ public final class Server {
     /** Records that an attempt succeeded. */
     public void answered() {
       downUntil = clock.nanoTime();
+    }
+
+    /** Records that QuestDB itself has answered, at this path, a request of this time. */
+    void served(String path, long sentAt) {
+      paths.add(path);
+      roundTrip.accumulateAndGet(clock.nanoTime() - sentAt, Math::min);
+    }
+
+    /** Whether QuestDB has ever answered at this path. */
+    public boolean hasServed(String path) {
+      return paths.contains(path);
+    }
+
+    boolean hasWorked() {
+      return !paths.isEmpty();
+    }
+
+    /** The time of the quickest answer so far. */
+    public long roundTripMillis() {
+      return TimeUnit.NANOSECONDS.toMillis(roundTrip.get());
     }
 
     boolean isDown() {

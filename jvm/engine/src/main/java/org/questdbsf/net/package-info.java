@@ -3,9 +3,9 @@
  * org.questdbsf.net.ConnectSettings}, {@link org.questdbsf.net.Credentials}, and one HTTP request
  * with its response ({@code Dialer} with {@code TlsContexts}, then {@code HttpExchange}). {@link
  * org.questdbsf.net.HostTracker} and {@link org.questdbsf.net.Backoff} decide which host to try and
- * when, and {@link org.questdbsf.net.HostRound} what their failures mean together. {@code
- * ResponseSanitizer} removes credentials and control characters from responses. {@code JsonString}
- * writes JSON strings.
+ * when, and {@link org.questdbsf.net.HostRound} what their failures mean together. {@link
+ * org.questdbsf.net.Retry} repeats such rounds. {@code ResponseSanitizer} removes credentials and
+ * control characters from responses. {@code JsonString} writes JSON strings.
  *
  * <p>{@link org.questdbsf.net.Server} holds what a process knows of a server. Its {@link
  * org.questdbsf.net.ConnectionPermits} keep send loops within a {@link

@@ -16,7 +16,9 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.WalProgress;
+import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.overwrite.TableSwap.Party;
@@ -32,19 +34,23 @@ public final class TableOverwrite {
   private static final int DROP_ATTEMPTS = 10;
   private static final long DROP_PAUSE_MILLIS = 1500;
 
+  /** How long a swap or a cleanup waits for the server. After that, the next overwrite recovers. */
+  private static final long BRIEF_MILLIS = 10_000;
+
   private static final String CHANGED = "it was altered, dropped or recreated meanwhile";
 
   /** The table's name, which a rename changes, and capacities, which the server raises itself. */
   private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
 
-  private final SqlOverHttp sql;
   private final String staging;
   private final long timeoutMillis;
   private final List<String> notes = new ArrayList<>();
+  private SqlOverHttp sql;
   private Endpoint host;
   private TableDescription original;
   private String originalDdl;
   private TableDescription staged; // null until the staging table exists, and once it is the table
+  private boolean refused;
   private boolean keepStaging;
 
   /**
@@ -54,7 +60,7 @@ public final class TableOverwrite {
    * @param timeoutMillis how long the server may apply nothing, or not answer; 0 for no limit
    */
   public TableOverwrite(SqlOverHttp sql, String staging, long timeoutMillis) {
-    this.sql = sql;
+    this.sql = sql.with(Retry.within(timeoutMillis));
     this.staging = staging;
     this.timeoutMillis = timeoutMillis;
   }
@@ -122,39 +128,65 @@ public final class TableOverwrite {
    * @param create the statement that creates the staging table; null for one like the table
    */
   public void begin(List<Endpoint> hosts, String table, String create) throws InterruptedException {
-    List<String> failures = new ArrayList<>();
-    boolean refused = false;
-    for (Endpoint candidate : hosts) {
-      host = candidate;
-      try {
-        List<String> left = recover(sql, host, table);
-        original = find(table).orElseThrow(() -> missing(table));
-        requireApplied(); // LIKE does not see an ALTER that is still in the log
-        original = find(table).orElseThrow(() -> missing(table));
-        originalDdl = ddl(original.name());
-        String like = statement("CREATE TABLE %s (LIKE %s)", staging, original.name());
-        sql.query(host, create == null ? like : create);
-        staged = find(staging).orElse(null);
-        RecordedTypes.copy(server(), original, staging);
-        LOG.info("New rows of table '{}' go to staging table '{}' on {}", table, staging, host);
-        if (!left.isEmpty()) {
-          note(
-              ("Other overwrites of table '%s' left the tables %s. Unless one is still running,"
-                      + " drop them when you no longer need their rows.")
-                  .formatted(table, left));
-        }
-        return;
-      } catch (SqlFailure e) {
-        failures.add(host + ": " + e.describe());
-        refused |= e.httpStatus() != 0;
+    try {
+      Retry.within(timeoutMillis).first(sql.server(), hosts, next -> beginOn(next, table, create));
+    } catch (ConnectFailure e) {
+      throw new SfException(
+          refused ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
+          ("cannot overwrite table '%s', because no staging table could be created: %s. The table"
+               + " is unchanged. An overwrite needs a server that lets this user create, rename and"
+               + " drop tables; or use mode(\"append\").")
+              .formatted(table, e.getMessage()));
+    }
+  }
+
+  private Endpoint beginOn(Endpoint candidate, String table, String create)
+      throws ConnectFailure, InterruptedException {
+    host = candidate;
+    try {
+      List<String> left = recover(sql.with(Retry.NEVER), host, table); // another host may be up
+      original = find(table).orElseThrow(() -> missing(table));
+      requireApplied(); // LIKE does not see an ALTER that is still in the log
+      original = find(table).orElseThrow(() -> missing(table));
+      originalDdl = ddl(original.name());
+      createStaging(
+          create == null
+              ? statement("CREATE TABLE %s (LIKE %s)", staging, original.name())
+              : create);
+      staged = find(staging).orElse(null);
+      RecordedTypes.copy(server(), original, staging);
+      LOG.info("New rows of table '{}' go to staging table '{}' on {}", table, staging, host);
+      if (!left.isEmpty()) {
+        note(
+            ("Other overwrites of table '%s' left the tables %s. Unless one is still running,"
+                    + " drop them when you no longer need their rows.")
+                .formatted(table, left));
+      }
+      return host;
+    } catch (SqlFailure e) {
+      refused |= e.httpStatus() != 0;
+      throw e.on(host);
+    }
+  }
+
+  /** Nobody else uses the name, so it tells whether a statement without an answer has run. */
+  private void createStaging(String create) throws SqlFailure, InterruptedException {
+    try {
+      sql.query(host, create);
+    } catch (SqlFailure e) {
+      if (!e.mayHaveRun()) {
+        throw e;
+      }
+      if (find(staging).isEmpty()) {
+        sql.query(host, create);
       }
     }
-    throw new SfException(
-        refused ? ErrorCode.TABLE_MISMATCH : ErrorCode.CONNECT_FAILED,
-        ("cannot overwrite table '%s', because no staging table could be created: %s. The table is"
-                + " unchanged. An overwrite needs a server that lets this user create, rename and"
-                + " drop tables; or use mode(\"append\").")
-            .formatted(table, String.join("; ", failures)));
+  }
+
+  private void waitOnlyBriefly() {
+    sql =
+        sql.with(
+            Retry.within(timeoutMillis > 0 ? Math.min(timeoutMillis, BRIEF_MILLIS) : BRIEF_MILLIS));
   }
 
   private static SfException missing(String table) {
@@ -193,7 +225,8 @@ public final class TableOverwrite {
       throw notReplaced(code(e), e.describe(), e);
     }
     StagingTables names = new StagingTables(table, staging);
-    TableSwap swap = new TableSwap(sql, host, names, timeoutMillis);
+    waitOnlyBriefly();
+    TableSwap swap = new TableSwap(sql, host, names);
     Party fresh = new Party(staging, staged.id());
     keepStaging = true; // from here on it may be all that there is under a known name
     try {
@@ -370,6 +403,7 @@ public final class TableOverwrite {
     if (keepStaging || original == null) {
       return;
     }
+    waitOnlyBriefly();
     boolean interrupted = Thread.interrupted();
     try {
       // Drop repeatedly: the server recreates the table when it reads late frames of killed tasks.

@@ -3,12 +3,11 @@ package org.questdbsf.overwrite;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.runtime.Clock;
 
 /**
  * Passes a table's name from one table to another. The server cannot do that in one step. Between
@@ -23,32 +22,16 @@ final class TableSwap {
   private static final int ATTEMPTS = 20;
   private static final int MAX_LATE_TABLES = 50;
 
-  /** How long the server may be away. After a longer outage, the next overwrite recovers. */
-  private static final long OUTAGE_MILLIS = 10_000;
-
   private final SqlOverHttp sql;
   private final Endpoint host;
   private final StagingTables names;
-  private final Clock clock;
-  private final long outageNanos;
-
-  private long answeredAt;
   private int lateTables;
   private boolean renamed;
 
-  /**
-   * Touches no server yet.
-   *
-   * @param timeoutMillis how long the server may not answer; 0 for no limit of the caller's
-   */
-  TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names, long timeoutMillis) {
+  TableSwap(SqlOverHttp sql, Endpoint host, StagingTables names) {
     this.sql = sql;
     this.host = host;
     this.names = names;
-    this.clock = sql.context().clock();
-    long millis = timeoutMillis > 0 ? Math.min(timeoutMillis, OUTAGE_MILLIS) : OUTAGE_MILLIS;
-    this.outageNanos = TimeUnit.MILLISECONDS.toNanos(millis);
-    this.answeredAt = clock.nanoTime();
   }
 
   /** A table's id, and the name that it has while it does not have the table's. */
@@ -56,7 +39,6 @@ final class TableSwap {
 
   /** Renames the table to {@code outgoing}, and gives its name to {@code incoming}. */
   void exchange(Party outgoing, Party incoming) throws SqlFailure, InterruptedException {
-    answeredAt = clock.nanoTime();
     moveAside(outgoing);
     renamed = true;
     install(incoming, null);
@@ -150,21 +132,10 @@ final class TableSwap {
   }
 
   private void rename(String from, String to) throws SqlFailure, InterruptedException {
-    sql.query(host, StagingTables.rename(from, to));
+    sql.with(Retry.NEVER).query(host, StagingTables.rename(from, to));
   }
 
   private Map<String, Long> list() throws SqlFailure, InterruptedException {
-    while (true) {
-      try {
-        Map<String, Long> ids = StagingTables.list(sql, host, names.table());
-        answeredAt = clock.nanoTime();
-        return ids;
-      } catch (SqlFailure e) {
-        if (e.isPermanent() || clock.nanoTime() - answeredAt > outageNanos) {
-          throw e;
-        }
-      }
-      Thread.sleep(PAUSE_MILLIS);
-    }
+    return StagingTables.list(sql, host, names.table());
   }
 }

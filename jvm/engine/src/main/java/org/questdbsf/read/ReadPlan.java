@@ -1,13 +1,14 @@
 package org.questdbsf.read;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import org.questdbsf.metadata.Sql;
-import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlResult;
 
 /**
@@ -25,11 +26,8 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows, long rowBytes) {
   /** A cut moves to the edge of a partition that is at most this part of a range away. */
   private static final int NEAR = 8;
 
-  /** Runs a statement on the server that will be read. */
-  public interface Server {
-    /** Returns its result. */
-    SqlResult query(String statement) throws SqlFailure, InterruptedException;
-  }
+  /** A server refuses a union that is nested too deeply. */
+  private static final int UNION_PARTS = 64;
 
   /** Rows of one partition, none before {@code first}, which is null if it is not known. */
   private record Piece(Long first, long rows) {}
@@ -37,20 +35,21 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows, long rowBytes) {
   /**
    * Plans ranges with about the same number of rows each. Rows of one time stay together.
    *
+   * @param server runs a statement on the server that will be read
    * @param wanted the table, and the times outside which no row is wanted
    * @param ranges the number of ranges for a number of rows
    */
-  public static ReadPlan of(Server server, Select wanted, LongUnaryOperator ranges)
-      throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT cast(minTimestamp AS long) oldest, cast(maxTimestamp AS long) newest, numRows,"
-            + " diskSize FROM table_partitions(%s) WHERE attached AND numRows > 0 ORDER BY oldest";
-    List<List<Object>> partitions =
-        server.query(query.formatted(Sql.literal(wanted.table()))).rows();
+  public static ReadPlan of(
+      Function<String, SqlResult> server,
+      TableLayout layout,
+      Select wanted,
+      LongUnaryOperator ranges) {
+    List<List<Object>> partitions = layout.partitions();
     List<Piece> pieces = pieces(server, wanted, partitions);
     long rows = pieces.stream().mapToLong(Piece::rows).sum();
     long count = wanted.designated() == null ? 1 : Math.min(rows, ranges.applyAsLong(rows));
     Set<Long> cuts = new TreeSet<>();
+    List<String> samples = new ArrayList<>();
     int index = 0;
     long before = 0;
     for (long k = 1; k < count; k++) {
@@ -66,9 +65,10 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows, long rowBytes) {
       } else if (index + 1 < pieces.size() && piece.rows() - offset <= near) {
         cuts.add(pieces.get(index + 1).first());
       } else {
-        timeAt(server, wanted, piece.first(), offset).ifPresent(cuts::add);
+        samples.add(timeAt(wanted, piece.first(), offset));
       }
     }
+    cuts.addAll(numbers(server, samples));
     return new ReadPlan(
         List.copyOf(cuts),
         OptionalLong.of(rows),
@@ -81,40 +81,48 @@ public record ReadPlan(List<Long> cuts, OptionalLong rows, long rowBytes) {
         .sum();
   }
 
-  private static List<Piece> pieces(Server server, Select wanted, List<List<Object>> partitions)
-      throws SqlFailure, InterruptedException {
+  private static List<Piece> pieces(
+      Function<String, SqlResult> server, Select wanted, List<List<Object>> partitions) {
     long lower = wanted.lower() == null ? Long.MIN_VALUE : wanted.lower();
     long upper = wanted.upper() == null ? Long.MAX_VALUE : wanted.upper();
     List<Piece> pieces = new ArrayList<>();
+    List<String> counts = new ArrayList<>();
     for (List<Object> row : partitions) {
       if (!(row.get(0) instanceof Long oldest && row.get(1) instanceof Long newest)) {
         // A table without partitions lists no times.
-        return List.of(new Piece(wanted.lower(), count(server, wanted)));
+        return List.of(new Piece(wanted.lower(), numbers(server, List.of(wanted.sql())).get(0)));
       }
       if (oldest >= lower && newest < upper) {
         pieces.add(new Piece(oldest, (Long) row.get(2)));
       } else if (newest >= lower && oldest < upper) {
         long first = Math.max(oldest, lower);
         long end = Math.min(newest + 1, upper);
-        pieces.add(new Piece(first, count(server, between(wanted, first, end))));
+        pieces.add(new Piece(first, -1));
+        counts.add(between(wanted, first, end).sql());
       }
     }
+    Iterator<Long> counted = numbers(server, counts).iterator();
+    pieces.replaceAll(piece -> piece.rows() < 0 ? new Piece(piece.first(), counted.next()) : piece);
     return pieces;
   }
 
-  private static long count(Server server, Select range) throws SqlFailure, InterruptedException {
-    return (Long) server.query(range.sql()).rows().get(0).get(0);
+  /** The results of queries for one number each, in their order. */
+  private static List<Long> numbers(Function<String, SqlResult> server, List<String> queries) {
+    List<Long> numbers = new ArrayList<>();
+    for (int i = 0; i < queries.size(); i += UNION_PARTS) {
+      List<String> parts = queries.subList(i, Math.min(queries.size(), i + UNION_PARTS));
+      SqlResult result = server.apply(String.join(" UNION ALL ", parts));
+      result.rows().forEach(row -> numbers.add((Long) row.get(0)));
+    }
+    return numbers;
   }
 
-  /** The server skips rows by the page, without reading them. Empty if the rows are gone. */
-  private static OptionalLong timeAt(Server server, Select wanted, Long first, long offset)
-      throws SqlFailure, InterruptedException {
+  /** The server skips rows by the page, without reading them. Finds nothing if they are gone. */
+  private static String timeAt(Select wanted, Long first, long offset) {
     String time = Sql.identifier(wanted.designated());
     String where = first == null ? "" : " WHERE " + time + " >= " + Sql.time(first);
-    String query =
-        "SELECT cast(%s AS long) FROM (SELECT %s FROM %s%s LIMIT %s, %s)"
-            .formatted(time, time, wanted.from(), where, offset, offset + 1);
-    return server.query(query).rows().stream().mapToLong(row -> (Long) row.get(0)).findAny();
+    return "SELECT cast(%s AS long) FROM (SELECT %s FROM %s%s LIMIT %s, %s)"
+        .formatted(time, time, wanted.from(), where, offset, offset + 1);
   }
 
   /**

@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
@@ -16,6 +15,7 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -56,31 +56,39 @@ public record ReadSource(String name, String from, List<String> tables) implemen
   }
 
   /**
-   * Asks a server for the columns. A view is described as a query is, without a name.
+   * Asks a server what this is now. A query is described as a table without a name.
    *
-   * @throws SfException TABLE_MISSING
+   * @param waits whether to wait for acknowledged changes, which may also add a column or an index
+   * @throws SfException TABLE_MISSING or TABLE_SUSPENDED
    */
-  public TableDescription describe(SqlOverHttp sql, Endpoint host)
+  public TableState current(SqlOverHttp sql, Endpoint host, boolean waits)
       throws SqlFailure, InterruptedException {
     if (name == null) {
-      SqlResult header = sql.query(host, "SELECT * FROM " + from + " LIMIT 0");
+      if (waits) {
+        awaitApplied(sql, host);
+      }
+      SqlResult header = sql.queryAside(host, "SELECT * FROM " + from + " LIMIT 0");
       Map<String, String> types = new LinkedHashMap<>();
       for (int i = 0; i < header.columns().size(); i++) {
         types.put(header.columns().get(i), header.types().get(i));
       }
-      return TableDescription.ofQuery(types);
+      return TableState.of(TableDescription.ofQuery(types), null);
     }
-    Optional<TableDescription> found = TableCache.of(sql, host).describe(name);
-    if (found.isEmpty()) {
+    TableState state = TableCache.of(sql, host).current(name);
+    if (state.table() == null) {
       throw new SfException(
           ErrorCode.TABLE_MISSING,
           "table '%s' does not exist on %s; correct the name, or set query for a SELECT."
               .formatted(name, host));
     }
-    TableDescription table = found.get();
-    return table.kind() == TableDescription.Kind.VIEW
-        ? TableDescription.ofQuery(table.columns())
-        : table;
+    if (waits && state.table().kind() == TableDescription.Kind.VIEW) {
+      awaitApplied(sql, host);
+    } else if (waits && !state.settled()) {
+      ServerTables.awaitApplied(sql, host, state.table().name(), ServerTables.TIMEOUT_MILLIS);
+    } else {
+      return state;
+    }
+    return current(sql, host, false);
   }
 
   /**
@@ -112,7 +120,7 @@ public record ReadSource(String name, String from, List<String> tables) implemen
       return;
     }
     String explain = "EXPLAIN SELECT " + Select.NO_COVERING + " * FROM " + from;
-    if (COVERED_WRONGLY.matcher(sql.query(host, explain).rows().toString()).find()) {
+    if (COVERED_WRONGLY.matcher(sql.queryAside(host, explain).rows().toString()).find()) {
       throw new SfException(
           ErrorCode.QUERY_FAILED,
           ("the %s looks up nulls or a list in a covering index, for which QuestDB can give wrong"

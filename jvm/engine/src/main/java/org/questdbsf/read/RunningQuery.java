@@ -1,17 +1,24 @@
 package org.questdbsf.read;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.LongConsumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.Retry;
 import org.questdbsf.net.query.QueryConnection;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.result.Decompressor;
 import org.questdbsf.qwp.result.QueryMessages;
 import org.questdbsf.qwp.result.ResultBatch;
+import org.questdbsf.qwp.result.ResultColumn;
 import org.questdbsf.qwp.result.ResultDecoder;
 import org.questdbsf.qwp.result.ResultDecoder.Kind;
+import org.questdbsf.qwp.result.ResultType;
+import org.questdbsf.runtime.Clock;
 
-/** One statement on a connection of its own. */
+/** A connection that runs one statement at a time. */
 final class RunningQuery implements AutoCloseable {
   private final ReadServers servers;
   private final QueryConnection connection;
@@ -32,7 +39,25 @@ final class RunningQuery implements AutoCloseable {
   /** Sends the statement. The server stays about {@code window} bytes ahead of {@link #next}. */
   void start(String sql, long window) {
     this.window = window;
+    taken = 0;
+    ended = false;
+    decoder.nextQuery();
     connection.send(QueryMessages.request(sql, window));
+  }
+
+  /** Asks for a table's version, before or after a statement. */
+  TableVersion version(String table) throws QueryInterrupted, InterruptedException {
+    start(TableVersion.query(table), Integer.MAX_VALUE);
+    ResultBatch batch = new ResultBatch(List.of(new ResultType(QwpType.VARCHAR, 0)));
+    TableVersion version = TableVersion.NONE;
+    while (next(batch)) {
+      ResultColumn text = batch.columns().get(0);
+      int length = text.end(0) - text.start(0);
+      version =
+          TableVersion.parse(
+              new String(text.bytes(), text.start(0), length, StandardCharsets.UTF_8));
+    }
+    return version;
   }
 
   /** Reads the next batch that has rows; false after the last row of a whole result. */
@@ -70,15 +95,16 @@ final class RunningQuery implements AutoCloseable {
   }
 
   private byte[] receive() throws QueryInterrupted, InterruptedException {
-    long start = servers.now();
+    Clock clock = servers.sql().context().clock();
+    long start = clock.nanoTime();
     try {
       do {
-        servers.checkCancelled();
-        byte[] message = connection.poll(ReadServers.POLL_MILLIS);
+        servers.retry().cancellation().run();
+        byte[] message = connection.poll(Retry.POLL_MILLIS);
         if (message != null) {
           return message;
         }
-      } while (servers.millisSince(start) < servers.silenceMillis());
+      } while ((clock.nanoTime() - start) / 1_000_000 < servers.silenceMillis());
     } catch (IOException e) {
       throw new QueryInterrupted("the connection was lost: " + e.getMessage(), false);
     }

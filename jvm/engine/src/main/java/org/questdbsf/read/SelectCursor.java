@@ -3,11 +3,13 @@ package org.questdbsf.read;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.questdbsf.convert.ColumnType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Backoff;
+import org.questdbsf.net.ConnectFailure;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
 import org.questdbsf.net.query.QueryConnection;
 import org.questdbsf.qwp.LittleEndian;
 import org.questdbsf.qwp.QwpType;
@@ -15,7 +17,6 @@ import org.questdbsf.qwp.result.Decompressor;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.qwp.result.ResultColumn;
 import org.questdbsf.qwp.result.ResultType;
-import org.questdbsf.runtime.EngineContext;
 
 /**
  * Runs one {@link Select} and hands out each of its rows once, or fails. For one thread.
@@ -26,14 +27,17 @@ import org.questdbsf.runtime.EngineContext;
  * exact only if the table has not changed.
  *
  * <p>A name may pass to another table at any time. So where several queries make up one read, the
- * table's identity is checked before each query and after the last.
+ * table's identity is checked before each query and after the last, on the query's own connection.
  */
 public final class SelectCursor implements AutoCloseable {
   /** Bytes that the server may send ahead: a few batches. */
   private static final long WINDOW = 4 << 20;
 
-  /** Larger, so that more results that cannot be continued arrive within the server's limit. */
-  private static final long UNORDERED_WINDOW = 32 << 20;
+  /** For each millisecond of a round trip, so that the distance does not limit the rate. */
+  private static final long WINDOW_PER_MILLI = 400 << 10;
+
+  /** Also for a result that cannot be continued, so that it arrives within the server's limit. */
+  private static final long MAX_WINDOW = 32 << 20;
 
   /** Above this size of the symbol dictionary, a new query starts a new one if that is safe. */
   private static final long SYMBOL_BYTES = 8 << 20;
@@ -68,7 +72,8 @@ public final class SelectCursor implements AutoCloseable {
   private RunningQuery query;
   private String identity;
   private int heldBytes;
-  private Optional<List<Object>> version = Optional.empty();
+  private Endpoint host; // of the last connection
+  private TableVersion version = TableVersion.NONE;
   private String interruption;
   private boolean skipping;
   private long rowsAtStart;
@@ -85,23 +90,21 @@ public final class SelectCursor implements AutoCloseable {
    *
    * @param types the types of the select's columns
    * @param zstd needed only if the settings ask for compression
-   * @param cancellation is run often during a wait, and ends the read by throwing
    */
   public SelectCursor(
       CursorSettings settings,
       Select select,
       List<ColumnType> types,
       Decompressor zstd,
-      Runnable cancellation,
-      EngineContext context) {
+      ReadServers servers) {
     this.select = select.table() == null ? select : select.withDesignated();
     this.settings = settings;
     this.zstd = zstd;
     this.identity = settings.identity();
-    this.servers = new ReadServers(settings.connection(), context, cancellation);
+    this.servers = servers;
     int timeColumn = select.table() == null ? -1 : this.select.designatedIndex();
     this.position = new ReadPosition(timeColumn, select.descending());
-    this.backoff = servers.backoff();
+    this.backoff = servers.retry().backoff();
     List<ResultType> expected = new ArrayList<>();
     types.forEach(type -> expected.add(resultType(type)));
     if (types.isEmpty()) {
@@ -138,7 +141,7 @@ public final class SelectCursor implements AutoCloseable {
       return batch;
     } catch (SfException e) {
       String source = select.table() == null ? "the query" : "table '" + select.table() + "'";
-      String server = servers.endpoint() == null ? "" : " from " + servers.endpoint();
+      String server = host == null ? "" : " from " + host;
       throw new SfException(
           e.code(), "cannot read " + source + server + ": " + e.detail(), e.getCause());
     } finally {
@@ -177,7 +180,9 @@ public final class SelectCursor implements AutoCloseable {
       } catch (SfException e) {
         if (query != null) { // a dropped or replaced table is the better explanation
           endQuery();
-          checkIdentity();
+          if (identity != null && e.code() != ErrorCode.CONNECT_FAILED) {
+            checkIdentity(versionBySql());
+          }
         }
         throw e;
       }
@@ -188,25 +193,59 @@ public final class SelectCursor implements AutoCloseable {
     return null;
   }
 
-  private void start() throws InterruptedException {
+  private void start() throws QueryInterrupted, InterruptedException {
     if (attemptsWithoutRows > 0) {
-      servers.pause(backoff.nextSleepMillis());
+      servers.retry().pause(backoff.nextSleepMillis());
     }
-    long window = position.isOrdered() ? WINDOW : UNORDERED_WINDOW;
     rowsAtStart = position.rows();
     skipping = position.rowsAtTime() > 0;
-    if (identity == null && position.isOrdered()) {
-      identity = servers.identity(false, select.table()).orElse("");
-    } else {
-      checkIdentity();
+    query = new RunningQuery(servers, connect(), zstd, bytes -> bytesRead += bytes);
+    if (identity != null || position.isOrdered()) {
+      boolean anyTable = settings.identity() == null && rowsAtStart == 0;
+      boolean seen = anyTable && resumes == 0 && settings.seen() != null;
+      TableVersion now = seen ? settings.seen() : query.version(select.table());
+      if (settings.awaitsWal() && rowsAtStart == 0 && now.applied() < now.logged()) {
+        servers.only(host).tables().awaitApplied(select.table());
+        now = query.version(select.table());
+      }
+      identity = anyTable ? now.identity() : identity;
+      checkIdentity(now);
+      version = skipping ? version : now;
     }
-    if (position.isOrdered() && !skipping) {
-      version = servers.version(select.table());
-    }
-    QueryConnection connection = servers.connect(rowsAtStart > 0, 2 * window, headers());
-    query = new RunningQuery(servers, connection, zstd, bytes -> bytesRead += bytes);
+    long far = servers.sql().server().host(host).roundTripMillis() * WINDOW_PER_MILLI;
+    long window = position.isOrdered() ? Math.max(WINDOW, Math.min(far, MAX_WINDOW)) : MAX_WINDOW;
     Select rest = rowsAtStart == 0 ? select : select.continuedAt(position.time(), rowsAtStart);
     query.start(rest.sql(position.rowsAtTime()), window);
+  }
+
+  private QueryConnection connect() throws InterruptedException {
+    Map<String, String> headers = headers();
+    List<Endpoint> hosts = rowsAtStart > 0 ? List.of(host) : servers.hosts();
+    HostRound.Attempt<QueryConnection> open =
+        next -> {
+          host = next;
+          return servers.open(next, 2 * MAX_WINDOW, headers);
+        };
+    try {
+      return servers.retry().first(servers.sql().server(), hosts, open);
+    } catch (ConnectFailure e) {
+      boolean denied = e.kind() == ConnectFailure.Kind.AUTH;
+      throw new SfException(
+          denied ? ErrorCode.AUTH_FAILED : ErrorCode.CONNECT_FAILED, e.getMessage(), e);
+    }
+  }
+
+  private TableVersion versionBySql() {
+    return TableVersion.of(servers.only(host).tables().query(TableVersion.query(select.table())));
+  }
+
+  /** All rows have arrived, so a failure of their connection no longer matters. */
+  private TableVersion versionAtEnd() throws InterruptedException {
+    try {
+      return query.version(select.table());
+    } catch (QueryInterrupted | SfException e) {
+      return versionBySql();
+    }
   }
 
   private Map<String, String> headers() {
@@ -217,9 +256,8 @@ public final class SelectCursor implements AutoCloseable {
   }
 
   /** Fails if the name now belongs to another table than the one that the read began on. */
-  private void checkIdentity() throws InterruptedException {
-    if (identity != null
-        && !identity.equals(servers.identity(position.rows() > 0, select.table()).orElse(""))) {
+  private void checkIdentity(TableVersion now) {
+    if (!identity.equals(now.identity())) {
       throw new SfException(
           ErrorCode.READ_INTERRUPTED,
           "it was dropped, renamed or overwritten since this read began, and the rows of two"
@@ -233,7 +271,7 @@ public final class SelectCursor implements AutoCloseable {
     boolean more = query.next(spare);
     // The new query has taken its snapshot by now. If the table's version is still the same, both
     // queries see the same rows, so skipping by count is exact.
-    if (skipping && !version.equals(servers.version(select.table()))) {
+    if (skipping && !version.equals(versionBySql())) {
       throw cannotContinue("the table has changed, and many rows share one designated time");
     }
     skipping = false;
@@ -247,10 +285,10 @@ public final class SelectCursor implements AutoCloseable {
     } else {
       spare.setRows(0);
       complete = true;
-      endQuery();
       if (settings.identity() != null || rowsAtStart > 0) {
-        checkIdentity();
+        checkIdentity(versionAtEnd());
       }
+      endQuery();
     }
     swap();
     if (spare.rows() > 0) {
@@ -298,7 +336,7 @@ public final class SelectCursor implements AutoCloseable {
     if (position.rows() > 0 && !position.isOrdered()) {
       throw cannotContinue("only a table with a designated timestamp can be continued");
     }
-    if (position.rowsAtTime() > 0 && version.isEmpty()) {
+    if (position.rowsAtTime() > 0 && !version.isSettled()) {
       throw cannotContinue("the table may have changed, and many rows share one designated time");
     }
     if (position.rows() > rowsAtStart) {

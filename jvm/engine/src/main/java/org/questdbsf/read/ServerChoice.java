@@ -4,16 +4,17 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectFailure;
-import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
+import org.questdbsf.net.Server;
 import org.questdbsf.net.query.QueryConnection;
-import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.result.ServerInfo;
 import org.slf4j.Logger;
 
@@ -31,31 +32,49 @@ public record ServerChoice(String target, String zone) {
   private record Answer(Endpoint host, ServerInfo info) {}
 
   /**
-   * Returns the best server; if none answers, all servers in their order.
+   * Returns the best server; if none answers, all servers, whose SQL then tells why.
    *
    * @throws SfException CONNECT_FAILED if the target is {@code primary} and only replicas answer
    */
-  public ServerTables among(ConnectSettings settings) {
-    SqlOverHttp sql = new SqlOverHttp(settings);
-    List<Endpoint> hosts = settings.endpoints();
+  public ServerTables among(ReadServers servers) {
+    List<Endpoint> hosts = servers.hosts();
     if (hosts.size() == 1 && !"primary".equals(target)) {
-      return new ServerTables(sql, hosts);
+      return servers.tables();
     }
     List<Answer> answers = new ArrayList<>();
-    for (Endpoint host : hosts) {
-      greeting(sql, settings, host).ifPresent(info -> answers.add(new Answer(host, info)));
-      if (answers.stream().anyMatch(answer -> rank(answer) == 0)) {
-        break;
+    try {
+      Answer best =
+          servers.retry().rounds(servers.sql().server(), round -> best(servers, round, answers));
+      if (!suits(best.info())) {
+        reportOtherRole(hosts);
+      }
+      return servers.only(best.host()).tables();
+    } catch (ConnectFailure e) {
+      if (!answers.isEmpty()) {
+        reportOtherRole(hosts);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the next request reports it
+    }
+    return new ServerTables(servers.sql(), hosts);
+  }
+
+  /** Empty if no server answers, or if the primary is required and may come back. */
+  private Optional<Answer> best(ReadServers servers, HostRound round, List<Answer> answers)
+      throws InterruptedException {
+    Server server = servers.sql().server();
+    answers.clear();
+    for (Endpoint host : server.byHealth(servers.hosts())) {
+      if (answers.stream().noneMatch(answer -> rank(answer) == 0)) {
+        round.first(server, List.of(host), next -> greeting(servers, next)).ifPresent(answers::add);
       }
     }
-    Answer best = answers.stream().min(Comparator.comparingInt(this::rank)).orElse(null);
-    if (best == null) {
-      return new ServerTables(sql, hosts);
-    }
-    if (!suits(best.info())) {
-      reportOtherRole(hosts);
-    }
-    return new ServerTables(sql, List.of(best.host()));
+    round
+        .failures()
+        .forEach(e -> LOG.info("Not reading from {}: {}", e.endpoint(), e.getMessage()));
+    return answers.stream()
+        .min(Comparator.comparingInt(this::rank))
+        .filter(best -> suits(best.info()) || !"primary".equals(target) || !round.mayPass());
   }
 
   private void reportOtherRole(List<Endpoint> hosts) {
@@ -87,21 +106,19 @@ public record ServerChoice(String target, String zone) {
     return "any".equals(target) || info.replica() == "replica".equals(target);
   }
 
-  private static Optional<ServerInfo> greeting(
-      SqlOverHttp sql, ConnectSettings settings, Endpoint host) {
+  private static Answer greeting(ReadServers servers, Endpoint host)
+      throws ConnectFailure, InterruptedException {
+    QueryConnection connection = servers.open(host, QUEUE_BYTES, Map.of());
     try {
-      QueryConnection connection = QueryConnection.open(host, settings, QUEUE_BYTES, sql.context());
-      try {
-        return Optional.ofNullable(connection.poll(settings.authTimeoutMillis()))
-            .map(ServerInfo::of);
-      } finally {
-        connection.close();
+      byte[] greeting = connection.poll(servers.config().authTimeoutMillis());
+      if (greeting == null) {
+        throw new IOException("no greeting within auth_timeout_ms");
       }
-    } catch (ConnectFailure | IOException | SfException e) {
-      LOG.info("Not reading from {}: {}", host, e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the next request reports it
+      return new Answer(host, ServerInfo.of(greeting));
+    } catch (IOException | SfException e) {
+      throw ConnectFailure.transport(host, e.getMessage(), e);
+    } finally {
+      connection.close();
     }
-    return Optional.empty();
   }
 }

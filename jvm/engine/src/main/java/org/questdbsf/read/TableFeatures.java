@@ -2,11 +2,6 @@ package org.questdbsf.read;
 
 import java.util.List;
 import java.util.Set;
-import org.questdbsf.metadata.Sql;
-import org.questdbsf.metadata.TableColumns;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 
 /**
@@ -38,14 +33,6 @@ public record TableFeatures(boolean parquet, boolean unknown) {
                   + " readOnly active attached detached attachable hasParquetGenerated isParquet"
                   + " parquetFileSize")
               .split(" "));
-
-  /** Asks a server about a table, by its name as that server spells it. */
-  public static TableFeatures of(SqlOverHttp sql, Endpoint host, String table)
-      throws SqlFailure, InterruptedException {
-    return of(
-        sql.query(host, TableColumns.query(table)),
-        sql.query(host, "SELECT * FROM table_partitions(" + Sql.literal(table) + ")"));
-  }
 
   /** Reads the results of {@code table_columns()} and {@code table_partitions()}. */
   static TableFeatures of(SqlResult columns, SqlResult partitions) {

@@ -2,10 +2,11 @@
  * Reads tables, views and queries, without Spark.
  *
  * <p>Planning: {@link org.questdbsf.read.ServerChoice}, {@link org.questdbsf.read.ReadSource} with
- * {@code QueryText} and {@code TableNames}, {@link org.questdbsf.read.TableFeatures}, and {@link
- * org.questdbsf.read.ReadPlan}, which makes a {@link org.questdbsf.read.Select} for each range.
- * Running one: {@link org.questdbsf.read.SelectCursor} with {@code ReadServers}, {@code
- * RunningQuery}, {@code BatchSize} and {@code ReadPosition}.
+ * {@code QueryText} and {@code TableNames}, {@link org.questdbsf.read.TableLayout} with {@code
+ * TableFeatures}, and {@link org.questdbsf.read.ReadPlan}, which makes a {@link
+ * org.questdbsf.read.Select} for each range. Running one: {@link org.questdbsf.read.SelectCursor}
+ * with {@code ReadServers}, {@code RunningQuery}, {@code TableVersion}, {@code BatchSize} and
+ * {@code ReadPosition}.
  *
  * <p>Must not depend on: anything that only writes use.
  */

@@ -68,9 +68,9 @@ class SelectCursorTest extends WithTestServer {
   private SelectCursor open(Select select, QwpType... types) {
     SenderConfig config = SenderConfig.parse("ws::addr=" + addresses + ";" + options);
     List<ColumnType> planned = List.of(types).stream().map(ColumnType::of).toList();
-    var settings = new CursorSettings(config, identity, rowBytes, 16_384, 0);
-    cursors.add(
-        new SelectCursor(settings, select, planned, null, cancellation, EngineContext.shared()));
+    var settings = new CursorSettings(identity, null, false, rowBytes, 16_384, 0);
+    var servers = ReadServers.of(config, false, cancellation, EngineContext.shared());
+    cursors.add(new SelectCursor(settings, select, planned, null, servers));
     return cursors.get(cursors.size() - 1);
   }
 

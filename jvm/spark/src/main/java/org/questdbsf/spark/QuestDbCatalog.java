@@ -24,7 +24,6 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
-import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.spark.catalog.CachedTables;
@@ -37,6 +36,7 @@ import org.questdbsf.spark.catalog.Redaction;
 import org.questdbsf.spark.catalog.TableProperties;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.options.OptionRules;
+import org.questdbsf.spark.read.ReadTable;
 
 /**
  * The tables of a QuestDB in Spark SQL: {@code
@@ -49,7 +49,6 @@ import org.questdbsf.spark.options.OptionRules;
 public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamespaces {
   private String name;
   private CatalogOptions options;
-  private ServerTables server;
   private CachedTables cached;
 
   @Override
@@ -58,7 +57,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     this.name = name;
     this.cached = new CachedTables(name);
     this.options = raised(() -> new CatalogOptions(given));
-    this.server = raised(options::server);
+    raised(options::server); // refuses wrong options at once
   }
 
   @Override
@@ -69,7 +68,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
   @Override
   public Identifier[] listTables(String[] namespace) throws NoSuchNamespaceException {
     requireNamespace(namespace);
-    return raised(server::list).stream()
+    return raised(options.server()::list).stream()
         .filter(table -> !table.equalsIgnoreCase(RecordedTypes.TABLE))
         .map(table -> Identifier.of(namespace, table))
         .toArray(Identifier[]::new);
@@ -82,7 +81,14 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   @Override
   public Table loadTable(Identifier table) throws NoSuchTableException {
-    return load(table, existing(table));
+    Optional<ReadTable> found =
+        namespaceExists(table.namespace())
+            ? raised(
+                () -> ReadTable.find(options.forRead(table.name(), Map.of()), SinkException::of))
+            : Optional.empty();
+    ReadTable read = found.orElseThrow(() -> new NoSuchTableException(table));
+    cached.loaded(read.described().name(), table);
+    return new CatalogTable(cached, table, options, read);
   }
 
   private CatalogTable load(Identifier spelling, TableDescription table) {
@@ -95,7 +101,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Identifier table, StructType schema, Transform[] partitioning, Map<String, String> properties)
       throws TableAlreadyExistsException, NoSuchNamespaceException {
     stageCreate(table, schema, partitioning, properties).commitStagedChanges();
-    return load(table, raised(() -> CatalogTable.require(server, table.name())));
+    return load(table, raised(() -> CatalogTable.require(options.server(), table.name())));
   }
 
   @Override
@@ -154,7 +160,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     } finally { // some changes may have run
       cached.refresh(SparkSession.active(), found.name(), null);
     }
-    return load(table, raised(() -> CatalogTable.require(server, found.name())));
+    return load(table, raised(() -> CatalogTable.require(options.server(), found.name())));
   }
 
   @Override
@@ -163,7 +169,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     if (found.isPresent()) {
       execute("DROP TABLE %s", raised(() -> CatalogTable.changeable(found.get())).name());
       cached.uncache(SparkSession.active(), found.get().name(), null);
-      RecordedTypes.forget(server, found.get());
+      RecordedTypes.forget(options.server(), found.get());
     }
     return found.isPresent();
   }
@@ -185,7 +191,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
     if (!namespaceExists(Arrays.copyOfRange(namespace, start, namespace.length))) {
       throw noNamespaces();
     }
-    if (raised(() -> server.describe(to.name())).isPresent()) {
+    if (raised(() -> options.server().describe(to.name())).isPresent()) {
       throw new TableAlreadyExistsException(to);
     }
     execute("RENAME TABLE %s TO %s", found.name(), to.name());
@@ -195,7 +201,9 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private void execute(String template, String... tables) {
     try {
-      server.execute(template.formatted(Stream.of(tables).map(Sql::identifier).toArray()));
+      options
+          .server()
+          .execute(template.formatted(Stream.of(tables).map(Sql::identifier).toArray()));
     } catch (SfException e) {
       throw SinkException.of(e);
     }
@@ -203,7 +211,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
 
   private Optional<TableDescription> find(Identifier table) {
     return namespaceExists(table.namespace())
-        ? raised(() -> server.describe(table.name()))
+        ? raised(() -> options.server().describe(table.name()))
         : Optional.empty();
   }
 

@@ -36,6 +36,9 @@ public final class QueryConnection {
   /** A message is at most the server's send buffer, by default 2 MiB. */
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
+  /** Proxies close a silent connection, and a task may take long over one batch. */
+  private static final long PING_SECONDS = 2;
+
   /** Follows the last message in the queue. */
   private static final byte[] END = new byte[0];
 
@@ -153,6 +156,14 @@ public final class QueryConnection {
   }
 
   private final class Frames extends SimpleChannelInboundHandler<WebSocketFrame> {
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+      Runnable ping = () -> channel.writeAndFlush(new PingWebSocketFrame());
+      var pings =
+          ctx.executor().scheduleWithFixedDelay(ping, PING_SECONDS, PING_SECONDS, TimeUnit.SECONDS);
+      channel.closeFuture().addListener(closed -> pings.cancel(false));
+    }
+
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, WebSocketFrame frame) {
       if (endReason != null) {

@@ -19,6 +19,10 @@ final class KeptConnection {
     return turn.tryLock(millis, TimeUnit.MILLISECONDS);
   }
 
+  boolean isLockedByMe() {
+    return turn.isHeldByCurrentThread();
+  }
+
   void unlock() {
     turn.unlock();
   }

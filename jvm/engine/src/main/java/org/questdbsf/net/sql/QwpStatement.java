@@ -76,11 +76,14 @@ final class QwpStatement {
 
   private QueryConnection open() throws SqlFailure, InterruptedException {
     try {
-      return QueryConnection.open(endpoint, settings, SqlExchange.MAX_BODY_BYTES, context);
+      return new SqlOverHttp(settings, context)
+          .upgrade(
+              endpoint,
+              host -> QueryConnection.open(host, settings, SqlExchange.MAX_BODY_BYTES, context));
     } catch (ConnectFailure e) {
       int status = e.httpStatus();
       String message = "a long SQL statement needs /read/v1: " + e.getMessage();
-      if (status == 0 || SqlExchange.mayPass(status)) {
+      if (status == 0 || status == 421 || e.kind() == ConnectFailure.Kind.TRANSPORT) {
         throw new SqlFailure(status, message, e);
       }
       throw new SqlFailure(Source.NO_SQL, status, message, null, null);
@@ -119,14 +122,15 @@ final class QwpStatement {
   }
 
   private byte[] next(QueryConnection connection, long start)
-      throws IOException, InterruptedException {
+      throws IOException, SqlFailure, InterruptedException {
     long left =
         settings.authTimeoutMillis()
             - TimeUnit.NANOSECONDS.toMillis(context.clock().nanoTime() - start);
     byte[] message = left > 0 ? connection.poll(left) : null;
     if (message == null) {
-      throw new IOException(
-          "no answer within " + settings.authTimeoutMillis() + " ms (auth_timeout_ms)");
+      String late = "cannot run SQL on %s: no answer within %s ms (auth_timeout_ms)";
+      throw new SqlFailure(0, late.formatted(endpoint, settings.authTimeoutMillis()), null)
+          .finalIf(true);
     }
     return message;
   }
@@ -138,11 +142,12 @@ final class QwpStatement {
     String message = endpoint + " refused the SQL: " + clean;
     return decoder.status() == STATUS_NOT_ALLOWED
         ? new SqlFailure(Source.NO_SQL, 403, message, raw, clean)
-        : new SqlFailure(Source.QUESTDB, 400, message, raw, clean);
+        : new SqlFailure(Source.QUESTDB, 400, message, raw, clean).finalIf(true);
   }
 
   private SqlFailure unreadable(String reason) {
     return new SqlFailure(
-        200, "the SQL response from " + endpoint + " cannot be read: " + reason, null);
+            200, "the SQL response from " + endpoint + " cannot be read: " + reason, null)
+        .finalIf(true);
   }
 }

@@ -11,9 +11,9 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.QueryStringEncoder;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ScheduledFuture;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -21,12 +21,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.net.Channels;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
+import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 import org.questdbsf.net.sql.SqlFailure.Source;
 
@@ -37,15 +37,13 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
   /** Ample for the expected responses: lists of tables and columns. */
   static final int MAX_BODY_BYTES = 16 << 20;
 
-  /** The statuses from 300 to 499 that may pass by themselves. */
-  private static final Set<Integer> PASSING = Set.of(408, 421, 425, 429);
-
   /**
    * A statement and the part of its result to fetch.
    *
    * @param limit the first and last row as {@code first,last}, from 1; null for all
+   * @param costly whether it may keep the server busy, and so must not be repeated if it did
    */
-  record Request(String sql, String limit) {}
+  record Request(String sql, String limit, boolean costly) {}
 
   /**
    * Rows of a result.
@@ -58,15 +56,13 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
 
   /** If the server keeps the connection, an {@link IdleHandler} replaces this one afterwards. */
   SqlExchange(Endpoint endpoint, ConnectSettings settings, String authorization, Request request) {
-    super(endpoint, settings, authorization, MAX_BODY_BYTES);
+    super(endpoint, settings, authorization, settings.sqlPath(), MAX_BODY_BYTES);
     this.request = request;
   }
 
-  /** The length of a statement in a URL. */
-  static int urlBytes(String sql) {
-    QueryStringEncoder uri = new QueryStringEncoder("");
-    uri.addParam("query", sql);
-    return uri.toString().length();
+  /** A statement as it is in a URL. */
+  static String encoded(String sql) {
+    return URLEncoder.encode(sql, StandardCharsets.UTF_8);
   }
 
   @Override
@@ -74,14 +70,10 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     headers.set(HttpHeaderNames.CONNECTION, "keep-alive");
     headers.set(HttpHeaderNames.ACCEPT, "application/json");
     headers.set(HttpHeaderNames.USER_AGENT, settings.clientId());
-    QueryStringEncoder uri = new QueryStringEncoder(settings.sqlPath());
-    uri.addParam("query", request.sql());
-    uri.addParam("count", "true"); // counts the rows that the server cuts off, too
-    if (request.limit() != null) {
-      uri.addParam("limit", request.limit());
-    }
-    FullHttpRequest get =
-        new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri.toString());
+    // The count includes the rows that the server cuts off.
+    String uri = settings.sqlPath() + "?query=" + encoded(request.sql()) + "&count=true";
+    uri += request.limit() == null ? "" : "&limit=" + encoded(request.limit());
+    FullHttpRequest get = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri);
     get.headers().set(headers);
     return ctx.writeAndFlush(get);
   }
@@ -104,11 +96,14 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
 
   @Override
   protected SqlFailure failure(String what, Throwable cause) {
-    return new SqlFailure(0, "cannot run SQL on " + endpoint + ": " + what, cause);
+    SqlFailure failure = new SqlFailure(0, "cannot run SQL on " + endpoint + ": " + what, cause);
+    failure.hungUp = !timedOut();
+    return failure.finalIf(request.costly() && timedOut());
   }
 
   /** Starts this exchange on an idle connection. Returns false if it is no longer usable. */
-  boolean startOn(Channel channel) {
+  boolean startOn(Channel channel, Server server) {
+    belongTo(server);
     return channel.eventLoop().submit(() -> replaceIdle(channel)).syncUninterruptibly().getNow();
   }
 
@@ -129,7 +124,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     if (!response.complete()) {
       int size = response.body().length;
       String problem = size >= MAX_BODY_BYTES ? "it is larger than " : "it ends after ";
-      throw unreadable(problem + size + " bytes", null);
+      throw unreadable(problem + size + " bytes", null).finalIf(size >= MAX_BODY_BYTES);
     }
     Object json;
     try {
@@ -154,6 +149,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     }
     try {
       SqlResult result = parse(body);
+      served();
       return new Page(result, body.get("count") instanceof Long n ? n : result.rows().size());
     } catch (MalformedJsonException e) {
       throw unreadable(Channels.describe(e), e);
@@ -172,16 +168,12 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
    *
    * @param own whether its body has the form of QuestDB's errors
    */
-  private static Source source(Response response, boolean own) {
+  private Source source(Response response, boolean own) {
     int status = response.status().code();
     if (status == 200 || status == 400) {
       return own ? Source.QUESTDB : response.complete() ? Source.NO_SQL : Source.TRANSPORT;
     }
     return mayPass(status) ? Source.TRANSPORT : Source.NO_SQL;
-  }
-
-  static boolean mayPass(int status) {
-    return status >= 500 || PASSING.contains(status);
   }
 
   private SqlFailure refused(Response response) {
@@ -209,7 +201,9 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
                 sanitizer.clean(response.status().toString()),
                 clean == null ? "" : ": " + clean,
                 position < 0 ? "" : " (at character " + position + ")");
-    return new SqlFailure(source(response, own), response.status().code(), message, raw, clean);
+    int status = response.status().code();
+    return new SqlFailure(source(response, own), status, message, raw, clean)
+        .finalIf(own && (request.costly() || status == 500));
   }
 
   private SqlFailure unreadable(String reason, Throwable cause) {

@@ -51,6 +51,8 @@ public final class SqlFailure extends Exception {
   private final int httpStatus;
   private final transient String rawMessage; // for classification only: may hold a credential
   private final String serverMessage;
+  private boolean isFinal;
+  boolean hungUp; // the connection ended before any response
 
   /** Creates a failure without an error text from the server. */
   SqlFailure(int httpStatus, String message, Throwable cause) {
@@ -65,6 +67,28 @@ public final class SqlFailure extends Exception {
     this.httpStatus = httpStatus;
     this.rawMessage = rawMessage;
     this.serverMessage = serverMessage;
+  }
+
+  /** Marks a failure after which {@link org.questdbsf.net.Retry} must not repeat the statement. */
+  SqlFailure finalIf(boolean condition) {
+    isFinal |= condition;
+    return this;
+  }
+
+  /** Whether the statement may have run. A proxy also sends 502 or 503 if it loses the answer. */
+  public boolean mayHaveRun() {
+    return source == Source.TRANSPORT
+        && httpStatus / 100 != 4
+        && !(getCause() instanceof ConnectFailure);
+  }
+
+  /** Whether a proxy, or a server that hangs up, may have refused a request for its length. */
+  boolean mayBeTooLong(boolean repeatable) {
+    return switch (httpStatus) {
+      case 0 -> repeatable && hungUp;
+      case 400, 413, 414, 431, 494 -> source != Source.QUESTDB;
+      default -> false;
+    };
   }
 
   /** The HTTP status; 0 if there was no response. */
@@ -107,7 +131,7 @@ public final class SqlFailure extends Exception {
 
   /** This failure as that of an attempt on a server, with this as its cause. */
   public ConnectFailure on(Endpoint host) {
-    Kind kind = isPermanent() ? Kind.MISCONFIGURED : Kind.TRANSPORT;
+    Kind kind = isFinal || isPermanent() ? Kind.MISCONFIGURED : Kind.TRANSPORT;
     if (getCause() instanceof ConnectFailure cause) {
       kind = cause.kind();
     } else if (httpStatus == UNAUTHORIZED || httpStatus == FORBIDDEN) {

@@ -4,13 +4,15 @@ import io.netty.channel.Channel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Dialer;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.HostRound;
+import org.questdbsf.net.Retry;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.SqlExchange.Page;
 import org.questdbsf.net.sql.SqlExchange.Request;
@@ -29,14 +31,11 @@ public final class SqlOverHttp {
   /** The statements that may run twice, as one does whose kept connection the server had closed. */
   private static final Pattern REPEATABLE = Pattern.compile("(?i)\\W*(select|show|explain)\\b");
 
-  /** A server reads 64 KiB of a request's head by default. The rest is left to the headers. */
-  private static final int MAX_URL_BYTES = 48 << 10;
+  /** By default a server has 63 KiB for a request's head, and keeps the statement there twice. */
+  private static final int MAX_URL_BYTES = 30 << 10;
 
   /** Any proxy takes a URL of this length, so it refuses such a request for its other headers. */
   private static final int SHORT_URL_BYTES = 2 << 10;
-
-  /** The statuses with which a proxy refuses a long URL. */
-  private static final Set<Integer> URL_TOO_LONG = Set.of(414, 431);
 
   /** Statements that belong together. */
   public interface Statements<T> {
@@ -46,6 +45,7 @@ public final class SqlOverHttp {
 
   private final ConnectSettings settings;
   private final EngineContext context;
+  private final Retry retry;
 
   /** Uses the TLS, credentials and time-outs of these settings, and the network of this process. */
   public SqlOverHttp(ConnectSettings settings) {
@@ -54,13 +54,23 @@ public final class SqlOverHttp {
 
   /** Uses these settings and the network of the given context. */
   public SqlOverHttp(ConnectSettings settings, EngineContext context) {
+    this(settings, context, Retry.NEVER);
+  }
+
+  private SqlOverHttp(ConnectSettings settings, EngineContext context, Retry retry) {
+    this.retry = retry;
     this.settings = Objects.requireNonNull(settings, "settings");
     this.context = Objects.requireNonNull(context, "context");
   }
 
   /** Returns a client whose time-outs are at most this long. */
   public SqlOverHttp within(long millis) {
-    return new SqlOverHttp(settings.within(millis), context);
+    return new SqlOverHttp(settings.within(millis), context, retry);
+  }
+
+  /** Returns a client that waits out passing failures, but repeats no change that may have run. */
+  public SqlOverHttp with(Retry patience) {
+    return new SqlOverHttp(settings, context, patience);
   }
 
   /** The context that provides the network. */
@@ -76,14 +86,72 @@ public final class SqlOverHttp {
    * @throws InterruptedException when interrupted; whether the statement ran is then unknown
    */
   public SqlResult query(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
-    return exclusively(endpoint, () -> route(endpoint, sql));
+    return exclusively(endpoint, () -> route(endpoint, new Request(sql, null, false)));
+  }
+
+  /** As {@link #query}, on a connection of its own: for a user's query, and all that reads rows. */
+  public SqlResult queryAside(Endpoint endpoint, String sql)
+      throws SqlFailure, InterruptedException {
+    return retried(endpoint, () -> route(endpoint, new Request(sql, null, true)));
+  }
+
+  /**
+   * Opens a WebSocket. After a first 404, SQL tells a withdrawn route from a server without QWP.
+   */
+  public <T> T upgrade(Endpoint endpoint, HostRound.Attempt<T> open)
+      throws ConnectFailure, InterruptedException {
+    try {
+      return open.on(endpoint);
+    } catch (ConnectFailure e) {
+      if (e.httpStatus() != 404
+          || e.kind() == ConnectFailure.Kind.TRANSPORT
+          || !server().host(endpoint).hasServed(path())) {
+        throw e;
+      }
+    }
+    try {
+      query(endpoint, "SELECT 1");
+    } catch (SqlFailure e) {
+      throw e.on(endpoint);
+    }
+    return open.on(endpoint); // the route may just have come back
   }
 
   /**
    * Waits for the server's connection, at most for the auth time-out, and keeps other threads from
-   * it meanwhile.
+   * it meanwhile. A client that retries gives the connection up for each pause, and starts over.
    */
   public <T> T exclusively(Endpoint endpoint, Statements<T> statements)
+      throws SqlFailure, InterruptedException {
+    return kept(endpoint).isLockedByMe()
+        ? statements.run()
+        : retried(endpoint, () -> locked(endpoint, statements));
+  }
+
+  private <T> T retried(Endpoint endpoint, Statements<T> statements)
+      throws SqlFailure, InterruptedException {
+    if (retry.equals(Retry.NEVER)) {
+      return statements.run();
+    }
+    try {
+      return retry
+          .first(
+              server(),
+              List.of(endpoint),
+              host -> {
+                try {
+                  return Optional.ofNullable(statements.run());
+                } catch (SqlFailure e) {
+                  throw e.on(host);
+                }
+              })
+          .orElse(null);
+    } catch (ConnectFailure e) {
+      throw ((SqlFailure) e.getCause()).finalIf(true);
+    }
+  }
+
+  private <T> T locked(Endpoint endpoint, Statements<T> statements)
       throws SqlFailure, InterruptedException {
     KeptConnection kept = kept(endpoint);
     if (!kept.lock(settings.authTimeoutMillis())) {
@@ -114,31 +182,42 @@ public final class SqlOverHttp {
   }
 
   /** Sends a statement in a URL if it fits, and otherwise over QWP. */
-  private SqlResult route(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
+  private SqlResult route(Endpoint endpoint, Request request)
+      throws SqlFailure, InterruptedException {
     if (path().equals(ConnectSettings.SQL_OFF)) {
       throw new SqlFailure(
           SqlFailure.Source.NO_SQL, 0, "SQL is turned off (sql_path=off)", null, null);
     }
-    int bytes = SqlExchange.urlBytes(sql);
-    if (bytes <= MAX_URL_BYTES) {
+    boolean repeatable = REPEATABLE.matcher(request.sql()).lookingAt();
+    int bytes = SqlExchange.encoded(request.sql()).length();
+    if (bytes <= SHORT_URL_BYTES
+        || bytes + Objects.toString(authorization(endpoint), "").length() / 2 <= MAX_URL_BYTES) {
       try {
-        return whole(endpoint, sql);
+        return whole(endpoint, request);
       } catch (SqlFailure e) {
-        if (bytes <= SHORT_URL_BYTES || !URL_TOO_LONG.contains(e.httpStatus())) {
-          throw e;
+        if (bytes <= SHORT_URL_BYTES || !e.mayBeTooLong(repeatable)) {
+          throw e.finalIf(!repeatable && e.mayHaveRun());
         }
       }
     }
-    disconnect(endpoint);
-    return new SqlOverQwp(new QwpStatement(endpoint, settings, context)).query(sql);
+    if (!request.costly()) {
+      disconnect(endpoint); // the WebSocket takes its place in the budget
+    }
+    try {
+      return new SqlOverQwp(new QwpStatement(endpoint, settings, context)).query(request.sql());
+    } catch (SqlFailure e) {
+      throw e.finalIf(!repeatable && e.mayHaveRun());
+    }
   }
 
   /** Fetches the rest of a result that {@code http.security.max.response.rows} has cut. */
-  private SqlResult whole(Endpoint endpoint, String sql) throws SqlFailure, InterruptedException {
-    Page first = page(endpoint, new Request(sql, null));
+  private SqlResult whole(Endpoint endpoint, Request request)
+      throws SqlFailure, InterruptedException {
+    Page first = page(endpoint, request);
     List<List<Object>> rows = new ArrayList<>(first.result().rows());
     while (rows.size() < first.total()) {
-      Page next = page(endpoint, new Request(sql, (rows.size() + 1) + "," + first.total()));
+      String rest = (rows.size() + 1) + "," + first.total();
+      Page next = page(endpoint, new Request(request.sql(), rest, request.costly()));
       if (next.total() != first.total()
           || !rows.addAll(next.result().rows())
           || rows.size() > first.total()) {
@@ -173,21 +252,21 @@ public final class SqlOverHttp {
     String authorization = authorization(endpoint);
     Supplier<SqlExchange> exchanges =
         () -> new SqlExchange(endpoint, settings, authorization, request);
-    KeptConnection kept = kept(endpoint);
+    KeptConnection kept = request.costly() ? new KeptConnection() : kept(endpoint);
     Channel channel = kept.take();
     SqlExchange reuse = exchanges.get();
-    if (channel != null && reuse.startOn(channel)) {
+    if (channel != null && reuse.startOn(channel, server())) {
       try {
         return read(reuse, kept);
       } catch (SqlFailure e) {
-        if (e.httpStatus() != 0
-            || reuse.timedOut()
-            || !REPEATABLE.matcher(request.sql()).lookingAt()) {
+        if (!e.hungUp || !REPEATABLE.matcher(request.sql()).lookingAt()) {
           throw e;
         }
       }
     }
-    kept.dialing(context.clock().nanoTime());
+    if (!request.costly()) { // otherwise it is not kept
+      kept.dialing(context.clock().nanoTime());
+    }
     try {
       return read(Dialer.of(context).dial(endpoint, settings, exchanges), kept);
     } catch (ConnectFailure e) {

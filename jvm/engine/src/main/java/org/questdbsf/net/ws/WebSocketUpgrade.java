@@ -41,7 +41,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
       String authorization,
       String path,
       int maxMessageBytes) {
-    super(endpoint, settings, authorization, MAX_BODY_BYTES);
+    super(endpoint, settings, authorization, path, MAX_BODY_BYTES);
     // The host is a placeholder, because names that java.net.URI refuses must work too.
     this.path = URI.create("ws://host" + path);
     this.maxMessageBytes = maxMessageBytes;
@@ -114,6 +114,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
               .formatted(sanitizer.clean(version));
       fail(failure(Kind.VERSION, 101, what, null));
     } else {
+      served();
       onUpgraded(ctx, headers);
     }
   }
@@ -153,19 +154,14 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
           role.equalsIgnoreCase("PRIMARY_CATCHUP") ? Kind.ROLE_TRANSIENT : Kind.ROLE_TOPOLOGY;
       return failure(kind, status, message, null);
     }
-    String hint =
-        status == 404 ? "; use the HTTP port of QuestDB 10 or newer, which speaks QWP" : "";
-    return failure(
-        isTransient(status) ? Kind.TRANSPORT : Kind.MISCONFIGURED, status, message + hint, null);
-  }
-
-  /** Whether a status is transient: a timeout, rate limiting, or a server down behind a proxy. */
-  private static boolean isTransient(int status) {
-    return switch (status) {
-      case 408, 421, 425, 429 -> true;
-      case 501, 505 -> false;
-      default -> status >= 500;
-    };
+    if (status == 404) {
+      message +=
+          mayPass(status)
+              ? "; this address has worked, so a proxy may have lost its route to QuestDB 10 or"
+                  + " newer"
+              : "; use the HTTP port of QuestDB 10 or newer, which speaks QWP";
+    }
+    return failure(mayPass(status) ? Kind.TRANSPORT : Kind.MISCONFIGURED, status, message, null);
   }
 
   final ConnectFailure failure(Kind kind, int status, String what, Throwable cause) {

@@ -87,6 +87,13 @@ public final class ResultDecoder {
     return kind;
   }
 
+  /** Prepares for another query on the same connection, which keeps its symbols. */
+  public void nextQuery() {
+    names.clear();
+    batches = 0;
+    rows = 0;
+  }
+
   private Kind readBatch(ResultInput in, ResultBatch into) {
     int flags = MessageHeader.flags(in.bytes(), 0);
     in.expect("the flags byte", zstd == null ? flags : flags & ~FLAG_ZSTD, BATCH_FLAGS);

@@ -55,6 +55,18 @@ class LongStatementTest extends WithTestServer {
   }
 
   @Test
+  void hasNoGapAroundTheLongestUrl() throws Exception {
+    SqlOverHttp sql = client(endpoint, "/exec");
+    sql.query(endpoint, "CREATE TABLE " + table + " (n INT)");
+    List<Integer> lengths = List.of(30_700, 30_800, 32_400, 40_000, 49_000);
+    for (int bytes : lengths) {
+      sql.query(endpoint, padded("ALTER TABLE " + table + " ADD COLUMN c" + bytes + " INT", bytes));
+    }
+    assertEquals(
+        1 + lengths.size(), sql.query(endpoint, "SELECT * FROM " + table).columns().size());
+  }
+
+  @Test
   void isNotSentIfSqlIsOff() {
     String create = padded("CREATE TABLE " + table + " (n INT)", 100_000);
     SqlOverHttp sql = client(endpoint, ConnectSettings.SQL_OFF);

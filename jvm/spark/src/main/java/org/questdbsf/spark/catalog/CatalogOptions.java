@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
@@ -12,6 +13,7 @@ import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
+import org.questdbsf.spark.read.ReadTable;
 
 /**
  * Holds a catalog's options, and merges them with the overrides of one read or write. Immutable.
@@ -60,11 +62,15 @@ public final class CatalogOptions {
 
   /** The catalog's servers. Connects to none yet. */
   public ServerTables server() {
-    return new ServerTables(connection());
+    return ReadTable.serversOf(config()).tables();
   }
 
   ConnectSettings connection() {
-    return ReadOptions.of(forRead("any", Map.of())).connection().connectSettings();
+    return config().connectSettings();
+  }
+
+  private SenderConfig config() {
+    return ReadOptions.of(forRead("any", Map.of())).connection();
   }
 
   /** The options of a read. */

@@ -59,19 +59,24 @@ public final class CatalogTable
   private String streamId;
   private volatile SfTable stream; // the micro-batches find their run by it
 
-  @SuppressWarnings("deprecation")
   public CatalogTable(
-      CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
+      CachedTables cached, Identifier spelling, CatalogOptions options, ReadTable read) {
     this.cached = cached;
     this.spelling = spelling;
     this.options = options;
     PushdownRule.install();
-    this.read = ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of);
-    // Loading the read waited for the WAL, which may have added a column. If so, describe the table
-    // again.
-    boolean current =
-        TableDefinition.visibleColumns(table).keySet().equals(Set.of(read.schema().fieldNames()));
-    this.table = current ? table : require(options.server(), table.name());
+    this.read = read;
+    this.table = read.described();
+  }
+
+  /** Loads a table whose name is known as the server spells it. */
+  public CatalogTable(
+      CachedTables cached, Identifier spelling, CatalogOptions options, TableDescription table) {
+    this(
+        cached,
+        spelling,
+        options,
+        ReadTable.of(options.forRead(table.name(), Map.of()), SinkException::of));
   }
 
   @Override

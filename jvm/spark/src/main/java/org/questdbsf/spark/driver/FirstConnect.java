@@ -11,6 +11,8 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
 import org.questdbsf.net.PortProbe;
+import org.questdbsf.net.Server;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
 import org.questdbsf.runtime.EngineContext;
@@ -35,25 +37,27 @@ final class FirstConnect {
 
   /** Returns the first server that accepts a connection, if any. */
   Optional<Endpoint> reach() throws InterruptedException {
-    return round.first(settings.endpoints(), this::attempt);
+    return round.first(
+        Server.of(settings, EngineContext.shared()), settings.endpoints(), this::attempt);
   }
 
   private Endpoint attempt(Endpoint endpoint) throws ConnectFailure, InterruptedException {
-    int shares = settings.endpoints().size() - settings.endpoints().indexOf(endpoint);
+    int shares = settings.endpoints().size() - round.failures().size();
     try {
-      open(endpoint, bounded(shares));
-      return endpoint;
+      return new SqlOverHttp(bounded(shares))
+          .upgrade(endpoint, host -> open(host, bounded(shares)));
     } catch (ConnectFailure e) {
       ConnectFailure found = PortProbe.explain(e, bounded(shares), EngineContext.shared().clock());
       throw speaksOtherScheme(found, shares) ? wrongScheme(found) : found;
     }
   }
 
-  private static void open(Endpoint endpoint, ConnectSettings bounded)
+  private static Endpoint open(Endpoint endpoint, ConnectSettings bounded)
       throws ConnectFailure, InterruptedException {
     try (QwpConnection connection =
         QwpConnection.open(endpoint, bounded, ConnectionEvents.IGNORED)) {
       connection.close(CLOSE_MILLIS);
+      return endpoint;
     }
   }
 

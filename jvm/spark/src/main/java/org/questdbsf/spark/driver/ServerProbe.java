@@ -9,8 +9,10 @@ import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HostRound;
+import org.questdbsf.net.Server;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.plan.LaneSettings;
 
 /**
@@ -36,7 +38,8 @@ record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.
     ConnectSettings settings = lanes.config().connectSettings();
     HostRound round = new HostRound();
     List<Endpoint> hosts = settings.endpoints();
-    var connection = round.first(hosts, host -> QwpConnection.open(host, settings, events));
+    Server server = Server.of(settings, EngineContext.shared());
+    var connection = round.first(server, hosts, host -> QwpConnection.open(host, settings, events));
     connection.ifPresent(owner);
     if (connection.isPresent() || round.only(Kind.AUTH) || round.only(Kind.DURABLE_NOT_GRANTED)) {
       return null;

@@ -7,19 +7,18 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.util.List;
-import org.apache.spark.TaskContext;
-import org.apache.spark.TaskKilledException;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
 import org.questdbsf.qwp.result.ResultBatch;
 import org.questdbsf.read.CursorSettings;
+import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.SelectCursor;
-import org.questdbsf.runtime.EngineContext;
 
 /** Gives the batches of one task to Spark, which closes the reader however the task ends. */
 final class BatchReader implements PartitionReader<ColumnarBatch> {
+  private final ReadServers servers;
   private final CursorSettings settings;
   private final Projection ungroupedColumns;
   private final ReadVector[] vectors;
@@ -30,10 +29,12 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
   private long discardedBytes;
 
   BatchReader(
+      ReadServers servers,
       CursorSettings settings,
       ReadPartition task,
       Projection columns,
       Projection ungroupedColumns) {
+    this.servers = servers;
     this.settings = settings;
     this.ungrouped = task.ungrouped();
     this.ungroupedColumns = ungroupedColumns;
@@ -43,15 +44,8 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
   }
 
   private void open(Select select, Projection columns) {
-    TaskContext task = TaskContext.get();
-    cursor =
-        new SelectCursor(
-            settings,
-            select,
-            columns.types(),
-            BatchReader::unzstd,
-            () -> stopIfKilled(task),
-            EngineContext.shared());
+
+    cursor = new SelectCursor(settings, select, columns.types(), BatchReader::unzstd, servers);
     positions = columns.positions();
   }
 
@@ -66,13 +60,6 @@ final class BatchReader implements PartitionReader<ColumnarBatch> {
       return content;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  /** By default, cancelling a job does not interrupt its threads. */
-  private static void stopIfKilled(TaskContext task) {
-    if (task != null && task.isInterrupted()) {
-      throw new TaskKilledException("the task was killed while it read from QuestDB");
     }
   }
 

@@ -143,8 +143,7 @@ public final class OwnReads {
         RDD<?> rdd = open.pop();
         if (seen.add(rdd)) {
           if (rdd instanceof DataSourceRDD && factoryOf(rdd) instanceof ReaderFactory readers) {
-            reads.add(
-                new Read(readers.source(), readers.settings().connection().connectSettings()));
+            reads.add(new Read(readers.source(), readers.server().config().connectSettings()));
           }
           open.addAll(parentsOf(rdd));
         }

@@ -23,8 +23,6 @@ import org.apache.spark.sql.connector.read.Statistics;
 import org.apache.spark.sql.connector.read.SupportsReportStatistics;
 import org.apache.spark.sql.connector.read.SupportsRuntimeV2Filtering;
 import org.apache.spark.sql.types.StructType;
-import org.questdbsf.config.ConnectKey;
-import org.questdbsf.config.SenderConfig;
 import org.questdbsf.metadata.ServerLimits;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
@@ -34,9 +32,13 @@ import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
+import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.Select;
+import org.questdbsf.read.TableLayout;
+import org.questdbsf.read.TableVersion;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
+import org.questdbsf.spark.read.ReadTable.Look;
 
 /**
  * One read with all that was pushed into it. It is planned once, on one server. Its tasks use only
@@ -49,13 +51,8 @@ public final class ReadScan implements Batch, SupportsReportStatistics, Supports
   /** A server groups on all its cores, so this many of its rows weigh as one that a task reads. */
   private static final long GROUPED_ROWS = 25;
 
-  /**
-   * The outcome of planning.
-   *
-   * @param identity of the table that the ranges were planned on; null for a single range
-   * @param execution the id of the SQL execution that waited for the WAL; null outside of one
-   */
-  private record Planned(Endpoint host, ReadPlan plan, String identity, String execution) {}
+  /** The outcome of planning; {@code seen} is null if it did not ask. */
+  private record Planned(Look look, ReadPlan plan, TableVersion seen) {}
 
   /**
    * What was pushed.
@@ -74,6 +71,7 @@ public final class ReadScan implements Batch, SupportsReportStatistics, Supports
 
   private final ReadTable table;
   private final ReadOptions options;
+  private final Look earlier;
   private final Select select;
   private final Projection projection;
   private final Set<ReadColumn> used;
@@ -94,15 +92,18 @@ public final class ReadScan implements Batch, SupportsReportStatistics, Supports
   /**
    * Touches no server yet.
    *
+   * @param earlier what pushdown has seen, or null
    * @param translator translates runtime filters; null if the scan takes none
    */
   ReadScan(
       ReadTable table,
       ReadOptions options,
+      Look earlier,
       Pushed pushed,
       Function<Predicate, Optional<Translation>> translator) {
     this.table = table;
     this.options = options;
+    this.earlier = earlier;
     this.select = pushed.select;
     this.projection = pushed.projection;
     this.used = pushed.used;
@@ -177,18 +178,22 @@ public final class ReadScan implements Batch, SupportsReportStatistics, Supports
     Planned made = planned();
     CursorSettings settings =
         new CursorSettings(
-            pinned(),
-            made.identity(),
+            made.plan().cuts().isEmpty() ? null : made.look().shape().identity(),
+            made.seen(),
+            false,
             made.plan().rowBytes(),
             options.maxBatchRows(),
             options.compressionLevel());
     boolean waits = options.on(ReadOption.WAIT_FOR_WAL);
     Projection asked = aggregates == null ? projection : aggregates.ofGroups();
-    return new ReaderFactory(table.source(), settings, asked, projection, waits, made.execution());
+    var worked = serverOf(made.look()).sql().server().worked();
+    var server = new ReaderFactory.Server(options.connection(), made.look().host(), worked);
+    return new ReaderFactory(
+        table.source(), server, settings, asked, projection, waits, made.look().execution());
   }
 
-  private SenderConfig pinned() {
-    return options.connection().with(ConnectKey.ADDR, planned().host().toString());
+  private ReadServers serverOf(Look look) {
+    return ReadTable.serversOf(options.connection()).only(look.host());
   }
 
   /** An upper bound: it allows for the time range and the limit, but for no other filter. */
@@ -206,7 +211,7 @@ public final class ReadScan implements Batch, SupportsReportStatistics, Supports
     if (select.limit() >= 0) {
       rows = OptionalLong.of(Math.min(select.limit(), rows.orElse(Long.MAX_VALUE)));
     }
-    ServerTables server = new ServerTables(pinned().connectSettings());
+    ServerTables server = serverOf(planned().look()).tables();
     return SizeEstimate.of(projection.output(), rows, timeRange(), stored, server);
   }
 
@@ -221,48 +226,58 @@ public final class ReadScan implements Batch, SupportsReportStatistics, Supports
 
   private synchronized Planned planned() {
     if (planned == null) {
-      planned = table.raised(() -> ReadTable.serverOf(options).run(this::plan));
+      planned = table.raised(this::plan);
     }
     return planned;
   }
 
-  private Planned plan(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+  private Planned plan() {
     String execution = spark.getLocalProperty(ReaderFactory.EXECUTION_ID);
-    if (options.on(ReadOption.WAIT_FOR_WAL)) {
-      table.source().awaitApplied(sql, host);
-    }
-    TableDescription now = table.source().describe(sql, host);
+    boolean fresh = earlier != null && execution != null && execution.equals(earlier.execution());
+    Look look = fresh ? earlier : table.look(options, false);
+    return serverOf(look).tables().run((sql, host) -> plan(sql, host, look));
+  }
+
+  private Planned plan(SqlOverHttp sql, Endpoint host, Look look)
+      throws SqlFailure, InterruptedException {
+    TableDescription now = look.shape();
     table.checkUnchanged(sql, host, now, used);
     if (now.name() == null) {
       table.source().checkPlan(sql, host);
     }
     if (now.name() == null || (isOneRow() && !aggregates.hasDoubts())) {
-      return new Planned(host, ReadPlan.UNCUT, null, execution);
+      return new Planned(look, ReadPlan.UNCUT, null);
     }
     if (filter.keepsNone()) {
-      return new Planned(host, new ReadPlan(List.of(), OptionalLong.of(0), 0), null, execution);
+      return new Planned(look, new ReadPlan(List.of(), OptionalLong.of(0), 0), null);
     }
     boolean few = select.limit() >= 0 && select.limit() <= SMALL_LIMIT;
     int cores = spark.defaultParallelism();
-    long most = few ? 1 : mostTasks(sql, host, cores);
     long share = aggregates != null && aggregates.hasFewGroups() ? GROUPED_ROWS : 1;
-    LongUnaryOperator tasks = rows -> few ? 1 : options.tasks(rows / share, cores, most);
-    ReadPlan plan = ReadPlan.of(statement -> sql.query(host, statement), timeRange(), tasks);
-    return new Planned(host, plan, plan.cuts().isEmpty() ? null : now.identity(), execution);
+    ServerTables server = serverOf(look).tables();
+    LongUnaryOperator tasks =
+        rows ->
+            few || options.tasks(rows / share, cores, Long.MAX_VALUE) == 1
+                ? 1
+                : options.tasks(rows / share, cores, server.run(this::mostTasks));
+    TableLayout layout =
+        look.layout() == null ? TableLayout.of(sql, host, now.name(), false) : look.layout();
+    return new Planned(
+        look, ReadPlan.of(server::queryAside, layout, timeRange(), tasks), layout.version());
   }
 
   /**
    * Limits the tasks where more could run at once than there are connections for. A task needs
    * three at worst: its own, one for SQL on its executor, and one if it also writes.
    */
-  private long mostTasks(SqlOverHttp sql, Endpoint host, int cores) throws InterruptedException {
+  private long mostTasks(SqlOverHttp sql, Endpoint host) throws InterruptedException {
     int budget = options.maxConnections();
     if (budget == 0) {
       budget = ServerLimits.maxConnections(sql, host).orElse(ConnectionBudget.DEFAULT);
     }
     int atOnce = Math.max(1, (budget - 1) / 3);
     boolean mayGrow = spark.conf().getBoolean("spark.dynamicAllocation.enabled", false);
-    return cores > atOnce || mayGrow ? atOnce : Long.MAX_VALUE;
+    return spark.defaultParallelism() > atOnce || mayGrow ? atOnce : Long.MAX_VALUE;
   }
 
   /** All rows in the filter's range of time. */

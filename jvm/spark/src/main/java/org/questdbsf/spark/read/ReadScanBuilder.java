@@ -50,7 +50,7 @@ final class ReadScanBuilder
   private final List<Predicate> pushed = new ArrayList<>();
   private final List<Translation> conditions = new ArrayList<>();
   private final Set<ReadColumn> used = new LinkedHashSet<>();
-  private TableFeatures features; // asked for when they first matter
+  private ReadTable.Look look; // taken when the features first matter
   private List<ReadColumn> output;
   private Aggregates aggregates; // null unless they are pushed
   private boolean averagesLongs;
@@ -77,10 +77,10 @@ final class ReadScanBuilder
    * A DataFrame may be older than its table's indexes and Parquet partitions, so each scan asks.
    */
   private TableFeatures features() {
-    if (features == null) {
-      features = table.raised(() -> table.features(options));
+    if (look == null && table.shape().isOnDisk()) {
+      look = table.raised(() -> table.look(options, true));
     }
-    return features;
+    return look == null || look.layout() == null ? TableFeatures.UNKNOWN : look.layout().features();
   }
 
   /** The columns that the server compares as Spark does. */
@@ -230,6 +230,6 @@ final class ReadScanBuilder
     ReadScan.Pushed parts = new ReadScan.Pushed(select, projection, needed, filter, aggregates);
     // A filter that comes later must not change which rows a limit or an aggregate has taken.
     boolean takesFilters = pushesToTable() && limit < 0 && aggregates == null;
-    return new ReadScan(table, options, parts, takesFilters ? this::translate : null);
+    return new ReadScan(table, options, look, parts, takesFilters ? this::translate : null);
   }
 }

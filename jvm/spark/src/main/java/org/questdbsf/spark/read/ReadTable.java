@@ -1,41 +1,62 @@
 package org.questdbsf.spark.read;
 
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.spark.TaskContext;
+import org.apache.spark.TaskKilledException;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.catalog.SupportsRead;
 import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.read.ScanBuilder;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedType;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
+import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ServerChoice;
-import org.questdbsf.read.TableFeatures;
+import org.questdbsf.read.TableLayout;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 
 /** A table, a view or a query to read, with the columns that it had when it was loaded. */
 public final class ReadTable implements SupportsRead, OwnReads.Reader {
-  private record Loaded(TableDescription shape, Map<String, RecordedType> recorded) {}
+  private static final String STREAM_ID = "sql.streaming.queryId";
+
+  private record Loaded(TableDescription table, Map<String, RecordedType> recorded) {}
+
+  /**
+   * What a scan has seen of its source.
+   *
+   * @param layout null unless it was asked for
+   * @param execution the id of the SQL execution that waited for the WAL; null outside of one
+   */
+  record Look(Endpoint host, TableDescription shape, TableLayout layout, String execution) {}
 
   private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
   private final ReadSource source;
+  private final TableDescription described;
   private final TableDescription shape;
   private final Map<String, RecordedType> recorded;
   private final ReadSchema columns;
@@ -43,16 +64,20 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   private ReadTable(
       Map<String, String> given,
       StructType schema,
+      boolean respell,
       Function<SfException, RuntimeException> forSpark) {
     this.forSpark = forSpark;
-    options = ReadOptions.of(given);
-    source =
-        options
+    ReadOptions asked = ReadOptions.of(given);
+    ReadSource named =
+        asked
             .table()
             .map(ReadSource::named)
-            .orElseGet(() -> ReadSource.query(options.query().orElseThrow()));
-    Loaded loaded = serverOf(options).run(this::load);
-    shape = loaded.shape();
+            .orElseGet(() -> ReadSource.query(asked.query().orElseThrow()));
+    Loaded loaded = serverOf(asked).run((sql, host) -> load(sql, host, named, asked));
+    described = loaded.table();
+    options = respell ? asked.with(Map.of("table", described.name())) : asked;
+    source = respell ? ReadSource.named(described.name()) : named;
+    shape = shapeOf(described);
     recorded = loaded.recorded();
     columns = new ReadSchema(source, shape, recorded, options, schema);
   }
@@ -65,7 +90,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
    */
   public static ReadTable of(
       Map<String, String> options, Function<SfException, RuntimeException> forSpark) {
-    return new ReadTable(options, null, forSpark);
+    return new ReadTable(options, null, false, forSpark);
   }
 
   /** As {@link #of(Map, Function)}, with the columns and types that a user has asked for. */
@@ -73,13 +98,46 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
       Map<String, String> options,
       StructType schema,
       Function<SfException, RuntimeException> forSpark) {
-    return new ReadTable(options, schema, forSpark);
+    return new ReadTable(options, schema, false, forSpark);
+  }
+
+  /**
+   * As {@link #of(Map, Function)}, under the server's spelling; empty if there is no such table.
+   */
+  public static Optional<ReadTable> find(
+      Map<String, String> options, Function<SfException, RuntimeException> forSpark) {
+    try {
+      return Optional.of(new ReadTable(options, null, true, forSpark));
+    } catch (SfException e) {
+      if (e.code() == ErrorCode.TABLE_MISSING || e.code() == ErrorCode.NAME_INVALID) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** The servers of these settings, for the task or the driver's thread that calls. */
+  public static ReadServers serversOf(SenderConfig config) {
+    TaskContext task = TaskContext.get();
+    String stream = task == null ? driverProperty(STREAM_ID) : task.getLocalProperty(STREAM_ID);
+    return ReadServers.of(config, stream != null, () -> stopIfKilled(task), EngineContext.shared());
+  }
+
+  /** By default, cancelling a job does not interrupt its threads. */
+  private static void stopIfKilled(TaskContext task) {
+    if (task != null && task.isInterrupted()) {
+      throw new TaskKilledException("the task was killed while it read from QuestDB");
+    }
+  }
+
+  static String driverProperty(String key) {
+    return SparkSession.active().sparkContext().getLocalProperty(key);
   }
 
   /** The server that a read with these options goes to now. */
   static ServerTables serverOf(ReadOptions options) {
     return new ServerChoice(options.text(ReadOption.TARGET), options.text(ReadOption.ZONE))
-        .among(options.connection().connectSettings());
+        .among(serversOf(options.connection()));
   }
 
   /** Runs a step that Spark has called. */
@@ -87,14 +145,35 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
     try {
       return step.get();
     } catch (SfException e) {
+      if (e.getCause() instanceof InterruptedException && driverProperty(STREAM_ID) != null) {
+        // Only in this form does Spark take it for the stop of the stream, and not for a failure.
+        throw new UncheckedIOException(new InterruptedIOException(e.getMessage()));
+      }
       throw forSpark.apply(e);
     }
   }
 
-  private Loaded load(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    awaitUnlessSuspended(options, sql, host);
-    TableDescription found = source.describe(sql, host);
-    return new Loaded(found, recordedTypes(sql, host, found));
+  private static Loaded load(SqlOverHttp sql, Endpoint host, ReadSource source, ReadOptions options)
+      throws SqlFailure, InterruptedException {
+    TableState state;
+    try {
+      state = source.current(sql, host, options.on(ReadOption.WAIT_FOR_WAL));
+    } catch (SfException e) {
+      if (e.code() != ErrorCode.TABLE_SUSPENDED) {
+        throw e;
+      }
+      state = source.current(sql, host, false); // it still has a schema; its scans fail
+    }
+    Map<String, RecordedType> types = options.usesRecordedTypes() ? state.recorded() : Map.of();
+    return new Loaded(
+        state.table(), types == null ? RecordedTypes.of(sql, host, state.table()) : types);
+  }
+
+  /** A view is read as a query is, without a name. */
+  private static TableDescription shapeOf(TableDescription table) {
+    return table.kind() == TableDescription.Kind.VIEW
+        ? TableDescription.ofQuery(table.columns())
+        : table;
   }
 
   private Map<String, RecordedType> recordedTypes(
@@ -104,31 +183,27 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
         : Map.of();
   }
 
-  /** How the table is stored now. */
-  TableFeatures features(ReadOptions ofScan) {
-    if (!shape.isOnDisk()) {
-      return TableFeatures.UNKNOWN;
-    }
+  /**
+   * Chooses a scan's server, waits for the WAL there, and looks at the source.
+   *
+   * @param examine whether to ask for a table's layout with its features
+   */
+  Look look(ReadOptions ofScan, boolean examine) {
+    String execution = driverProperty(ReaderFactory.EXECUTION_ID);
+    boolean waits = ofScan.on(ReadOption.WAIT_FOR_WAL);
     return serverOf(ofScan)
         .run(
             (sql, host) -> {
-              awaitUnlessSuspended(ofScan, sql, host);
-              return TableFeatures.of(sql, host, shape.name());
+              TableDescription now = shapeOf(source.current(sql, host, waits).table());
+              TableLayout layout =
+                  examine && now.isOnDisk() ? TableLayout.of(sql, host, now.name(), true) : null;
+              return new Look(host, now, layout, execution);
             });
   }
 
-  /** An acknowledged change may add a column or an index. */
-  private void awaitUnlessSuspended(ReadOptions given, SqlOverHttp sql, Endpoint host)
-      throws SqlFailure, InterruptedException {
-    try {
-      if (given.on(ReadOption.WAIT_FOR_WAL)) {
-        source.awaitApplied(sql, host);
-      }
-    } catch (SfException e) {
-      if (e.code() != ErrorCode.TABLE_SUSPENDED) { // it still has a schema; its scans fail
-        throw e;
-      }
-    }
+  /** The table or view as it was loaded. */
+  public TableDescription described() {
+    return described;
   }
 
   @Override

@@ -1,13 +1,18 @@
 package org.questdbsf.spark.read;
 
+import java.io.Serializable;
+import java.util.Map;
+import java.util.Set;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.read.InputPartition;
 import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
-import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.config.SenderConfig;
+import org.questdbsf.net.Endpoint;
 import org.questdbsf.read.CursorSettings;
+import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 
 /**
@@ -21,6 +26,7 @@ import org.questdbsf.read.ReadSource;
  */
 record ReaderFactory(
     ReadSource source,
+    Server server,
     CursorSettings settings,
     Projection columns,
     Projection ungrouped,
@@ -28,6 +34,12 @@ record ReaderFactory(
     String execution)
     implements PartitionReaderFactory {
   static final String EXECUTION_ID = "spark.sql.execution.id";
+
+  /**
+   * The host that the driver has chosen, and what has worked for it. Secrets resolve in the task.
+   */
+  record Server(SenderConfig config, Endpoint host, Map<Endpoint, Set<String>> worked)
+      implements Serializable {}
 
   @Override
   public boolean supportColumnarReads(InputPartition partition) {
@@ -38,16 +50,23 @@ record ReaderFactory(
   public PartitionReader<ColumnarBatch> createColumnarReader(InputPartition partition) {
     TaskContext task = TaskContext.get();
     OwnReads.refuseRecomputation(task, source);
-    if (waitsForWal
-        && (execution == null || !execution.equals(task.getLocalProperty(EXECUTION_ID)))) {
-      new ServerTables(settings.connection().connectSettings())
+    ReadServers servers = ReadTable.serversOf(server.config).only(server.host);
+    servers.sql().server().learn(server.worked);
+    boolean fresh = execution != null && execution.equals(task.getLocalProperty(EXECUTION_ID));
+    boolean waits = waitsForWal && !fresh;
+    boolean oneOfMany = settings.identity() != null; // its cursor asks about the table anyway
+    if (waits && !oneOfMany) {
+      servers
+          .tables()
           .run(
               (sql, host) -> {
                 source.awaitApplied(sql, host);
                 return host;
               });
     }
-    return new BatchReader(settings, (ReadPartition) partition, columns, ungrouped);
+    CursorSettings own =
+        fresh && task.attemptNumber() == 0 ? settings : settings.later(waits && oneOfMany);
+    return new BatchReader(servers, own, (ReadPartition) partition, columns, ungrouped);
   }
 
   @Override

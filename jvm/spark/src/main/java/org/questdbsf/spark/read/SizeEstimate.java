@@ -49,7 +49,7 @@ record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements S
     }
     long bytes = rows.getAsLong() * width;
     if (!sums.isEmpty() && rows.getAsLong() > 0) {
-      for (List<Object> row : server.query(range.aggregated(sums, "").sql()).rows()) {
+      for (List<Object> row : server.queryAside(range.aggregated(sums, "").sql()).rows()) {
         bytes += row.stream().mapToLong(sum -> sum instanceof Number n ? n.longValue() : 0).sum();
       }
     }

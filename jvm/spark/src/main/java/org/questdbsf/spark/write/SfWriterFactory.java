@@ -3,7 +3,9 @@ package org.questdbsf.spark.write;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.DataWriterFactory;
@@ -12,6 +14,9 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.Server;
+import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
@@ -27,11 +32,17 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private final LaneSettings settings;
   private final StructType schema;
   private final ConnectionBudget budget;
+  private final Map<Endpoint, Set<String>> worked;
 
   SfWriterFactory(LaneSettings settings, StructType schema, ConnectionBudget budget) {
     this.settings = settings;
     this.schema = schema;
     this.budget = budget;
+    this.worked = server().worked();
+  }
+
+  private Server server() {
+    return Server.of(settings.config().connectSettings(), EngineContext.shared());
   }
 
   @Override
@@ -41,6 +52,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
 
   @Override
   public DataWriter<InternalRow> createWriter(int partitionId, long taskId, long epochId) {
+    server().learn(worked);
     LanePools pools = LanePools.shared();
     pools.limitConnections(settings, budget);
     SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);

@@ -1,0 +1,79 @@
+package org.questdbsf.net;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.EscapingLogger;
+import org.slf4j.Logger;
+
+/**
+ * Repeats a round of attempts while its failures {@linkplain HostRound#mayPass may pass}.
+ *
+ * @param millis for how long; 0 for no limit
+ * @param cancellation is run often during a pause, and ends it by throwing
+ */
+public record Retry(long millis, long firstPause, long longestPause, Runnable cancellation) {
+  /** Makes one round. */
+  public static final Retry NEVER = within(-1);
+
+  /** How often a wait looks for cancellation. */
+  public static final long POLL_MILLIS = 100;
+
+  private static final Logger LOG = EscapingLogger.of(Retry.class);
+
+  /** Attempts that report their failures to a round. */
+  public interface Round<T> {
+    /** Returns the result, or nothing after at least one failure. */
+    Optional<T> run(HostRound round) throws InterruptedException;
+  }
+
+  /** With short pauses, which only an interrupt ends. */
+  public static Retry within(long millis) {
+    return new Retry(millis, 50, 1000, () -> {});
+  }
+
+  /** Returns the result of the first host that has one. */
+  public <T> T first(Server server, List<Endpoint> hosts, HostRound.Attempt<T> attempt)
+      throws ConnectFailure, InterruptedException {
+    return rounds(server, round -> round.first(server, hosts, attempt));
+  }
+
+  /** Returns the first result, or throws the failures of the last round as one. */
+  public <T> T rounds(Server server, Round<T> attempts)
+      throws ConnectFailure, InterruptedException {
+    Backoff backoff = backoff();
+    long start = server.clock.nanoTime();
+    for (long nextLog = 0; ; ) {
+      cancellation.run();
+      HostRound round = new HostRound();
+      Optional<T> result = attempts.run(round);
+      if (result.isPresent()) {
+        return result.get();
+      }
+      long waited = TimeUnit.NANOSECONDS.toMillis(server.clock.nanoTime() - start);
+      long left = millis == 0 ? Long.MAX_VALUE : millis - waited;
+      if (left <= 0 || !round.mayPass()) {
+        throw round.asOne();
+      }
+      if (waited >= nextLog) {
+        nextLog = waited + TimeUnit.MINUTES.toMillis(1);
+        LOG.warn("Waiting for QuestDB, {} s so far: {}", waited / 1000, round.describe());
+      }
+      pause(Math.min(left, backoff.nextSleepMillis()));
+    }
+  }
+
+  /** The pauses of a new series of attempts. */
+  public Backoff backoff() {
+    return new Backoff(firstPause, longestPause, ThreadLocalRandom.current());
+  }
+
+  /** Sleeps, unless it is cancelled. */
+  public void pause(long pauseMillis) throws InterruptedException {
+    for (long left = pauseMillis; left > 0; left -= POLL_MILLIS) {
+      cancellation.run();
+      Thread.sleep(Math.min(left, POLL_MILLIS));
+    }
+  }
+}
