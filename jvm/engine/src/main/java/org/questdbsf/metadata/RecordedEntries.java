@@ -19,7 +19,6 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
-import org.questdbsf.runtime.Clock;
 
 /**
  * The rows of the table of recorded types on one server. This is a stored format, which
@@ -257,24 +256,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
 
   /** Unlike {@link WalProgress#await}, gives up after this time even if the server advances. */
   WalProgress awaitBriefly(String table, long millis) throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
-            + literal(table);
-    Clock clock = sql.context().clock();
-    long end = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-    long target = Long.MAX_VALUE;
-    for (long pause = PAUSE_MILLIS; clock.nanoTime() - end < 0; pause += PAUSE_MILLIS) {
-      List<List<Object>> wal = sql.query(host, query).rows();
-      target = wal.isEmpty() ? target : Math.min(target, (Long) wal.get(0).get(2));
-      if (wal.isEmpty() || (Long) wal.get(0).get(1) >= target) {
-        return WalProgress.APPLIED;
-      }
-      if (Boolean.TRUE.equals(wal.get(0).get(0))) {
-        return WalProgress.SUSPENDED;
-      }
-      Thread.sleep(pause);
-    }
-    return WalProgress.STALLED;
+    return WalProgress.await(sql, host, table, millis, true);
   }
 
   private static String key(long id) {

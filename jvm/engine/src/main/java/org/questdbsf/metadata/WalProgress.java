@@ -24,13 +24,20 @@ public enum WalProgress {
    */
   public static WalProgress await(SqlOverHttp sql, Endpoint host, String table, long timeoutMillis)
       throws SqlFailure, InterruptedException {
+    return await(sql, host, table, timeoutMillis, false);
+  }
+
+  /** With {@code inAll}, the time also counts while the server advances. */
+  static WalProgress await(
+      SqlOverHttp sql, Endpoint host, String table, long timeoutMillis, boolean inAll)
+      throws SqlFailure, InterruptedException {
     String query =
         "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
             + Sql.literal(table);
     Clock clock = sql.context().clock();
     long applied = -1;
     long target = Long.MAX_VALUE;
-    for (long idle = 0; timeoutMillis == 0 || idle <= timeoutMillis; ) {
+    for (long idle = 0, pause = 5; timeoutMillis == 0 || idle <= timeoutMillis; pause += 5) {
       long asked = clock.nanoTime();
       SqlResult wal = sql.query(host, query);
       if (wal.rows().isEmpty()) {
@@ -44,9 +51,9 @@ public enum WalProgress {
       if (Boolean.TRUE.equals(wal.value(0, "suspended"))) {
         return SUSPENDED;
       }
-      Thread.sleep(PAUSE_MILLIS);
+      Thread.sleep(Math.min(pause, PAUSE_MILLIS));
       long took = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - asked);
-      idle = now == applied ? idle + Math.min(took, 1000) : 0; // an outage is not a stall
+      idle = inAll || now == applied ? idle + Math.min(took, 1000) : 0; // an outage is not a stall
       applied = now;
     }
     return STALLED;
