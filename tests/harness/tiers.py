@@ -77,6 +77,8 @@ NIGHTLY = (
 """What only `make test-all` runs. A JUnit test says the same with ``@Tag("nightly")``."""
 
 OLDEST_SPARK_SAMPLE = (
+    # Another version of Jackson.
+    "tests/spark/test_json.py::test_each_damaged_message_gives_its_right_row_or_one_letter",
     # Types and their conversions, written and read.
     "tests/spark/test_types.py::test_conversions",
     "tests/spark/test_kinds.py::test_a_batch_takes_the_types_of_the_table",

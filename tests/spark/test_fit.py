@@ -3,7 +3,6 @@
 from integration.fit import trial
 from integration.fit.pairs import SOURCES, Group, Pair
 from integration.fit.verdict import FAULTS, Verdict
-from integration.fit.ways import WAYS
 
 
 def test_each_value_is_stored_exactly_or_refused_by_name(spark, server, tmp_path):
@@ -13,7 +12,9 @@ def test_each_value_is_stored_exactly_or_refused_by_name(spark, server, tmp_path
     assert verdict.faults == {name: [] for name in FAULTS}
     assert len(verdict.cases) >= 200
     tried = {(way, situation) for _, way, situation in verdict.cases}
-    assert tried == {(way.name, situation) for way in WAYS for situation in way.situations}
+    assert tried == {
+        (way.name, situation) for way in trial.ALL_WAYS for situation in way.situations
+    }
 
 
 def test_a_senders_missing_values_do_not_become_zeros(spark, server, tmp_path):
