@@ -138,6 +138,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
             DOCS / "reading.md": ["|  2|", "|   60|"],
             DOCS / "catalog.md": ["|2026-01-05 09:30:00|ETH-USD|2615.54|"],
             DOCS / "types.md": ["VALUE_INVALID", "|10.0.0.1|  100|"],
+            DOCS / "json.md": ["|Lyon|12.50|"],
             DOCS / "delivery.md": ["|  4|"],
             DOCS / "monitoring.md": ["acknowledged 10"],
         },
