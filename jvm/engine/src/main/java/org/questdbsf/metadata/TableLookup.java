@@ -144,10 +144,14 @@ final class TableLookup {
     Map<String, TableState> states = new HashMap<>();
     long began = clock.nanoTime();
     for (CachedTable table : own().toList()) {
-      if (purpose.atLeast(Purpose.WRITE)
-          && table.answers.containsKey(Detail.ALL_PARTITIONS)
-          && isOld(table, Detail.ALL_PARTITIONS)) {
-        table.put(Detail.ALL_PARTITIONS, null);
+      for (Detail detail : List.copyOf(table.answers.keySet())) {
+        boolean expires =
+            detail == Detail.ALL_PARTITIONS && purpose.atLeast(Purpose.WRITE)
+                || detail != Detail.COLUMNS
+                    && CachedTable.stopsWrites(detail, table.answers.get(detail).failure());
+        if (expires && isOld(table, detail)) {
+          table.put(detail, null);
+        }
       }
       states.put(table.name, table.state(tables.hasRecord(), clock));
       began = table.listedAt - began < 0 ? table.listedAt : began;
@@ -165,7 +169,11 @@ final class TableLookup {
         || own()
             .anyMatch(
                 table ->
-                    table.listedAt - since < 0
+                    table.listedAt
+                                - (many && table.missing
+                                    ? later(since, need.since() - tables.pacer.lastNanos())
+                                    : since)
+                            < 0
                         || !hasListed
                             && needsColumns()
                             && table.columnsAt - since < 0

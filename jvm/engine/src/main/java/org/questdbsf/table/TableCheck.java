@@ -393,7 +393,10 @@ public final class TableCheck implements AdmissionCheck {
       noticeListener.accept(text);
     }
     // A table that was just made has no rows, and its record may have been written by another.
-    TableState state = created || repairs ? TableState.of(table, null).with(null) : seen;
+    TableState state =
+        created || repairs
+            ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of())
+            : seen;
     known.put(endpoint, spec, state);
     TableCompatibility.verify(endpoint, spec, table);
     boolean remade = repairs || replaced != null && isByServer(endpoint, spec, replaced, table);

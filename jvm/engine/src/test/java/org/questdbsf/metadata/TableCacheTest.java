@@ -245,7 +245,7 @@ class TableCacheTest extends WithTestServer {
     server.awaitApplied(table);
     assertTrue(cache().current(table).settled());
     server.sql("ALTER TABLE " + table + " SUSPEND WAL");
-    server.sql("ALTER TABLE " + table + " ADD COLUMN late INT");
+    server.sql("INSERT INTO " + table + " (ts) VALUES (2)");
     after(1);
     assertFalse(cache().current(table).settled());
   }
