@@ -18,7 +18,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, conformance, integration, kills, drops, fit, reads, far, interop, hostile, torture, mistakes, selftest, audit, docs]
+        target: [test-all, conformance, integration, kills, drops, fit, reads, far, interop, hostile, torture, mistakes, selftest, audit, docs,
+          drops QUESTDB_SF_TESTSERVER_LIKE=july]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -59,7 +60,7 @@ jobs:
     env:
       SERVER: real
       QUESTDB_IMAGE: questdb/questdb:latest
-      QUESTDB_SF_TESTSERVER_LIKE: "10.1"
+      QUESTDB_SF_TESTSERVER_LIKE: "10.2"
     strategy:
       fail-fast: false
       matrix:

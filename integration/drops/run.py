@@ -5,8 +5,8 @@ Each round runs one event at a random moment, while ``ack`` and ``store`` lanes 
 acknowledge rows that it discards; ``acks_rejected`` counts the OKs that the engine rejected.
 
 Prints progress to stderr and one JSON line to stdout. Exits 0 if all rows are intact, no lane failed, and the engine
-rejected at least one OK. A run without a rejection proves nothing, except on a server like 10.1, which acknowledges no
-discarded rows.
+rejected at least one OK. A run without a rejection proves nothing, except on a server like 10.1 or 10.2, which
+acknowledges no discarded rows.
 """
 
 from __future__ import annotations

@@ -23,8 +23,16 @@ NUMBERS = itertools.count()
 
 
 @pytest.fixture
-def lanes(server: ServerProcess, tmp_path: Path) -> Iterator[list[Lane]]:
+def like() -> str | None:
+    """The release to imitate, if it is not the selected one."""
+    return None
+
+
+@pytest.fixture
+def lanes(server: ServerProcess, tmp_path: Path, like: str | None) -> Iterator[list[Lane]]:
     """One lane per mode."""
+    if like:
+        server.script(like=like)
     both = [Lane(0, server.addr, None), Lane(1, server.addr, tmp_path)]
     yield both
     for lane in both:
@@ -38,6 +46,7 @@ def written(server: ServerProcess, lanes: list[Lane], event: Event) -> tuple[Pla
     return plan, rounds.run(server, lanes, plan)
 
 
+@pytest.mark.parametrize("like", [None, pytest.param("july", marks=pytest.mark.scripted)])
 @pytest.mark.parametrize("event", Event)
 def test_every_row_is_there_as_it_was_written(
     server: ServerProcess, lanes: list[Lane], event: Event

@@ -343,6 +343,8 @@ def scenario(proof: Scenario, package: Path | None) -> str | None:
 def sample(proof: Drops | Fit, module: Sequence[str], package: Path | None) -> str | None:
     """Runs a part of ``make drops`` or ``make fit``. ``module`` is its module and arguments."""
     path = {} if package is None else {"PYTHONPATH": str(package)}
+    if isinstance(proof, Drops):  # only July's server acknowledges rows that it discards
+        path["QUESTDB_SF_TESTSERVER_LIKE"] = "july"
     status, output = bounded([sys.executable, "-m", *module], REPOSITORY, path, SAMPLE_PATIENCE)
     if status is None:
         raise NoVerdict(f"{label(proof)}: not done within {SAMPLE_PATIENCE} s")

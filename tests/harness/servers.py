@@ -4,8 +4,8 @@
 - ``real``: the QuestDB in ``QUESTDB_JAR``, on the Java of ``QUESTDB_JAVA``
 - ``image``: a container of ``QUESTDB_IMAGE``; also ``real`` with that variable and no jar
 
-``QUESTDB_SF_TESTSERVER_LIKE`` (``july`` or ``10.1``) selects the QuestDB that the test server imitates. The server
-reads it itself, so it holds for JUnit too.
+``QUESTDB_SF_TESTSERVER_LIKE`` (``july``, ``10.1`` or ``10.2``) selects the QuestDB that the test server imitates.
+The server reads it itself, so it holds for JUnit too.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ def kind() -> str:
 
 def like() -> str:
     """Returns the QuestDB that the test server imitates, or that a real server is expected to resemble."""
-    return os.environ.get("QUESTDB_SF_TESTSERVER_LIKE") or "july"
+    return os.environ.get("QUESTDB_SF_TESTSERVER_LIKE") or ("10.2" if scriptable() else "july")
 
 
 def scriptable() -> bool:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import errno
 import json
-import os
 import random
 import socket
 import subprocess
@@ -72,10 +71,8 @@ class LocalServer:
         # A JVM that is killed does not delete its temporary files.
         own = [f"-Djava.io.tmpdir={directory / 'java-tmp'}", "-XX:-UsePerfData"]
         own += ["-XX:+DisableExplicitGC", f"-Dquestdbsf.testserver.pgPort={pg_port}"]
-        # The jar's own default loses rows after a DROP TABLE, for the sake of tests.
-        like = os.environ.get("QUESTDB_SF_TESTSERVER_LIKE") or "10.1"
         self._command = [*command(*own, *java_options), "--root", str(directory)]
-        self._command += ["--host", host, "--port", str(port), "--like", like, *arguments]
+        self._command += ["--host", host, "--port", str(port), *arguments]
         self._process: subprocess.Popen[bytes] | None = None
 
     @property

@@ -47,7 +47,7 @@ class ServerSettingsTest extends WithTestServer {
 
   @Test
   void framesThatTheServerCommitsEarlyArriveOnce() throws Exception {
-    server.script().apply("{\"max_uncommitted_rows\": 50}");
+    server.script().apply("{\"like\": \"july\", \"max_uncommitted_rows\": 50}");
     String log =
         Logs.of(
             () -> {

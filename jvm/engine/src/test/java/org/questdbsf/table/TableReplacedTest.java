@@ -151,7 +151,6 @@ class TableReplacedTest extends WithTestServer {
    * table for the second; nothing is acknowledged.
    */
   private void dropUnderTwoFrames(Sender sender, int frame) throws Exception {
-    server.script().like(Release.JULY);
     drop();
     server.script().holdAcks(true);
     Senders.publish(sender, table, frame * 10L, frame * 10L + 10);
@@ -164,10 +163,11 @@ class TableReplacedTest extends WithTestServer {
   @ValueSource(booleans = {false, true})
   void keysThatWereLostUnderRowsOnTheWayAreEnabledBeforeAnythingIsSentAgain(boolean store)
       throws Exception {
+    server.script().like(Release.JULY);
     try (Sender sender = open(keyed(), blind(), storage(store))) {
       publish(sender, 0, 20);
       dropUnderTwoFrames(sender, 20);
-      server.script().reset();
+      server.script().holdAcks(false);
       sender.awaitAcked(21);
       assertEquals(Set.of(Database.NUMBER, "timestamp"), keys());
       assertEquals(1, sender.counters().acksRejected());
@@ -187,13 +187,14 @@ class TableReplacedTest extends WithTestServer {
   /** The connection breaks before any acknowledgement could give the drop away. */
   @Test
   void whatIsSentAgainAfterACutFindsTheKeys() throws Exception {
+    server.script().like(Release.JULY);
     try (Sender sender = open(keyed(), blind(), "")) {
       publish(sender, 0, 20);
       dropUnderTwoFrames(sender, 20);
       server.script().drop(new CutRule(0, null, 1, 1));
       Senders.publish(sender, table, 220, 230);
       assertTrueEventually(() -> sender.counters().reconnectsSucceeded() == 1, "reconnected");
-      server.script().reset();
+      server.script().holdAcks(false);
       sender.awaitAcked(22);
       assertRows(200, 230);
       assertEquals(Set.of(Database.NUMBER, "timestamp"), keys());
@@ -204,6 +205,7 @@ class TableReplacedTest extends WithTestServer {
   /** Another lane of this JVM meets the table without keys before the one that lost it does. */
   @Test
   void aNewLaneKnowsWhatTheOthersHaveSeen() throws Exception {
+    server.script().like(Release.JULY);
     try (Sender first = open(keyed(), blind(), "")) {
       publish(first, 0, 20);
       dropUnderTwoFrames(first, 20);
@@ -211,7 +213,7 @@ class TableReplacedTest extends WithTestServer {
         Senders.publish(second, table, 220, 230);
         server.awaitRows(table, 20);
         assertEquals(Set.of(Database.NUMBER, "timestamp"), keys());
-        server.script().reset();
+        server.script().holdAcks(false);
         second.awaitAcked(0);
       }
       first.awaitAcked(21);
@@ -221,11 +223,12 @@ class TableReplacedTest extends WithTestServer {
 
   @Test
   void failEndsTheSenderAlsoWhenTheServerWasQuicker() throws Exception {
+    server.script().like(Release.JULY);
     server.sql(keyed().createDdl());
     try (Sender sender = open(spec().build(), blind(), "")) {
       publish(sender, 0, 20);
       dropUnderTwoFrames(sender, 20);
-      server.script().reset();
+      server.script().holdAcks(false);
       assertEquals(
           ErrorCode.TABLE_MISSING,
           ended(
@@ -237,11 +240,12 @@ class TableReplacedTest extends WithTestServer {
 
   @Test
   void failEndsTheSenderAlsoWithoutKeys() throws Exception {
+    server.script().like(Release.JULY);
     server.sql(spec().onMissing(OnMissingTable.CREATE).build().createDdl());
     try (Sender sender = open(spec().build(), blind(), "")) {
       publish(sender, 0, 20);
       dropUnderTwoFrames(sender, 20);
-      server.script().reset();
+      server.script().holdAcks(false);
       assertEquals(ErrorCode.TABLE_MISSING, ended(sender, "was dropped"));
       Senders.assertCloseAbandons(sender);
     }

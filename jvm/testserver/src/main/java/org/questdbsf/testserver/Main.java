@@ -25,8 +25,7 @@ public final class Main {
         --host H              address to listen on (default 127.0.0.1)
         --ack-delay-millis N  delay every acknowledgement by N ms (default 0)
         --like RELEASE        the QuestDB to imitate: july, 10.1 or 10.2
-                              (default: QUESTDB_SF_TESTSERVER_LIKE, or july;
-                              `questdb-sf server` uses 10.1 in place of july)
+                              (default: QUESTDB_SF_TESTSERVER_LIKE, or 10.2)
         --max-uncommitted-rows N                 as qwp.max.uncommitted.rows
         --deny-suspended-writes true|false       as cairo.wal.apply.suspended.write.denied
         --user U --password P require basic authentication

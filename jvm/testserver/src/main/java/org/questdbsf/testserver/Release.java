@@ -26,10 +26,10 @@ public enum Release {
     return new Identity("QuestDB", version);
   }
 
-  /** The release that {@link #VARIABLE} names, or July's. */
+  /** The release that {@link #VARIABLE} names, or the newest. */
   public static Release fromEnvironment() {
     String word = System.getenv(VARIABLE);
-    return word == null || word.isEmpty() ? JULY : parse(VARIABLE, word);
+    return word == null || word.isEmpty() ? V10_2 : parse(VARIABLE, word);
   }
 
   /** Throws {@link IllegalArgumentException}, which names {@code source}, for an unknown word. */
