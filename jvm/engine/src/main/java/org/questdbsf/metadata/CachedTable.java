@@ -101,7 +101,7 @@ final class CachedTable {
     }
   }
 
-  /** The question for a detail, but for the record, which one question reads for many tables. */
+  /** The question for a detail, or null where one question reads the record of many tables. */
   String question(Detail detail) {
     String table = literal(entry == null ? name : entry.name());
     return switch (detail) {
@@ -113,7 +113,7 @@ final class CachedTable {
       case NEWEST_TIME ->
           "max(%s)::long::string,null,false FROM %s"
               .formatted(identifier(listed.designated().orElseThrow()), identifier(entry.name()));
-      case RECORD -> null;
+      case RECORD -> entry == null ? RecordedEntries.question(name) : null;
     };
   }
 

@@ -36,6 +36,13 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
           + " column_name SYMBOL, column_type SYMBOL, spark_type SYMBOL, ntz_zone SYMBOL)"
           + " TIMESTAMP(table_key) PARTITION BY HOUR WAL DEDUP UPSERT KEYS(table_key, column_name)";
 
+  /** Of these fields, only a zone has slashes. */
+  private static final String ENTRIES =
+      "table_id::string,concat(table_directory,'/',column_name,'/',column_type,'/',spark_type,'/',ntz_zone),false"
+          + " FROM "
+          + TABLE
+          + " WHERE spark_type IS NOT NULL AND table_key ";
+
   static final String BEHIND = UnionQuery.isBehind(TABLE);
 
   /** With the longest names, a statement of so many rows still fits a request's header. */
@@ -65,18 +72,22 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     }
   }
 
-  /**
-   * The question of a {@link UnionQuery} for the entries of these tables. Only a zone has slashes.
-   */
+  /** The question of a {@link UnionQuery} for the entries of the tables with these ids. */
   static String question(List<Long> ids) {
-    return ("table_id::string,concat(table_directory,'/',column_name,'/',column_type,'/',spark_type,'/',ntz_zone),false"
-                + " FROM %s WHERE spark_type IS NOT NULL AND table_key BETWEEN '%s' AND '%s' AND"
-                + " table_id IN (%s)")
-        .formatted(
-            TABLE,
-            key(Collections.min(ids)),
-            key(Collections.max(ids)),
-            ids.stream().map(String::valueOf).collect(joining(",")));
+    return ENTRIES
+        + "BETWEEN '%s' AND '%s' AND table_id IN (%s)"
+            .formatted(
+                key(Collections.min(ids)),
+                key(Collections.max(ids)),
+                ids.stream().map(String::valueOf).collect(joining(",")));
+  }
+
+  /** The question for a table whose id is not known yet, by its lower-case name. */
+  static String question(String name) {
+    return ENTRIES
+        + "= (SELECT (id*3600000000L)::timestamp FROM tables() WHERE lower(table_name)="
+        + literal(name)
+        + ")";
   }
 
   /**

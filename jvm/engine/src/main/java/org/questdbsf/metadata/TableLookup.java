@@ -189,10 +189,18 @@ final class TableLookup {
     return !table.missing
         && switch (detail) {
           case COLUMNS -> purpose != Purpose.IDENTITY;
-          case RECORD -> plain && purpose.atLeast(Purpose.READ) && tables.hasRecord();
+          case RECORD ->
+              (plain || listed == null) && purpose.atLeast(Purpose.READ) && tables.hasRecord();
           case NEWEST_TIME ->
               written && (listed.retention().value() > 0 || tables.release.mayHavePolicies());
-          case FIRST_PARTITIONS -> written || writes && listed == null;
+          // A read asks too if it is free, because the catalog may be loading the target of an
+          // INSERT.
+          case FIRST_PARTITIONS ->
+              written
+                  || writes && listed == null
+                  || purpose == Purpose.READ
+                      && !hasListed
+                      && (listed == null || table.answers.containsKey(detail));
           case ALL_PARTITIONS -> purpose == Purpose.BACKFILL && table.hasLongHistory();
         };
   }
@@ -352,7 +360,10 @@ final class TableLookup {
     String record = ids.isEmpty() ? null : RecordedEntries.question(ids);
     String listing = statement.scope == null ? null : TableEntry.SELECT + statement.scope.where();
     String checksums = statement.checksums ? CachedTable.CHECKSUMS + statement.scope.where() : null;
-    String recordLog = record == null ? null : RecordedEntries.BEHIND;
+    String recordLog =
+        statement.questions.stream().anyMatch(q -> q.detail == Detail.RECORD)
+            ? RecordedEntries.BEHIND
+            : null;
     String log = purpose == Purpose.READ ? UnionQuery.isBehind(names.iterator().next()) : null;
     Stream<String> texts =
         Stream.concat(
@@ -378,15 +389,20 @@ final class TableLookup {
           .forEach(row -> tables.get(Names.fold(row.name())).compare(row.value(), began));
       for (Question question : statement.questions) {
         CachedTable table = question.table;
-        if (question.text == null && question.of.equals(table.listed)) {
+        if (question.text == null ? question.of.equals(table.listed) : !table.missing) {
+          boolean behind =
+              switch (question.detail) {
+                case RECORD -> !answers.get(recordLog).isEmpty();
+                case COLUMNS -> log == null || !answers.get(log).isEmpty();
+                default -> false;
+              };
           table.put(
-              Detail.RECORD,
-              new Answer(answers.get(record), began, !answers.get(recordLog).isEmpty(), null));
-        } else if (question.text != null && !table.missing) {
-          boolean unsettled =
-              question.detail == Detail.COLUMNS && (log == null || !answers.get(log).isEmpty());
-          table.put(
-              question.detail, new Answer(answers.get(question.text), began, unsettled, null));
+              question.detail,
+              new Answer(
+                  answers.get(question.text == null ? record : question.text),
+                  began,
+                  behind,
+                  null));
         }
       }
     }
