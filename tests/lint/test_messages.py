@@ -35,6 +35,7 @@ OTHERS = {
         "acked_fsn",
         "published_fsn",
     ),
+    *("data_type", "information_schema", "table_suspended", "table_type"),
     *("base_table_name", "view_name", "view_sql", "view_status"),
     *("lazy_connect", "os_roots", "pem_file", "webpki_roots", "webpki_and_os_roots"),
     *("undelivered_rows_by_slot", "questdb_sf", "full_disk", "not_applicable"),

@@ -73,7 +73,7 @@ def test_a_column_called_timestamp_needs_a_table(
 def test_without_sql_it_is_refused_too(
     server: ServerProcess, way: str, make: Callable[..., Write]
 ) -> None:
-    server.script(http_status=404)
+    server.script(http_status=403)  # a 404 from a server that has worked is an outage
     said = refused(server, make(timestamp=1), "live_no_sql")
     assert "'timestamp'" in said
     with open_sender(server) as sender:

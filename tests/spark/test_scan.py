@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from tests.harness.gateway import Gateway
 from tests.harness.ports import free_port
 from tests.harness.server import ServerProcess
 
@@ -250,5 +251,9 @@ def test_replica_is_read_only_without_a_primary(
 @pytest.mark.scripted
 def test_server_without_the_read_endpoint(read: Read, server: ServerProcess) -> None:
     server.script(refuse_status=404)
-    with pytest.raises(Exception, match=r"CONNECT_FAILED.*QuestDB 10 or newer"):
-        read().collect()
+    # At the usual address reads have worked, so a 404 there would be an outage.
+    with (
+        Gateway(server) as unused,
+        pytest.raises(Exception, match=r"CONNECT_FAILED.*QuestDB 10 or newer"),
+    ):
+        read(addr=unused.addr).collect()

@@ -95,8 +95,8 @@ def test_a_slot_keeps_what_its_times_need(spark, server, table, instants, down, 
         "slots",
         "drain",
         str(slot),
-        "--addr",
-        down.addr,
+        "--connect-string",
+        f"ws::addr={down.addr};",
     ]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert "would lose its time of day" in done.stdout + done.stderr

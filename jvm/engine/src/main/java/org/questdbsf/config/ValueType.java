@@ -170,8 +170,8 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   private Object onOrOff(String name, String text) {
     return switch (text.toLowerCase(Locale.ROOT)) {
-      case "on", "true" -> Boolean.TRUE;
-      case "off", "false" -> Boolean.FALSE;
+      case "on", "true" -> true;
+      case "off", "false" -> false;
       default -> choice(name, text);
     };
   }

@@ -152,7 +152,7 @@ class SchemaDriftTest {
   @Test
   void aColumnCalledTimestampNeedsATableOfOurs() {
     Dataset<Row> rows = rows("id as x", "concat('at ', id) as Timestamp");
-    SERVER.script().httpStatus(404);
+    SERVER.script().httpStatus(403); // a 404 from a server that has worked is an outage
     try {
       SfException error = refused(rows, table);
       assertEquals(ErrorCode.TABLE_MISMATCH, error.code(), error.getMessage());

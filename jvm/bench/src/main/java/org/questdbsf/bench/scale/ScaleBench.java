@@ -19,6 +19,7 @@ import org.questdbsf.config.SenderConfig;
 import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.sender.SenderBuilder;
+import org.questdbsf.table.TableWatch;
 
 /**
  * Measures one curve for each thing that can grow. A lane is a {@link Sender}, and the lanes of a
@@ -216,7 +217,11 @@ public final class ScaleBench {
   /** A sender whose connection is never admitted, so its frames stay in the slot. */
   private Sender heldBack(Meter meter) throws InterruptedException {
     return builder(meter, slot("full") + "initial_connect_retry=async;")
-        .admission(endpoint -> new CountDownLatch(1).await())
+        .admission(
+            (endpoint, lostAt, notices) -> {
+              new CountDownLatch(1).await();
+              return TableWatch.NONE;
+            })
         .build();
   }
 

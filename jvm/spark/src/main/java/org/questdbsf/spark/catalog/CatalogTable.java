@@ -135,7 +135,8 @@ public final class CatalogTable
     changeable(table);
     if (!streaming) {
       StructType rows = insertion().matched(info.schema(), session);
-      return new SfWrite(sink(rows, info.options(), false), info.queryId(), rows, overwrite);
+      return new SfWrite(sink(rows, info.options(), false), info.queryId(), rows, overwrite)
+          .loadedAt(read.loadedAt());
     }
     StructType rows = insertion().byName(info.schema());
     if (!info.queryId().equals(streamId)) {

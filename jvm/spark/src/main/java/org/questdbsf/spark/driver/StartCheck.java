@@ -80,7 +80,7 @@ public final class StartCheck {
   private TableSpec spec; // null if the rows name the tables
   private LaneSettings.Times times;
   private TableState state;
-  private long lookupBegan; // all checks share one lookup
+  private Long lookupBegan; // all checks share one lookup
 
   /**
    * Prepares the checks.
@@ -186,6 +186,11 @@ public final class StartCheck {
     if (answers) {
       admit(reach);
     }
+  }
+
+  /** Accepts any lookup of the table since this time, in clock nanoseconds. */
+  public void asOf(long time) {
+    lookupBegan = time;
   }
 
   /** Makes these the checks of an overwrite. */
@@ -331,7 +336,9 @@ public final class StartCheck {
 
   /** Reads the live table without checking requirements. Returns whether the server answered. */
   private boolean readTable(String table) throws InterruptedException {
-    lookupBegan = EngineContext.shared().clock().nanoTime();
+    if (lookupBegan == null) {
+      asOf(EngineContext.shared().clock().nanoTime());
+    }
     TableCheck check = tableCheck(TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build());
     try {
       check.admitAsOfRun(server);

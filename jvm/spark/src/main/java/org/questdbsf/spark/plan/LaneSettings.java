@@ -78,7 +78,7 @@ public record LaneSettings(
         run,
         senderId,
         OnMissingTable.FAIL,
-        Times.ALL,
+        times == null ? null : Times.ALL,
         true,
         recorded,
         letters);

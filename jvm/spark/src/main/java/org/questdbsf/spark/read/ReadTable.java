@@ -60,6 +60,7 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   private final TableDescription shape;
   private final Map<String, RecordedType> recorded;
   private final ReadSchema columns;
+  private final long loadedAt = EngineContext.shared().clock().nanoTime();
 
   private ReadTable(
       Map<String, String> given,
@@ -114,6 +115,11 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
       }
       throw e;
     }
+  }
+
+  /** When its lookup began, in clock nanoseconds. */
+  public long loadedAt() {
+    return loadedAt;
   }
 
   /** The servers of these settings, for the task or the driver's thread that calls. */

@@ -28,12 +28,19 @@ public final class SfWrite implements Write {
   private final boolean overwrite;
   private final QueryRegistry registry = QueryRegistry.shared();
   private SfBatchWrite batch;
+  private Long loadedAt;
 
   public SfWrite(SfTable table, String queryId, StructType schema, boolean overwrite) {
     this.table = table;
     this.queryId = queryId;
     this.schema = schema;
     this.overwrite = overwrite;
+  }
+
+  /** Lets an append take the lookup that its statement began at this time, in clock nanoseconds. */
+  public SfWrite loadedAt(long time) {
+    loadedAt = time;
+    return this;
   }
 
   @Override
@@ -67,6 +74,8 @@ public final class SfWrite implements Write {
     if (overwrite) {
       OptionRules.checkOverwrite(table.options());
       check.forOverwrite();
+    } else if (loadedAt != null) {
+      check.asOf(loadedAt);
     }
     WriteRun run = start(check, null);
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);

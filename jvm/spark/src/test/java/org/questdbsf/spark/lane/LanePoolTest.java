@@ -95,7 +95,7 @@ class LanePoolTest {
   /** A lane caches table state for its lifetime, so that lifetime is bounded. */
   @Test
   void aLaneOfManyTablesIsReplaced() throws Exception {
-    LaneSettings settings = Planned.stream("q");
+    LaneSettings settings = Planned.stream("q", "sql_path", "off");
     Loan loan = executor.borrow(settings);
 
     for (int n = 0; n < 1000; n++) {
