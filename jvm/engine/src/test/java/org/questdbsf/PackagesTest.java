@@ -36,7 +36,7 @@ class PackagesTest {
       slot.files     runtime slot.io slot.log
       slot.recovery  error slot.files slot.io slot.log
       slot.dir       error runtime slot.files slot.io slot.log slot.recovery
-      net            runtime
+      net            error runtime
       net.ws         net runtime
       net.query      net net.ws runtime
       net.sql        error net net.query qwp qwp.result runtime

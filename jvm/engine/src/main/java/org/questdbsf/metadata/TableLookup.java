@@ -2,11 +2,13 @@ package org.questdbsf.metadata;
 
 import static org.questdbsf.metadata.TableCache.later;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -287,17 +289,27 @@ final class TableLookup {
             - RECORD_BYTES
             - UnionQuery.bytes(TableEntry.SELECT + CachedTable.CHECKSUMS + BUILD)
             - 2 * UnionQuery.bytes(scope.where());
-    List<Question> due = questions(own(), this::joinsListing).toList();
-    List<Question> columns =
-        due.stream().filter(question -> question.detail == Detail.COLUMNS).toList();
-    List<Question> joined =
-        Stream.of(due, columns)
-            .filter(some -> some.stream().mapToInt(Question::bytes).sum() <= room)
-            .findFirst()
-            .orElse(List.of());
-    boolean covered = others.isEmpty() && joined.size() >= columns.size();
+    Optional<List<Question>> joined =
+        ifFitting(questions(own(), this::joinsListing), room)
+            .or(
+                () ->
+                    ifFitting(
+                        questions(
+                            own(),
+                            (table, detail) ->
+                                detail == Detail.COLUMNS && joinsListing(table, detail)),
+                        room));
+    boolean covered = others.isEmpty() && joined.isPresent();
     hasListed = true;
-    return new Statement(scope, needsColumns() && !covered, joined);
+    return new Statement(scope, needsColumns() && !covered, joined.orElse(List.of()));
+  }
+
+  private static Optional<List<Question>> ifFitting(Stream<Question> questions, int room) {
+    List<Question> all = new ArrayList<>();
+    int[] left = {room};
+    return questions.allMatch(next -> all.add(next) && (left[0] -= next.bytes()) >= 0)
+        ? Optional.of(all)
+        : Optional.empty();
   }
 
   private void ask(Statement statement) throws SqlFailure, InterruptedException {

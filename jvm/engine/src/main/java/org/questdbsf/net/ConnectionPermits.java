@@ -99,7 +99,7 @@ public final class ConnectionPermits {
     int limit = limit();
     long now = clock.nanoTime();
     yieldsUntil.values().removeIf(until -> until - now <= 0);
-    for (Holder next = next(limit); next != null; next = next(limit)) {
+    for (Holder next = next(limit, now); next != null; next = next(limit, now)) {
       waiting.remove(next);
       holding.add(next);
       next.wake();
@@ -112,11 +112,13 @@ public final class ConnectionPermits {
   }
 
   /** A failing table that has a permit leaves the last one to others. */
-  private Holder next(int limit) {
+  private Holder next(int limit, long now) {
     int free = limit - holding.size();
     return waiting.keySet().stream()
         .filter(loop -> free > 1 || free == 1 && !(isFailing(loop) && isServed(loop.table())))
-        .min(Comparator.comparing(this::isFailing).thenComparing(waiting::get))
+        .min(
+            Comparator.comparing(this::isFailing)
+                .thenComparingLong(loop -> waiting.get(loop) - now))
         .orElse(null);
   }
 

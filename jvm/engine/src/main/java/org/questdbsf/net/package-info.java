@@ -13,7 +13,8 @@
  *
  * <p>Two packages build on it: {@code net.ws}, the WebSocket for messages, and {@code net.sql}.
  *
- * <p>May depend on: {@code runtime}; Netty, but only what 4.1.96 and 4.2 have in common.
+ * <p>May depend on: {@code error}, {@code runtime}; Netty, but only what 4.1.96 and 4.2 have in
+ * common.
  */
 @org.questdbsf.Internal
 package org.questdbsf.net;

@@ -111,12 +111,7 @@ class LingeringWriterTest {
 
   @Test
   void anAbortEndsAPublisherThatWaitsForSpace() throws Exception {
-    String table = TestSpark.uniqueTable();
-    TestSpark.create(table, "");
-    TestSpark.SERVER.script().holdAcks(true);
-    String addr = "127.0.0.1:" + TestSpark.SERVER.port();
-    try (LingeringWriter writer =
-        writer(50, "addr", addr, "table", table, "sf_max_total_bytes", "256k")) {
+    try (LingeringWriter writer = writer(50, "sf_max_total_bytes", "256k", "sql_path", "off")) {
       byte[] text = new byte[40_000];
       while (!isStalled()) {
         long frames = value(SfMetric.FRAMES_WRITTEN);

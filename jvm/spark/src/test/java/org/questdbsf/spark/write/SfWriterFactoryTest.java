@@ -13,13 +13,14 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.Errors;
+import org.questdbsf.spark.plan.Planned;
 
 class SfWriterFactoryTest {
   private static final String HERE = BuildInfo.loaded().version();
 
   @Test
   void travelsToAnExecutorOfTheSameVersion() throws Exception {
-    assertEquals("SfWriterFactory[null]", arrived(bytes()).toString());
+    assertEquals("SfWriterFactory[" + Planned.stream("q") + "]", arrived(bytes()).toString());
   }
 
   @Test
@@ -37,7 +38,7 @@ class SfWriterFactoryTest {
   private static byte[] bytes() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
-      out.writeObject(new SfWriterFactory(null, new StructType(), null));
+      out.writeObject(new SfWriterFactory(Planned.stream("q"), new StructType(), null));
     }
     return bytes.toByteArray();
   }
