@@ -141,7 +141,7 @@ def main(words: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(prog="make far", description=__doc__)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="parts to run")
     parser.add_argument("--tables", type=int, default=200, help="of a flush and of a batch")
-    parser.add_argument("--rounds", type=int, default=5, help="timed flushes of each client")
+    parser.add_argument("--rounds", type=int, default=11, help="timed flushes of each client")
     parser.add_argument("--frames", type=int, default=500, help="of each write with shared commits")
     options = parser.parse_args(words)
     os.environ["TZ"] = ZONE

@@ -213,14 +213,14 @@ FAULTS = (
     Fault(
         "an OK of several frames needs one transaction",
         f"{ENGINE}/ack/OkAudit.java",
-        "long least = table.transaction + table.commits;",
-        "long least = table.transaction + 1;",
+        "release.get().commitsEachFrame() ? table.commits : 1",
+        "1",
         (JUnit(("org.questdbsf.deliver.AckAuditTest", "org.questdbsf.ack.OkAuditTest")),),
     ),
     Fault(
         "an OK that may be for another table counts without a lookup",
         f"{ENGINE}/deliver/UndecidedOks.java",
-        "verdict == OkAudit.Verdict.PROVEN || !watch.identifiesTables(endpoint)",
+        "verdict == OkAudit.Verdict.PROVEN || watch.release().isEmpty()",
         "verdict != null",
         (JUnit(("org.questdbsf.deliver.AckAuditTest",)),),
     ),
