@@ -7,6 +7,7 @@ from typing import Any
 
 import requests
 
+from tests.harness.relay import Relay
 from tests.harness.spark import Feed, files_logged, live_metrics, metric, write_stream
 from tests.harness.waiting import eventually
 
@@ -25,7 +26,9 @@ PACE = f"{_SLEEP} AND ({_ADMITTED} OR {_WAIT})"
 class Streams:
     """A scenario's two queries and their sink metrics."""
 
-    def __init__(self, spark: Any, source: Feed, work: Path, addr: str, commit_on: str) -> None:
+    def __init__(self, spark: Any, source: Feed, work: Path, relay: Relay, commit_on: str) -> None:
+        self.relay = relay
+        relay.open()
         self._spark = spark
         self.admit(ALL_ROWS)
         self._checkpoints = {table: work / f"checkpoint-{table}" for table in (KEYED, PLAIN)}
@@ -36,7 +39,7 @@ class Streams:
                 options,
                 processingTime="200 milliseconds",
             )
-            for table, options in sink_options(addr, work, commit_on).items()
+            for table, options in sink_options(relay.addr, work, commit_on).items()
         }
 
     def admit(self, rows: int) -> None:

@@ -10,6 +10,7 @@ a micro-batch open, and lets its rows pass when the fault needs them.
 from __future__ import annotations
 
 import os
+import threading
 import time
 from collections.abc import Callable, Iterable
 from functools import partial
@@ -39,6 +40,7 @@ from integration.rows import (
 )
 from tests.harness.driver import Driver
 from tests.harness.ports import free_port
+from tests.harness.relay import Relay
 from tests.harness.spark import Feed, files_logged, metric
 from tests.harness.waiting import eventually
 
@@ -73,16 +75,24 @@ Fault = Callable[[Container, Streams, Line], Container]
 
 
 def freeze_in_flow(questdb: Container, streams: Streams, line: Line, hold: bool = False) -> None:
-    """Freezes the server, and waits until frames are in flight.
+    """Freezes the server just before a frame reaches it, so that this frame stays in flight.
 
-    The rows already flow, because an idle lane first looks its table up, and sends only when that has timed out.
+    At any other moment a lane might be looking its table up, and would then send nothing.
 
     :param hold: keep holding the last rows of the micro-batch
     """
-    idle = streams.sent()
+    first, frozen = threading.Lock(), threading.Event()
+
+    def freeze_at_a_frame(data: bytes) -> bytes:
+        # A frame is a binary WebSocket message, and only a client masks those.
+        if data[:1] == b"\x82" and data[1:2] >= b"\x80" and first.acquire(blocking=False):
+            questdb.pause()
+            frozen.set()
+        return data
+
+    streams.relay.before = freeze_at_a_frame
     streams.admit(LAST_ROW - 2 * FRAME_ROWS)
-    eventually("frames flow", lambda: streams.sent() > idle, pause=0)
-    questdb.pause()
+    eventually("a frame", lambda: streams.alive() and frozen.is_set())
     streams.admit(LAST_ROW if hold else ALL_ROWS)
     time.sleep(LAST_REPLIES_SECONDS)
     line["on_their_way"] = eventually(
@@ -156,8 +166,8 @@ CLEAN = (stop_and_start, restart)
 def test_fault(spark: Any, tmp_path: Path, line: Line, fault: Fault, commit_on: str) -> None:
     """Injects the fault after a quarter of the rows has arrived, as the rest starts to flow."""
     source = make_feed(tmp_path / "source", FIRST, SIZE)
-    with Container() as questdb:
-        streams = Streams(spark, source, tmp_path, questdb.addr, commit_on)
+    with Container() as questdb, Relay(questdb) as relay:
+        streams = Streams(spark, source, tmp_path, relay, commit_on)
         arrived(questdb, streams, FIRST * SIZE)
         open_micro_batch(source, streams)
         after = fault(questdb, streams, line)
@@ -182,8 +192,8 @@ def test_table_dropped(spark: Any, tmp_path: Path, line: Line, commit_on: str) -
     Its timestamp's name depends on whether the sink recreates it, or the server does for in-flight rows.
     """
     source = make_feed(tmp_path / "source", FIRST, SIZE)
-    with Container() as questdb:
-        streams = Streams(spark, source, tmp_path, questdb.addr, commit_on)
+    with Container() as questdb, Relay(questdb) as relay:
+        streams = Streams(spark, source, tmp_path, relay, commit_on)
         arrived(questdb, streams, FIRST * SIZE)
         for table in (KEYED, PLAIN):
             questdb.sql(f"DROP TABLE {table}")
@@ -198,8 +208,11 @@ def test_table_dropped(spark: Any, tmp_path: Path, line: Line, commit_on: str) -
 def test_disk_full(spark: Any, tmp_path: Path, line: Line, commit_on: str) -> None:
     """The server's disk fills up and is freed again; a suspended table is resumed as an operator would."""
     source = make_feed(tmp_path / "source", FIRST, SIZE)
-    with Container(tmpfs_megabytes=1024, environment=SMALL_FILES) as questdb:
-        streams = Streams(spark, source, tmp_path, questdb.addr, commit_on)
+    with (
+        Container(tmpfs_megabytes=1024, environment=SMALL_FILES) as questdb,
+        Relay(questdb) as relay,
+    ):
+        streams = Streams(spark, source, tmp_path, relay, commit_on)
         arrived(questdb, streams, FIRST * SIZE)
         fill_disk(questdb)
         add_files(source, FIRST, FILES, SIZE)

@@ -171,7 +171,7 @@ def test_batch_writes_share_one_backlog(spark: Any, new_server: NewServer, tmp_p
 def test_a_half_open_connection(
     spark: Any, start_server: Any, tmp_path: Path, spark_log: Callable[[], str]
 ) -> None:
-    """The sink drops the connection to an unresponsive server after ack_timeout_millis."""
+    """The sink drops the connection to an unresponsive server when the lookup before a frame times out."""
     server = start_server()
     source = feed(tmp_path / "source", 1)
     chosen = keyed(
@@ -181,7 +181,7 @@ def test_a_half_open_connection(
     eventually("the first micro-batch", lambda: batches_done(query) == 1)
     server.pause()
     source.add(rows(50, 100))
-    eventually("an end of patience", lambda: "1500 ms" in spark_log())
+    eventually("an end of patience", lambda: "1000 ms (auth_timeout_ms)" in spark_log())
     assert batches_done(query) == 1
     server.resume()
     eventually("the second micro-batch", lambda: batches_done(query) == 2)

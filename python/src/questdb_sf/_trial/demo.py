@@ -250,7 +250,10 @@ class _Run:
     def _kill(self, server: Server, acknowledged: int, written: int) -> None:
         def sent(query: Any, table: str) -> bool:
             now = counters(query)
-            return now.frames_sent > now.frames_acked and self._received(table) in (None, written)
+            if (received := self._received(table)) is None:
+                # A frozen server answers no lookup, so its frames wait unsent.
+                return now.undelivered_rows > 0
+            return now.frames_sent > now.frames_acked and received == written
 
         self._await("unacknowledged rows", lambda: all(map(sent, self._queries, self._tables)))
         self._rows_at_kill = self._received(self._keyed) or acknowledged
