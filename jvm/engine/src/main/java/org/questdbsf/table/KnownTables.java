@@ -24,7 +24,7 @@ public final class KnownTables {
   static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final Logger LOG = EscapingLogger.of(KnownTables.class);
-  private static final long ANSWER_MILLIS = 1000;
+  private static final long ANSWER_MILLIS = 2000;
 
   /** After a failed lookup, producers that need not wait leave the server alone for this long. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
