@@ -148,6 +148,10 @@ class Stream:
             while time.monotonic() < deadline:
                 if unread_bytes(PORT) > _FRAME_BYTES:
                     return True
+                # A frame follows the answer to its lookup, so the server runs in very short steps.
+                self.server.resume()
+                time.sleep(0.001)
+                self.server.pause()
                 time.sleep(0.02)
             self.server.resume()
             return False
