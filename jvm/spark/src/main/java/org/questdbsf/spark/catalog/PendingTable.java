@@ -164,7 +164,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     overwrite = removed != null;
     SfTable sink =
         new CatalogTable(cached, spelling, options, target).sink(info.schema(), given, false);
-    write = new SfWrite(sink, info.queryId(), info.schema(), plan, removed).into(replacement);
+    write =
+        new SfWrite(sink, info.queryId(), info.schema(), plan, removed).into(replacement).counted();
     return write;
   }
 
@@ -290,19 +291,13 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         .saveAsTable(TableProperties.quoted(cached.catalog()) + "." + TableProperties.quoted(name));
   }
 
-  private void awaitTasks() {
-    if (write != null) {
-      write.awaitTasks();
-    }
-  }
-
   /** Never throws, which would hide why the write failed. */
   @Override
   public void abortStagedChanges() {
     if (created == null && replacement == null) {
       return;
     }
-    awaitTasks(); // rows of a killed task would make the server create the table again
+
     if (replacement != null) {
       replacement.close();
       return;
@@ -310,8 +305,19 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     String drop = "DROP TABLE " + Sql.identifier(name);
     try {
       ServerTables server = options.server();
-      if (server.describe(name).filter(now -> now.identity().equals(created.identity())).isPresent()
-          && !(overwrite && hasRows(server))) {
+      if (server
+          .describe(name)
+          .filter(now -> now.identity().equals(created.identity()))
+          .isEmpty()) {
+        return;
+      }
+      if (hasOtherRows(server)) {
+        LOG.warn(
+            "Table '{}' stays, because it may have rows of another job. It may also have some of"
+                + " this one. If you need none, run: {}",
+            name,
+            drop);
+      } else {
         server.execute(drop);
         RecordedTypes.forget(server, created);
       }
@@ -321,9 +327,10 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     }
   }
 
-  /** A staged write that failed has added none, so they are another job's. */
-  private boolean hasRows(ServerTables server) {
+  private boolean hasOtherRows(ServerTables server) {
     server.awaitApplied(name);
-    return !server.query("SELECT 1 FROM " + Sql.identifier(name) + " LIMIT 1").rows().isEmpty();
+    long stored =
+        (Long) server.query("SELECT count() FROM " + Sql.identifier(name)).rows().get(0).get(0);
+    return stored > (write == null ? 0 : write.appended());
   }
 }

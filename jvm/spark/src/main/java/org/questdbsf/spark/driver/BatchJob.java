@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.JobFailed;
 import org.apache.spark.scheduler.SparkListener;
@@ -41,6 +42,11 @@ public final class BatchJob {
   /** The job property that holds the id of the write. */
   private static final String WRITE_ID = "questdb-sf.write";
 
+  /**
+   * The job property that holds the id of a write whose failed tasks must count their stored rows.
+   */
+  public static final String COUNTED = "questdb-sf.counted";
+
   private static final String UNCHANGED = "The table is unchanged.";
 
   /** How long to wait for the job's end event, which may be lost or never come. */
@@ -59,6 +65,7 @@ public final class BatchJob {
   private final JobListener listener = new JobListener();
   private final StagedWrite staged; // null for a plain append
   private String commitFailure;
+  private boolean counted;
 
   private BatchJob(SparkContext context, QueryRegistry registry, WriteRun run, StagedWrite staged) {
     this.staged = staged;
@@ -118,9 +125,17 @@ public final class BatchJob {
         cause -> failed(commitFailure == null ? cause : commitFailure, summary));
   }
 
-  /** Waits, for a bounded time, until the job has ended and none of its tasks runs. */
-  public void awaitTasks() {
-    listener.awaitTasks();
+  /**
+   * Makes the job's end wait for its killed tasks, for a bounded time, and count their rows too.
+   */
+  public void countStored() {
+    counted = true;
+    context.setLocalProperty(COUNTED, queryId);
+  }
+
+  /** The rows that all attempts of its tasks are known to have stored. */
+  public long stored() {
+    return listener.stored.get();
   }
 
   /** In {@code foreachBatch}, waits out an outage before the job takes any core. Blocking. */
@@ -194,6 +209,10 @@ public final class BatchJob {
   }
 
   private void ended() {
+    if (counted) {
+      listener.awaitTasks();
+      context.setLocalProperty(COUNTED, null);
+    }
     run.closeGate();
     context.setLocalProperty(WRITE_ID, null);
   }
@@ -223,6 +242,7 @@ public final class BatchJob {
     private final CountDownLatch tasksEnded = new CountDownLatch(1);
     private final Set<Integer> stages = new HashSet<>();
     private final Set<Long> running = new HashSet<>();
+    private final AtomicLong stored = new AtomicLong();
     private int job = -1; // none yet; the bus calls from one thread
 
     /** Waits, for a bounded time, until the job has ended and none of its tasks runs. */
@@ -252,7 +272,9 @@ public final class BatchJob {
 
     @Override
     public void onTaskEnd(SparkListenerTaskEnd end) {
-      running.remove(end.taskInfo().taskId());
+      if (running.remove(end.taskInfo().taskId()) && end.taskMetrics() != null) {
+        stored.addAndGet(end.taskMetrics().outputMetrics().recordsWritten());
+      }
       checkTasks();
     }
 

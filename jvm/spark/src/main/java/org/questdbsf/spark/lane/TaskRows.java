@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
@@ -58,6 +60,10 @@ public final class TaskRows {
   private long publishedBytes;
   private long lastFsn = -1;
   private long ackWaitNanos;
+  private long publishedRows;
+
+  /** The rows up to each recent frame, from the last that is known to be acknowledged. */
+  private final NavigableMap<Long, Long> rowsByFsn = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
   /** A table's block and its size tracking. */
   private static final class TableBuffer {
@@ -292,6 +298,9 @@ public final class TaskRows {
       lane.frameRows().end(sender.publishedFsn());
     }
     publishedBytes += bytes;
+    publishedRows += rows;
+    rowsByFsn.put(lastFsn, publishedRows);
+    rowsByFsn.headMap(rowsByFsn.floorKey(sender.ackedFsn())).clear();
     unpublished = Math.max(0, unpublished - rows);
     bufferedBytes -= buffer.bufferedBytes;
     buffer.bufferedBytes = 0;
@@ -343,6 +352,25 @@ public final class TaskRows {
       sender.awaitAcked(lastFsn);
       ackWaitNanos += clock.nanoTime() - began;
     }
+  }
+
+  /**
+   * Waits this long for the published rows, also in a killed task, and counts the acknowledged
+   * ones.
+   */
+  public long settle(long millis) {
+    boolean interrupted = Thread.interrupted();
+    try {
+      if (lastFsn >= 0) {
+        sender.awaitAcked(lastFsn, millis);
+      }
+    } catch (InterruptedException | SfException e) {
+      interrupted |= e instanceof InterruptedException;
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return rowsByFsn.floorEntry(sender.ackedFsn()).getValue();
   }
 
   /** How long {@link #commit} waited for acknowledgements. */

@@ -24,6 +24,7 @@ final class SfBatchWrite implements BatchWrite {
   private final WriteRun run;
   private final StructType schema;
   private final StagedWrite staged; // null for a plain append
+  private final boolean counted;
   private BatchJob job;
 
   SfBatchWrite(
@@ -31,7 +32,9 @@ final class SfBatchWrite implements BatchWrite {
       QueryRegistry registry,
       WriteRun run,
       StructType schema,
-      StagedWrite staged) {
+      StagedWrite staged,
+      boolean counted) {
+    this.counted = counted;
     this.staged = staged;
     this.session = session;
     this.registry = registry;
@@ -46,6 +49,8 @@ final class SfBatchWrite implements BatchWrite {
     job.awaitServer(session);
     if (staged != null) {
       job.stage();
+    } else if (counted && info.numPartitions() > 0) {
+      job.countStored();
     }
     return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
   }
@@ -81,10 +86,8 @@ final class SfBatchWrite implements BatchWrite {
     }
   }
 
-  void awaitTasks() {
-    if (job != null) {
-      job.awaitTasks();
-    }
+  long appended() {
+    return job == null || staged != null ? 0 : job.stored();
   }
 
   private LogContext logContext() {

@@ -35,6 +35,7 @@ public final class SfWrite implements Write {
   private SfBatchWrite batch;
   private StagedWrite staged;
   private Long loadedAt;
+  private boolean counted;
 
   public SfWrite(
       SfTable table, String queryId, StructType schema, WritePlan plan, Replaced replaced) {
@@ -66,7 +67,7 @@ public final class SfWrite implements Write {
   public BatchWrite toBatch() {
     if (batch == null) {
       WriteRun run = SinkException.raised(this::startBatch);
-      batch = new SfBatchWrite(table.session(), registry, run, schema, staged);
+      batch = new SfBatchWrite(table.session(), registry, run, schema, staged, counted);
     }
     return batch;
   }
@@ -76,11 +77,18 @@ public final class SfWrite implements Write {
     return new SfStreamingWrite(SinkException.raisedInQuery(this::stream), schema);
   }
 
-  /** After a failed batch write, waits for a bounded time until its killed tasks have ended. */
-  public void awaitTasks() {
-    if (batch != null) {
-      batch.awaitTasks();
-    }
+  /**
+   * Prepares for {@link #appended}. A failed write then also waits until its killed tasks have
+   * ended.
+   */
+  public SfWrite counted() {
+    counted = true;
+    return this;
+  }
+
+  /** The rows that a failed batch write is known to have left in its table. */
+  public long appended() {
+    return batch == null ? 0 : batch.appended();
   }
 
   private WriteRun startBatch() {
