@@ -23,6 +23,7 @@ _LIST = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:list"
 _COMPILE_AGAINST = (
     "net.java.dev.jna:jna:${jnaVersion} org.hdrhistogram:HdrHistogram:${hdrHistogramVersion} "
     "io.netty:netty-codec-http:${nettyVersion} io.netty:netty-handler:${nettyVersion} "
+    "io.netty:netty-handler-proxy:${nettyVersion} "
     "org.slf4j:slf4j-api:${slf4jVersion} org.questdb:questdb:${questdbVersion} "
     "org.apache.spark:spark-sql_${scalaBinary}:${sparkVersion}"
 )

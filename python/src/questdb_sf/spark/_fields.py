@@ -18,8 +18,9 @@ class OptionFields:
     """A ws::... or wss::... string that can set any other option, up to 64 KiB."""
 
     addr: str | Sequence[str] | None = None
-    """Servers as host[:port] or URLs. The default port is 9000. You may give the address in
-    connect_string instead, or as the options host and port, or in the driver's QDB_CLIENT_CONF.
+    """Servers as host[:port] or URLs. The default port is 9000, and a proxy's path prefix
+    follows the port. You may give the address in connect_string instead, or as the options host
+    and port, or in the driver's QDB_CLIENT_CONF.
     """
 
     tls: bool | None = None
@@ -50,6 +51,28 @@ class OptionFields:
 
     token: str | None = None
     """Bearer token, up to 64 KiB. Cannot be combined with username and password."""
+
+    client_cert: str | os.PathLike[str] | None = None
+    """The client certificate with its chain, for a proxy that asks for one: a PEM, PKCS12 or JKS
+    file of up to 4 MiB. Each process reads it at each connect.
+    """
+
+    client_key: str | os.PathLike[str] | None = None
+    """The PEM file with the private key of client_cert, unless that file has the key too."""
+
+    client_key_password: str | None = None
+    """Password of an encrypted client_key, or of the store in client_cert."""
+
+    proxy: str | None = None
+    """A forward proxy, as http://HOST:PORT. system: the one in the JVM's settings, or else in
+    the environment. disable, the default: connect directly.
+    """
+
+    proxy_username: str | None = None
+    """User for basic authentication at the proxy. Requires proxy_password."""
+
+    proxy_password: str | None = None
+    """Password for basic authentication at the proxy. Requires proxy_username."""
 
     table: str | None = None
     """Table to write to or read; save(name), start(name) and load(name) also set it. A write
@@ -405,8 +428,8 @@ class OptionFields:
     """Timeout for the TLS handshake and WebSocket upgrade. Default: 15000."""
 
     sql_path: str | None = None
-    """Where the server takes SQL over HTTP. off: run no SQL, and so check no table. Default:
-    /exec.
+    """Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so
+    check no table. Default: /exec.
     """
 
     ack_timeout_millis: int | None = None

@@ -192,6 +192,10 @@ def _typed(option: dict[str, Any], value: Any) -> Any:
             shown = "…" if "@" in text or "=" in text else text  # may hold credentials
             raise _invalid(name, shown, f"has an empty entry at position {at}; remove it")
         return entries
+    if kind == "PATH" and "-----BEGIN " in text:
+        raise _invalid(
+            name, "", "holds a key or a certificate; save that in a file, and give its path"
+        )
     if kind == "SECRET":
         _check_secret(name, text)
         return text

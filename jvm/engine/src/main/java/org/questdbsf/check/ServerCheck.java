@@ -75,7 +75,7 @@ public final class ServerCheck {
     } catch (ConnectFailure e) {
       ConnectFailure failure = PortProbe.explain(e, settings, EngineContext.shared().clock());
       report.error(about, failure.getMessage(), advice(failure));
-      return failure.httpStatus() != 0;
+      return failure.httpStatus() != 0 && !failure.isOfProxy();
     }
   }
 
@@ -103,7 +103,7 @@ public final class ServerCheck {
     }
   }
 
-  private String advice(ConnectFailure failure) {
+  private String advice(ConnectFailure failure) throws InterruptedException {
     return switch (failure.kind()) {
       case AUTH -> "set username and password, or token, in the connect string";
       case ROLE_TOPOLOGY, ROLE_TRANSIENT -> "add the primary to addr";
@@ -113,13 +113,31 @@ public final class ServerCheck {
     };
   }
 
-  private String transportAdvice(ConnectFailure failure) {
-    if (failure.httpStatus() == 404) {
+  private String transportAdvice(ConnectFailure failure) throws InterruptedException {
+    if (failure.httpStatus() == 404 && !failure.isOfProxy()) {
       return "use a QuestDB that speaks QWP, and the port of its web console";
     }
+    if (failure.isOfProxy() || failure.httpStatus() != 0) {
+      return "for what a proxy needs, see `questdb-sf manual cloud`";
+    }
+    if (settings.tls() && !speaksPlain(failure.endpoint())) {
+      return "check host, port and tls_roots; if a proxy asks for a client certificate, check"
+          + " client_cert too";
+    }
     return settings.tls()
-        ? "check host, port and tls_roots; use ws:: instead of wss:: if the server has no TLS"
+        ? "this port answers without TLS; use ws:: instead of wss::, or the port that has TLS"
         : "check host and port, and that the server is running; use wss:: if it has TLS";
+  }
+
+  /** Sends no credentials. */
+  private boolean speaksPlain(Endpoint endpoint) throws InterruptedException {
+    try (QwpConnection connection =
+        QwpConnection.open(endpoint, settings.withOtherScheme(), ConnectionEvents.IGNORED)) {
+      connection.close(CLOSE_MILLIS);
+      return true;
+    } catch (ConnectFailure e) {
+      return e.httpStatus() == 401;
+    }
   }
 
   private boolean queryVersion(Endpoint endpoint) throws InterruptedException {

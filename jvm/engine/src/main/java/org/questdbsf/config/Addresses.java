@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -12,14 +13,21 @@ import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 
-/** Reads the entries of {@code addr}: host, host:port, [IPv6] or [IPv6]:port, also as a URL. */
+/**
+ * Reads the entries of {@code addr}: host, host:port, [IPv6] or [IPv6]:port, also as a URL or with
+ * a path prefix.
+ */
 public final class Addresses {
   static final int DEFAULT_PORT = 9000;
 
   /** An address as it is copied from a browser that shows the web console. */
   private static final Pattern URL =
       Pattern.compile(
-          "(?i)(?<scheme>(?:http|ws)(?<tls>s?)://)?(?<address>[^/]*+)(?:/++(?:index\\.html)?)?");
+          "(?i)(?<scheme>(?:http|ws)(?<tls>s?)://)?(?<address>[^/]*+)(?<prefix>/[\\w.~%/-]{0,1000}?)??(?:/++(?:index\\.html)?)?");
+
+  /** QuestDB's own paths, and what a URL cannot hold as it is. */
+  private static final Pattern NO_PREFIX =
+      Pattern.compile("/(exec|imp|write/v4|read/v1)$|//|/\\.\\.?(/|$)|%(?!\\p{XDigit}{2})");
 
   private Addresses() {}
 
@@ -34,7 +42,8 @@ public final class Addresses {
     Set<String> seen = new HashSet<>();
     for (String entry : entries) {
       Endpoint endpoint = endpoint(entry);
-      String identity = endpoint.host().toLowerCase(Locale.ROOT) + " " + endpoint.port();
+      String identity =
+          endpoint.host().toLowerCase(Locale.ROOT) + " " + endpoint.port() + endpoint.prefix();
       if (!seen.add(identity)) {
         throw ConfigRules.conflict("addr lists " + endpoint + " twice; list each server once.");
       }
@@ -51,8 +60,12 @@ public final class Addresses {
 
   private static Endpoint endpoint(String entry) {
     Matcher url = URL.matcher(entry);
-    if (!url.matches()) {
-      throw invalid(entry, "has a path or an unknown scheme; use host:port of QuestDB's HTTP port");
+    String prefix = url.matches() ? Objects.toString(url.group("prefix"), "") : null;
+    if (prefix == null || NO_PREFIX.matcher(prefix).find()) {
+      throw invalid(
+          entry,
+          "has an unknown scheme, or a path that is no prefix; use host:port of QuestDB's HTTP"
+              + " port, or host:port/prefix of a proxy");
     }
     String address = url.group("address");
     String host;
@@ -78,10 +91,13 @@ public final class Addresses {
       }
       rest = address.substring(host.length());
     }
-    if (rest.isEmpty() && url.group("scheme") != null) {
-      throw invalid(entry, "is a URL without a port; add QuestDB's 9000, or a proxy's 80 or 443");
+    if (rest.isEmpty() && (url.group("scheme") != null || !prefix.isEmpty())) {
+      throw invalid(
+          entry,
+          "is a URL without a port; use host:port, with QuestDB's 9000, or a proxy's 80 or 443");
     }
-    return new Endpoint(host, rest.isEmpty() ? DEFAULT_PORT : port(entry, rest.substring(1)));
+    return new Endpoint(
+        host, rest.isEmpty() ? DEFAULT_PORT : port(entry, rest.substring(1)), prefix);
   }
 
   private static int port(String entry, String text) {

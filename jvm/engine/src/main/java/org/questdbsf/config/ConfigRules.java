@@ -15,6 +15,7 @@ final class ConfigRules {
     clientId(c);
     sqlPath(c);
     tls(c);
+    proxies(c);
     slot(c);
     budget(c);
     durability(c);
@@ -61,7 +62,11 @@ final class ConfigRules {
 
   private static void tls(SenderConfig c) {
     ConnectKey[] keys = {
-      ConnectKey.TLS_VERIFY, ConnectKey.TLS_CA, ConnectKey.TLS_ROOTS, ConnectKey.TLS_ROOTS_PASSWORD
+      ConnectKey.TLS_VERIFY,
+      ConnectKey.TLS_CA,
+      ConnectKey.TLS_ROOTS,
+      ConnectKey.TLS_ROOTS_PASSWORD,
+      ConnectKey.CLIENT_CERT
     };
     for (ConnectKey key : keys) {
       if (c.isSet(key) && !c.tls()) {
@@ -80,6 +85,25 @@ final class ConfigRules {
     }
     if (c.isSet(ConnectKey.TLS_ROOTS_PASSWORD) && !c.isSet(ConnectKey.TLS_ROOTS)) {
       throw conflict("tls_roots_password is set without tls_roots; set the trust store too.");
+    }
+  }
+
+  private static void proxies(SenderConfig c) {
+    needs(c, ConnectKey.CLIENT_KEY, ConnectKey.CLIENT_CERT);
+    needs(c, ConnectKey.CLIENT_KEY_PASSWORD, ConnectKey.CLIENT_CERT);
+    needs(c, ConnectKey.PROXY_USERNAME, ConnectKey.PROXY);
+    needs(c, ConnectKey.PROXY_USERNAME, ConnectKey.PROXY_PASSWORD);
+    needs(c, ConnectKey.PROXY_PASSWORD, ConnectKey.PROXY_USERNAME);
+    if (c.route() instanceof ProxyRoute route) {
+      route.check();
+    }
+  }
+
+  private static void needs(SenderConfig c, ConnectKey key, ConnectKey other) {
+    if (c.isSet(key) && !c.isSet(other)) {
+      throw new SfException(
+          ErrorCode.CONFIG_MISSING,
+          "%s is set without %s; set both.".formatted(key.key(), other.key()));
     }
   }
 

@@ -33,7 +33,7 @@ public enum ConnectKey {
       of(LIST),
       none(),
       "Servers as host[:port] or URLs, comma-separated. The default port is 9000. Put IPv6 in"
-          + " brackets."),
+          + " brackets. A proxy's path prefix follows the port."),
   TLS(bool(), is("off"), "Whether to use TLS. The wss scheme also turns it on."),
   TLS_VERIFY(
       oneOf("on", "unsafe_off"),
@@ -50,6 +50,28 @@ public enum ConnectKey {
       none(),
       "Trusted certificates: PEM, PKCS12 or JKS, up to 4 MiB. Default: the JVM's."),
   TLS_ROOTS_PASSWORD(of(SECRET), none(), "Password for the tls_roots file, up to 64 KiB."),
+  CLIENT_CERT(
+      of(PATH),
+      none(),
+      "The client certificate with its chain, for a proxy that asks for one: a PEM, PKCS12 or JKS"
+          + " file of up to 4 MiB. Each process reads it at each connect."),
+  CLIENT_KEY(
+      of(PATH),
+      none(),
+      "The PEM file with the private key of client_cert, unless that file has the key too."),
+  CLIENT_KEY_PASSWORD(
+      of(SECRET), none(), "Password of an encrypted client_key, or of the store in client_cert."),
+  PROXY(
+      of(SECRET),
+      none(),
+      "A forward proxy, as http://HOST:PORT. system: the one in the JVM's settings, or else in the"
+          + " environment. disable, the default: connect directly."),
+  PROXY_USERNAME(
+      of(STRING), none(), "User for basic authentication at the proxy. Requires proxy_password."),
+  PROXY_PASSWORD(
+      of(SECRET),
+      none(),
+      "Password for basic authentication at the proxy. Requires proxy_username."),
   USERNAME(of(STRING), none(), "User for HTTP basic authentication. Requires password.", "user"),
   PASSWORD(
       of(SECRET),
@@ -64,7 +86,8 @@ public enum ConnectKey {
   SQL_PATH(
       of(STRING),
       is("/exec"),
-      "Where the server takes SQL over HTTP. off: run no SQL, and so check no table."),
+      "Where the server takes SQL over HTTP, after any prefix in addr. off: run no SQL, and so"
+          + " check no table."),
 
   // Connection
   CONNECT_TIMEOUT(millis(1), is("5000"), "Timeout for opening a TCP connection."),

@@ -2,6 +2,7 @@ package org.questdbsf.config;
 
 import java.io.IOException;
 import java.io.Serializable;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
@@ -13,7 +14,7 @@ import org.questdbsf.runtime.UserText;
  * shows a reference as it is written, and a literal as {@code ***}. Serialization keeps references
  * unresolved.
  */
-public record SecretRef(String key, String text) implements Serializable {
+public record SecretRef(String key, String text) implements Serializable, Supplier<String> {
   /** The limit of a secret or connect string: characters of a text, bytes of a file. */
   static final int MAX_LENGTH = 1 << 16;
 
@@ -60,6 +61,11 @@ public record SecretRef(String key, String text) implements Serializable {
     }
     String name = argument(text);
     return text.startsWith("${env:") ? fromEnvironment(name) : fromFile(name);
+  }
+
+  @Override
+  public String get() {
+    return resolve();
   }
 
   private static String argument(String text) {

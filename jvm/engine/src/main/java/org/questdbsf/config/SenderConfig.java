@@ -16,10 +16,12 @@ import java.util.function.Function;
 import org.questdbsf.Stable;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.net.ClientCertificate;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
+import org.questdbsf.net.Tunnel;
 import org.questdbsf.runtime.UserText;
 import org.questdbsf.slot.log.RingSettings;
 import org.questdbsf.slot.log.RingSettings.Durability;
@@ -203,7 +205,23 @@ public class SenderConfig implements Serializable {
     return new TlsSettings(
         tlsVerify(),
         roots.orElse(null),
-        () -> password == null ? null : password.resolve().toCharArray());
+        () -> password == null ? null : password.resolve().toCharArray(),
+        optional(ConnectKey.CLIENT_CERT).map(this::clientCertificate).orElse(null));
+  }
+
+  private ClientCertificate clientCertificate(String chain) {
+    return new ClientCertificate(
+        Path.of(chain),
+        Path.of(optional(ConnectKey.CLIENT_KEY).orElse(chain)),
+        (SecretRef) value(ConnectKey.CLIENT_KEY_PASSWORD));
+  }
+
+  Tunnel.Route route() {
+    SecretRef proxy = (SecretRef) value(ConnectKey.PROXY);
+    return proxy == null || proxy.text().equalsIgnoreCase(ProxyRoute.DISABLE)
+        ? Tunnel.Route.DIRECT
+        : new ProxyRoute(
+            proxy, string(ConnectKey.PROXY_USERNAME), (SecretRef) value(ConnectKey.PROXY_PASSWORD));
   }
 
   /** The settings for a connection. */
@@ -217,7 +235,8 @@ public class SenderConfig implements Serializable {
         authTimeoutMillis(),
         value(ConnectKey.REQUEST_DURABLE_ACK).toString(),
         string(ConnectKey.CLIENT_ID),
-        string(ConnectKey.SQL_PATH));
+        string(ConnectKey.SQL_PATH),
+        route());
   }
 
   // Connection

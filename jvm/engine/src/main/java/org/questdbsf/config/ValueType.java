@@ -51,6 +51,10 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   private static final Pattern URL = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]*:/.*");
 
+  /** PEM, or base64 of PEM or of DER. */
+  private static final Pattern KEY_TEXT =
+      Pattern.compile("-----BEGIN |^(LS0tLS1|M[CHI])[A-Za-z0-9+/=\\s]{60,}$");
+
   private static final String SIZE_HELP =
       "bytes or a whole number with k, m, g or t (1024-based), for example 64m";
 
@@ -157,8 +161,16 @@ public record ValueType(Kind kind, long min, long max, Map<String, String> choic
 
   /** Refuses URLs. Paths are local, so a URL would name a directory such as "s3:". */
   private static String path(String name, String text) {
+    if (KEY_TEXT.matcher(text).find()) {
+      throw invalid(
+          name, "", "holds a key or a certificate; save that in a file, and give its path");
+    }
     if (URL.matcher(text).matches()) {
-      throw invalid(name, text, "is a URL; use a path on a local disk, such as /data/sf");
+      throw invalid(
+          name,
+          text,
+          "is a URL; use a path on a local disk"
+              + (name.endsWith("_dir") ? ", such as /data/sf" : ", and copy the file there"));
     }
     try {
       UserText.path(text);

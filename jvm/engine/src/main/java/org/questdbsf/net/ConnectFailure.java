@@ -36,6 +36,7 @@ public final class ConnectFailure extends Exception {
   private final Endpoint endpoint;
   private final int httpStatus;
   private boolean hungUp;
+  private boolean ofProxy;
 
   public ConnectFailure(
       Kind kind, Endpoint endpoint, int httpStatus, String message, Throwable cause) {
@@ -63,6 +64,16 @@ public final class ConnectFailure extends Exception {
   /** Whether {@link #hangUp} made this failure. */
   public boolean hungUp() {
     return hungUp;
+  }
+
+  /** Marks a failure at a proxy, whose message has all the advice. */
+  public ConnectFailure ofProxy() {
+    ofProxy = true;
+    return this;
+  }
+
+  public boolean isOfProxy() {
+    return ofProxy;
   }
 
   public Kind kind() {

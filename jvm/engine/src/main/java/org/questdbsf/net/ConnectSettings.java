@@ -16,6 +16,7 @@ import java.util.Objects;
  * @param tiers the durable acknowledgements to ask for, as the header spells them, or "false"
  * @param clientId value of {@code X-QWP-Client-Id}: language/version
  * @param sqlPath where the server takes SQL, or {@link #SQL_OFF}
+ * @param route chooses a forward proxy
  */
 public record ConnectSettings(
     List<Endpoint> endpoints,
@@ -26,7 +27,8 @@ public record ConnectSettings(
     int authTimeoutMillis,
     String tiers,
     String clientId,
-    String sqlPath) {
+    String sqlPath,
+    Tunnel.Route route) {
   public static final String DEFAULT_SQL_PATH = "/exec";
   public static final String SQL_OFF = "off";
 
@@ -69,7 +71,8 @@ public record ConnectSettings(
         authTimeoutMillis,
         String.valueOf(requestDurableAck),
         clientId,
-        DEFAULT_SQL_PATH);
+        DEFAULT_SQL_PATH,
+        Tunnel.Route.DIRECT);
   }
 
   public boolean requestDurableAck() {
@@ -81,7 +84,7 @@ public record ConnectSettings(
     int connect = (int) Math.min(millis, connectTimeoutMillis);
     int auth = (int) Math.min(millis, authTimeoutMillis);
     return new ConnectSettings(
-        endpoints, tls, tlsSettings, credentials, connect, auth, tiers, clientId, sqlPath);
+        endpoints, tls, tlsSettings, credentials, connect, auth, tiers, clientId, sqlPath, route);
   }
 
   /** Returns a copy that waits at least this long for an answer. */
@@ -95,7 +98,8 @@ public record ConnectSettings(
         Math.max(millis, authTimeoutMillis),
         tiers,
         clientId,
-        sqlPath);
+        sqlPath,
+        route);
   }
 
   /** Returns a copy for probing: TLS switched, no verification, and therefore no credentials. */
@@ -109,7 +113,8 @@ public record ConnectSettings(
         authTimeoutMillis,
         tiers,
         clientId,
-        sqlPath);
+        sqlPath,
+        route);
   }
 
   /** Omits the credentials. */

@@ -3,6 +3,7 @@ package org.questdbsf.net;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
@@ -13,8 +14,10 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslContext;
+import io.netty.resolver.NoopAddressResolverGroup;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +33,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
@@ -93,43 +97,74 @@ public final class Dialer implements AutoCloseable {
     Server server = Server.of(settings, context);
     int timeout = settings.connectTimeoutMillis();
     long deadline = server.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout);
-    InetAddress[] addresses = lookup(endpoint, timeout, server.host(endpoint));
+    Tunnel tunnel = tunnel(endpoint, settings);
+    InetAddress[] addresses = lookup(endpoint, tunnel, timeout, server.host(endpoint));
     Throwable cause = null;
     for (int i = 0; i < addresses.length; i++) {
       long left = TimeUnit.NANOSECONDS.toMillis(deadline - server.clock.nanoTime());
       int share = (int) Math.max(1, left / (addresses.length - i));
       X exchange = exchanges.get();
       exchange.belongTo(server);
-      Bootstrap bootstrap = bootstrap(tls, exchange, share);
-      ChannelFuture connected =
-          bootstrap.connect(new InetSocketAddress(addresses[i], endpoint.port()));
-      awaitConnected(connected, exchange);
-      if (connected.isSuccess()) {
+      cause = connect(exchange, tls, tunnel, addresses[i], share);
+      if (cause == null) {
         return exchange;
       }
-      cause = connected.cause();
+    }
+    if (tunnel != null) {
+      throw tunnel.failure(endpoint, cause, server.host(endpoint).hasWorked());
     }
     throw ConnectFailure.transport(
         endpoint, "cannot connect to " + endpoint + ": " + Channels.describe(cause), cause);
   }
 
-  private static void awaitConnected(ChannelFuture connected, HttpExchange<?, ?> exchange)
+  private static Tunnel tunnel(Endpoint endpoint, ConnectSettings settings) throws ConnectFailure {
+    try {
+      return settings.route().to(endpoint, settings.tls()).orElse(null);
+    } catch (SfException e) {
+      throw ConnectFailure.misconfigured(
+              endpoint, "cannot connect to " + endpoint + ": " + e.getMessage(), e)
+          .ofProxy();
+    }
+  }
+
+  /** Connects to one address of the server, or of its proxy. Returns why that failed, or null. */
+  private Throwable connect(
+      HttpExchange<?, ?> exchange, SslContext tls, Tunnel tunnel, InetAddress address, int millis)
+      throws InterruptedException {
+    Endpoint server = exchange.endpoint;
+    if (tunnel == null) {
+      ChannelFuture direct = bootstrap(null, tls, exchange, millis).connect(address, server.port());
+      return await(direct, direct.channel(), exchange);
+    }
+    ChannelHandler proxy =
+        tunnel.handler(new InetSocketAddress(address, tunnel.proxy().port()), millis);
+    ChannelFuture connected =
+        bootstrap(proxy, tls, exchange, millis)
+            .resolver(NoopAddressResolverGroup.INSTANCE)
+            .connect(server.host(), server.port());
+    Throwable cause = await(connected, connected.channel(), exchange);
+    return cause != null ? cause : await(Tunnel.opened(proxy), connected.channel(), exchange);
+  }
+
+  private static Throwable await(Future<?> connected, Channel channel, HttpExchange<?, ?> exchange)
       throws InterruptedException {
     try {
-      connected.await(); // bounded by CONNECT_TIMEOUT_MILLIS
+      connected.await(); // bounded by the connect timeout
     } catch (InterruptedException e) {
       // The exchange may already have completed and published its result.
       if (exchange.abandon()) {
-        connected.channel().close();
+        channel.close();
         throw e;
       }
       Thread.currentThread().interrupt();
     }
+    return connected.cause();
   }
 
   private static SslContext tls(Endpoint endpoint, TlsSettings settings) throws ConnectFailure {
     try {
-      return TlsContexts.build(settings);
+      return TlsContexts.build(
+          settings, settings.client() == null ? null : settings.client().load(endpoint));
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       String roots = settings.roots() == null ? "system roots" : "tls_roots " + settings.roots();
       String message = "cannot prepare TLS for " + endpoint + ", " + roots;
@@ -137,11 +172,12 @@ public final class Dialer implements AutoCloseable {
     }
   }
 
-  /** Returns all addresses of the host. Does not block for an IP literal. */
-  private InetAddress[] lookup(Endpoint endpoint, int timeout, Server.Host known)
+  /** Returns all addresses of the host, or of its proxy. Does not block for an IP literal. */
+  private InetAddress[] lookup(Endpoint endpoint, Tunnel tunnel, int timeout, Server.Host known)
       throws ConnectFailure, InterruptedException {
-    String host = endpoint.host();
-    String prefix = "cannot connect to " + endpoint + ": ";
+    String host = (tunnel == null ? endpoint : tunnel.proxy()).host();
+    String prefix =
+        "cannot connect to " + endpoint + (tunnel == null ? "" : " through " + tunnel) + ": ";
     try {
       byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
       return literal == null
@@ -176,7 +212,8 @@ public final class Dialer implements AutoCloseable {
     }
   }
 
-  private Bootstrap bootstrap(SslContext tls, HttpExchange<?, ?> exchange, int connectMillis) {
+  private Bootstrap bootstrap(
+      ChannelHandler proxy, SslContext tls, HttpExchange<?, ?> exchange, int connectMillis) {
     return new Bootstrap()
         .group(eventLoops)
         .channel(NioSocketChannel.class)
@@ -189,6 +226,9 @@ public final class Dialer implements AutoCloseable {
               @Override
               protected void initChannel(Channel channel) {
                 ChannelPipeline pipeline = channel.pipeline();
+                if (proxy != null) {
+                  pipeline.addLast("proxy", proxy);
+                }
                 if (tls != null) {
                   boolean verify = exchange.settings.tlsSettings().verify();
                   pipeline.addLast(

@@ -8,8 +8,13 @@ import java.util.Objects;
  *
  * @param host a name or an IP literal; brackets around an IPv6 literal are removed
  * @param port 1 to 65535
+ * @param prefix the path under which a proxy serves it, such as {@code /questdb}; or empty
  */
-public record Endpoint(String host, int port) implements Serializable {
+public record Endpoint(String host, int port, String prefix) implements Serializable {
+  /** An address without a prefix. */
+  public Endpoint(String host, int port) {
+    this(host, port, "");
+  }
 
   /**
    * Validates the host and the port.
@@ -30,8 +35,13 @@ public record Endpoint(String host, int port) implements Serializable {
   }
 
   /** {@code host:port}, an IPv6 literal in brackets: the form of a URL and of a Host header. */
+  public String authority() {
+    return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
+  }
+
+  /** The address as {@code addr} takes it. */
   @Override
   public String toString() {
-    return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
+    return authority() + prefix;
   }
 }

@@ -24,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -41,6 +43,9 @@ public abstract class HttpExchange<T, E extends Exception>
       HttpResponseStatus status, HttpHeaders headers, byte[] body, boolean complete) {}
 
   private static final int MAX_EXCERPT_LENGTH = 300;
+
+  /** Ends before the first word with an entity, in which the sanitizer would not know a secret. */
+  private static final Pattern TITLE = Pattern.compile("(?i)<title[^<>]*+>([^<&]+)[< ]");
 
   protected final Endpoint endpoint;
   protected final ConnectSettings settings;
@@ -89,11 +94,16 @@ public abstract class HttpExchange<T, E extends Exception>
    */
   protected final boolean mayPass(int status) {
     return switch (status) {
-      case 404 -> server.host(endpoint).hasServed(path);
+      case 404 -> hasServed();
       case 408, 421, 425, 429 -> true;
       case 501, 505 -> false;
       default -> status >= 500;
     };
+  }
+
+  /** Whether QuestDB has ever answered at this address and path. */
+  protected final boolean hasServed() {
+    return server.host(endpoint).hasServed(path);
   }
 
   /** Adds its own headers to Host and Authorization, and sends the request. */
@@ -199,7 +209,7 @@ public abstract class HttpExchange<T, E extends Exception>
     sentAt = server.clock.nanoTime();
     int timeout = settings.authTimeoutMillis();
     timer = ctx.executor().schedule(this::onTimeout, timeout, TimeUnit.MILLISECONDS);
-    HttpHeaders headers = new DefaultHttpHeaders().set(HttpHeaderNames.HOST, endpoint.toString());
+    HttpHeaders headers = new DefaultHttpHeaders().set(HttpHeaderNames.HOST, endpoint.authority());
     if (authorization != null) {
       headers.set(HttpHeaderNames.AUTHORIZATION, authorization);
     }
@@ -243,12 +253,16 @@ public abstract class HttpExchange<T, E extends Exception>
     }
   }
 
-  /** The start of a body as one line for display. An HTML page is only identified as such. */
+  /** The start of a body as one line for display. Of an HTML page, only the title. */
   protected final String excerpt(Response response) {
     String text = sanitizer.clean(new String(response.body(), StandardCharsets.UTF_8));
     text = text.replaceAll("\\s+", " ").strip();
     if (text.startsWith("<")) {
-      return "an HTML page, probably from a web server or a proxy";
+      Matcher title = TITLE.matcher(text);
+      if (!title.find()) {
+        return "an HTML page, probably from a web server or a proxy";
+      }
+      text = "an HTML page with the title '" + title.group(1).strip() + "'";
     }
     return text.length() <= MAX_EXCERPT_LENGTH
         ? text
@@ -331,6 +345,14 @@ public abstract class HttpExchange<T, E extends Exception>
     if (root instanceof NotSslRecordException) { // its message is a dump of the input
       String advice = "use ws:: (tls=off), or the TLS port";
       fail(misconfigured("the server does not speak TLS at this port; " + advice, root));
+    } else if (Refusal.isOfCertificate(root)) {
+      fail(
+          misconfigured(
+              "TLS handshake failed: "
+                  + Channels.describe(root)
+                  + "; "
+                  + Refusal.certificateAdvice(settings),
+              root));
     } else if (root instanceof SSLHandshakeException) {
       String reason = sanitizer.clean(TlsContexts.describe(root));
       fail(misconfigured("TLS handshake failed: " + reason, root));

@@ -43,7 +43,7 @@ public final class PortProbe {
    */
   public static ConnectFailure explain(
       ConnectFailure failure, ConnectSettings settings, Clock clock) throws InterruptedException {
-    if (!failure.hungUp()) {
+    if (!failure.hungUp() || !settings.route().equals(Tunnel.Route.DIRECT)) {
       return failure;
     }
     Endpoint endpoint = failure.endpoint();

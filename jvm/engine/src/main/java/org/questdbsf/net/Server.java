@@ -48,7 +48,13 @@ public final class Server {
     TlsSettings tls = settings.tlsSettings();
     List<Object> login =
         Arrays.asList(
-            settings.credentials(), settings.sqlPath(), settings.tls(), tls.verify(), tls.roots());
+            settings.credentials(),
+            settings.sqlPath(),
+            settings.tls(),
+            tls.verify(),
+            tls.roots(),
+            tls.client(),
+            settings.route());
     Key key = new Key(Set.copyOf(settings.endpoints()), login);
     Map<Key, Server> all = ALL.in(context);
     synchronized (all) {

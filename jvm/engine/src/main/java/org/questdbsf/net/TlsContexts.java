@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
@@ -30,18 +31,22 @@ import org.questdbsf.runtime.UserText;
 final class TlsContexts {
   private static final int JKS_MAGIC = 0xfeedfeed;
   private static final byte DER_SEQUENCE = 0x30;
-  private static final int MAX_ROOTS_BYTES = 4 << 20;
+  private static final int MAX_FILE_BYTES = 4 << 20;
   private static final Pattern PEM = Pattern.compile("-BEGIN (?:X509 )?CERTIFICATE-++([^-]*+)");
 
   private TlsContexts() {}
 
-  /** Builds a context. Blocks while it reads the trusted roots. */
-  static SslContext build(TlsSettings settings) throws IOException, GeneralSecurityException {
+  /** Builds a context. Blocks while it reads the trusted roots. The key may be null. */
+  static SslContext build(TlsSettings settings, KeyStore.PrivateKeyEntry key)
+      throws IOException, GeneralSecurityException {
     SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
     if (!settings.verify()) {
       builder.trustManager(new TrustAll());
     } else if (settings.roots() != null) {
       trust(builder, settings);
+    }
+    if (key != null) {
+      builder.keyManager(key.getPrivateKey(), (X509Certificate[]) key.getCertificateChain());
     }
     return builder.build();
   }
@@ -81,25 +86,16 @@ final class TlsContexts {
 
   private static void trust(SslContextBuilder builder, TlsSettings settings)
       throws IOException, GeneralSecurityException {
-    byte[] content;
-    try {
-      content = UserText.bytes(settings.roots(), MAX_ROOTS_BYTES);
-    } catch (IOException e) {
-      throw new IOException("the file " + e.getMessage(), e);
-    }
+    byte[] content = read(settings.roots());
     List<X509Certificate> certificates = pem(content);
     if (!certificates.isEmpty()) {
       builder.trustManager(certificates);
       return;
     }
-    boolean jks = content.length > 4 && ByteBuffer.wrap(content).getInt() == JKS_MAGIC;
-    if (!jks && (content.length == 0 || content[0] != DER_SEQUENCE)) {
-      throw new GeneralSecurityException(
-          "the file has no line BEGIN CERTIFICATE, and is not a PKCS12 or JKS store");
-    }
+    KeyStore store = storeFor(content);
     char[] password = settings.rootsPassword().get();
     try {
-      KeyStore store = KeyStore.getInstance(jks ? "JKS" : "PKCS12");
+
       store.load(new ByteArrayInputStream(content), password);
       if (store.size() == 0) {
         throw new GeneralSecurityException(
@@ -116,8 +112,26 @@ final class TlsContexts {
     }
   }
 
+  static byte[] read(Path file) throws IOException {
+    try {
+      return UserText.bytes(file, MAX_FILE_BYTES);
+    } catch (IOException e) {
+      throw new IOException("the file " + e.getMessage(), e);
+    }
+  }
+
+  /** An empty store of the type that can load this file. */
+  static KeyStore storeFor(byte[] content) throws GeneralSecurityException {
+    boolean jks = content.length > 4 && ByteBuffer.wrap(content).getInt() == JKS_MAGIC;
+    if (!jks && (content.length == 0 || content[0] != DER_SEQUENCE)) {
+      throw new GeneralSecurityException(
+          "the file has no line BEGIN CERTIFICATE, and is not a PKCS12 or JKS store");
+    }
+    return KeyStore.getInstance(jks ? "JKS" : "PKCS12");
+  }
+
   /** The certificates of a PEM file. The text between them may be in any code page. */
-  private static List<X509Certificate> pem(byte[] content) throws CertificateException {
+  static List<X509Certificate> pem(byte[] content) throws CertificateException {
     List<X509Certificate> certificates = new ArrayList<>();
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     Matcher block = PEM.matcher(new String(content, UserText.charset(content)));

@@ -100,7 +100,11 @@ public record SlotTarget(
 
   private boolean hasHost(Endpoint other) {
     return hosts.stream()
-        .anyMatch(h -> h.port() == other.port() && h.host().equalsIgnoreCase(other.host()));
+        .anyMatch(
+            h ->
+                h.port() == other.port()
+                    && h.prefix().equals(other.prefix())
+                    && h.host().equalsIgnoreCase(other.host()));
   }
 
   /** The content of {@code .target}. */

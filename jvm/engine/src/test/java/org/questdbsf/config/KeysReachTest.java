@@ -32,6 +32,12 @@ class KeysReachTest {
     other("username", "me", "password=p;");
     other("password", "p", "username=me;");
     other("token", "t");
+    other("client_cert", "/c.pem", "tls=on;");
+    other("client_key", "/c.key", "tls=on;client_cert=/c.pem;");
+    other("client_key_password", "p", "tls=on;client_cert=/c.pem;");
+    other("proxy", "http://p:1");
+    other("proxy_username", "me", "proxy=p:1;proxy_password=p;");
+    other("proxy_password", "p", "proxy=p:1;proxy_username=me;");
     other("client_id", "me");
     other("sql_path", "/qdb/exec");
     for (String size : List.of("init_buf_size", "frame_bytes", "sf_min_free_bytes")) {
@@ -100,6 +106,8 @@ class KeysReachTest {
         "tlsSettings", List.of(config.tlsVerify(), String.valueOf(config.tlsSettings().roots())));
     char[] password = config.tlsSettings().rootsPassword().get();
     seen.put("rootsPassword", password == null ? "" : new String(password));
+    seen.put("client", config.tlsSettings().client());
+    seen.put("tunnel", config.connectSettings().route().to(config.endpoints().get(0), false));
     seen.put("sqlPath", config.connectSettings().sqlPath());
     seen.put("connectSettings", config.connectSettings().clientId());
     for (ConnectKey key : ConnectKey.values()) {
@@ -119,8 +127,8 @@ class KeysReachTest {
   void aKeyChangesWhatASenderWorksWith(Case one) throws Exception {
     String with = WITH.getOrDefault(one.key, "");
     String set = one.key.key() + "=" + OTHER.get(one.key) + ";";
-    boolean half = one.key == ConnectKey.USERNAME || one.key == ConnectKey.PASSWORD;
-    SenderConfig before = config(one.preset, half ? "" : with);
+    boolean half = one.key.key().matches("(proxy_)?(username|password)");
+    SenderConfig before = config(one.preset, half ? with.replaceFirst("\\w+=\\w+;$", "") : with);
     String keys = one.key == ConnectKey.ADDR ? "" : with + set;
     SenderConfig after =
         one.key == ConnectKey.ADDR

@@ -26,6 +26,7 @@ import org.questdbsf.net.Channels;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
+import org.questdbsf.net.Refusal;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
 import org.questdbsf.net.sql.SqlFailure.Source;
@@ -71,7 +72,8 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     headers.set(HttpHeaderNames.ACCEPT, "application/json");
     headers.set(HttpHeaderNames.USER_AGENT, settings.clientId());
     // The count includes the rows that the server cuts off.
-    String uri = settings.sqlPath() + "?query=" + encoded(request.sql()) + "&count=true";
+    String uri =
+        endpoint.prefix() + settings.sqlPath() + "?query=" + encoded(request.sql()) + "&count=true";
     uri += request.limit() == null ? "" : "&limit=" + encoded(request.limit());
     FullHttpRequest get = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, uri);
     get.headers().set(headers);
@@ -170,6 +172,9 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
    */
   private Source source(Response response, boolean own) {
     int status = response.status().code();
+    if (!own && Refusal.isOfCertificate(response) && hasServed()) {
+      return Source.TRANSPORT; // rows must not go unchecked while an expired one is renewed
+    }
     if (status == 200 || status == 400) {
       return own ? Source.QUESTDB : response.complete() ? Source.NO_SQL : Source.TRANSPORT;
     }
@@ -200,10 +205,16 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
                 endpoint,
                 sanitizer.clean(response.status().toString()),
                 clean == null ? "" : ": " + clean,
-                position < 0 ? "" : " (at character " + position + ")");
+                position < 0 ? hint(response, own) : " (at character " + position + ")");
     int status = response.status().code();
     return new SqlFailure(source(response, own), status, message, raw, clean)
         .finalIf(own && (request.costly() || status == 500));
+  }
+
+  private String hint(Response response, boolean own) {
+    return own || mayPass(response.status().code())
+        ? ""
+        : Refusal.advice(response, endpoint, settings).map(advice -> "; " + advice).orElse("");
   }
 
   private SqlFailure unreadable(String reason, Throwable cause) {

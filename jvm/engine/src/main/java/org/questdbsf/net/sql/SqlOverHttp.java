@@ -20,9 +20,9 @@ import org.questdbsf.runtime.EngineContext;
 
 /**
  * SQL over {@code GET /exec}, or another path, on the same port as the WebSocket, with the same
- * TLS, credentials and time-outs; uses no proxy and follows no redirects. Blocking, interruptible
- * and thread-safe. All clients of a context that log in alike share one {@link KeptConnection} to a
- * server, which closes after some seconds without a statement.
+ * TLS, credentials and time-outs; follows no redirects. Blocking, interruptible and thread-safe.
+ * All clients of a context that log in alike share one {@link KeptConnection} to a server, which
+ * closes after some seconds without a statement.
  *
  * <p>A statement that is too long for a URL goes to {@link SqlOverQwp} instead.
  */

@@ -15,11 +15,13 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import io.netty.handler.codec.http.websocketx.WebSocketHandshakeException;
 import io.netty.handler.codec.http.websocketx.WebSocketVersion;
 import java.net.URI;
+import java.util.Optional;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectFailure.Kind;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
+import org.questdbsf.net.Refusal;
 
 /**
  * Performs the WebSocket upgrade to a QWP path and interprets the response
@@ -43,7 +45,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
       int maxMessageBytes) {
     super(endpoint, settings, authorization, path, MAX_BODY_BYTES);
     // The host is a placeholder, because names that java.net.URI refuses must work too.
-    this.path = URI.create("ws://host" + path);
+    this.path = URI.create("ws://host" + endpoint.prefix() + path);
     this.maxMessageBytes = maxMessageBytes;
   }
 
@@ -145,9 +147,15 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
                 sanitizer.clean(response.status().toString()),
                 role.isEmpty() ? "" : ", role " + role,
                 text.isEmpty() ? "" : ": " + text);
+    Optional<String> advice =
+        mayPass(status) ? Optional.empty() : Refusal.advice(response, endpoint, settings);
     if (status == 401 || status == 403) {
-      String hint = "; check username and password, or token, also for a blank at the end";
-      return failure(Kind.AUTH, status, message + hint, null);
+      String hint =
+          advice.orElse("check username and password, or token, also for a blank at the end");
+      return failure(Kind.AUTH, status, message + "; " + hint, null);
+    }
+    if (advice.isPresent()) {
+      return failure(Kind.MISCONFIGURED, status, message + "; " + advice.get(), null).ofProxy();
     }
     if (status == 421 && !role.isEmpty()) {
       Kind kind =
@@ -177,6 +185,7 @@ public abstract class WebSocketUpgrade<T> extends HttpExchange<T, ConnectFailure
 
   @Override
   protected ConnectFailure misconfigured(String what, Throwable cause) {
-    return failure(Kind.MISCONFIGURED, 0, what, cause);
+    ConnectFailure failure = failure(Kind.MISCONFIGURED, 0, what, cause);
+    return Refusal.isOfCertificate(cause) ? failure.ofProxy() : failure;
   }
 }

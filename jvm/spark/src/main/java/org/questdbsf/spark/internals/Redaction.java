@@ -20,10 +20,13 @@ public final class Redaction {
   public static final String OF_A_SESSION = "(set in a session)";
 
   /**
-   * {@code pass} as a key, on a command line or in a connect string; other clients' {@code auth}.
+   * {@code pass} as a key, on a command line or in a connect string; other clients' {@code auth}; a
+   * proxy's URL with its password; the text of a key.
    */
   private static final Pattern OTHER_SPELLINGS =
-      Pattern.compile("(?i:(^|\\.)pass($|=)|(;|::)\\s*(pass|auth)=)");
+      Pattern.compile(
+          "(?i:(^|\\.)pass($|=)|(;|::)\\s*(pass|auth)=|\\bhttp://[^/@:\\s]*+:[^@\\s]*+@|\\bproxy=[^;@]*+@|^[^/@:\\s]++:[^/@\\s]++@[^@\\s]+:\\d++/?$|PRIVATE"
+              + " KEY-)");
 
   private static final String OF_SETTINGS = "spark.redaction.regex";
   private static final String OF_OPTIONS = "spark.sql.redaction.options.regex";

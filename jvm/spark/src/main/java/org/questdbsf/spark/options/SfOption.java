@@ -32,9 +32,9 @@ public enum SfOption {
       "A ws::... or wss::... string that can set any other option, up to 64 KiB."),
   ADDR(
       ConnectKey.ADDR,
-      "Servers as host[:port] or URLs. The default port is 9000. You may give the address in"
-          + " connect_string instead, or as the options host and port, or in the driver's"
-          + " QDB_CLIENT_CONF."),
+      "Servers as host[:port] or URLs. The default port is 9000, and a proxy's path prefix follows"
+          + " the port. You may give the address in connect_string instead, or as the options host"
+          + " and port, or in the driver's QDB_CLIENT_CONF."),
   TLS(ConnectKey.TLS),
   TLS_VERIFY(ConnectKey.TLS_VERIFY),
   TLS_CA(ConnectKey.TLS_CA),
@@ -46,6 +46,12 @@ public enum SfOption {
   USERNAME(ConnectKey.USERNAME),
   PASSWORD(ConnectKey.PASSWORD),
   TOKEN(ConnectKey.TOKEN),
+  CLIENT_CERT(ConnectKey.CLIENT_CERT),
+  CLIENT_KEY(ConnectKey.CLIENT_KEY),
+  CLIENT_KEY_PASSWORD(ConnectKey.CLIENT_KEY_PASSWORD),
+  PROXY(ConnectKey.PROXY),
+  PROXY_USERNAME(ConnectKey.PROXY_USERNAME),
+  PROXY_PASSWORD(ConnectKey.PROXY_PASSWORD),
 
   // Rows and columns
   TABLE(

@@ -1,7 +1,9 @@
 package org.questdbsf.spark.plan;
 
 import java.io.Serializable;
-import java.util.List;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
 import org.questdbsf.config.ConnectKey;
 import org.questdbsf.config.SecretRef;
 import org.questdbsf.config.SenderConfig;
@@ -168,15 +170,22 @@ public record LaneSettings(
    */
   public void requireSecrets() {
     boolean waits = options.is(SfOption.INITIAL_CONNECT, "wait");
-    for (ConnectKey key :
-        List.of(ConnectKey.TOKEN, ConnectKey.PASSWORD, ConnectKey.TLS_ROOTS_PASSWORD)) {
-      String text = config.asMap().get(key);
+    Map<ConnectKey, String> texts = config.asMap();
+    for (ConnectKey key : ConnectKey.values()) {
+      String text = texts.get(key);
       boolean unused = key == ConnectKey.TLS_ROOTS_PASSWORD && !config.tlsVerify();
       if (text == null || unused || (waits && !text.startsWith("${env:"))) {
         continue;
       }
       try {
-        SecretRef.parse(key.key(), text).resolve();
+        if (key.isSecret()) {
+          SecretRef.parse(key.key(), text).resolve();
+        } else if ((key == ConnectKey.CLIENT_CERT || key == ConnectKey.CLIENT_KEY)
+            && !Files.isReadable(Path.of(text))) {
+          throw new SfException(
+              ErrorCode.SECRET_UNRESOLVED,
+              "the file %s=%s cannot be read.".formatted(key.key(), text));
+        }
       } catch (SfException e) {
         String advice =
             " Executors need the secret as well as the driver: set a variable with"
