@@ -30,7 +30,7 @@ _SF_DIR = ("sf_dir", "the sink's sf_dir, for example /data/sf")
 _SLOT = ("slot", "the directory of one slot, for example /data/sf/spark-trips-0")
 _DEAD_LETTERS = (
     "directory",
-    "a local dead_letter_dir, or an sf_dir with .rejected in it, for example /data/dead-letters",
+    "a dead_letter_dir such as /data/dead-letters or s3://bucket/letters, or an sf_dir with .rejected in it",
 )
 _SERVER = (
     "server",

@@ -58,7 +58,10 @@ def _usage(message: str) -> ConfigError:
 def _is_address(text: str) -> bool:
     if text.startswith(("ws::", "wss::")):
         return True
-    return bool(re.fullmatch(r"[^/]{1,249}:\d{1,5}/?", text)) and not Path(text).exists()
+    return (
+        bool(re.fullmatch(r"(\w+://)?[^/]{1,249}:\d{1,5}(/.{0,249})?", text))
+        and not Path(text).exists()
+    )
 
 
 def diagnose(options: argparse.Namespace) -> int:

@@ -4,7 +4,8 @@ A ``rows-….jsonl`` file holds rows that could not be encoded, one per line. A 
 with the server's message in ``….txt``. The engine replays both, frames from a temporary slot, and judges each value
 against the live table. Sent files are renamed to ``….replayed``; unsent rows and frames stay.
 ``.sent`` records what was sent.
-Only local directories and ``file:`` URIs work; for others the error names the command that fetches the files.
+Local directories and ``file:``, ``s3:`` and ``s3a:`` URIs work;
+for others the error names the command that fetches the files.
 """
 
 from __future__ import annotations
@@ -14,18 +15,18 @@ import os
 import re
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any, Final
 
-from questdb_sf import _platform, frames, slots
+from questdb_sf import frames, slots
 from questdb_sf._engine import commands
 from questdb_sf._text import saved, times
-from questdb_sf.dead_letters import _place, _sent, _symbols
+from questdb_sf.dead_letters import _files, _place, _sent, _symbols
+from questdb_sf.dead_letters._files import File
 from questdb_sf.errors import DataError, DeliveryError, ErrorCode
-from questdb_sf.slot_commands import unused_name
 
 ROWS: Final = "rows"
 FRAME: Final = "frame"
@@ -48,13 +49,13 @@ _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 class DeadLetter:
     """One file: rows of one task, or one frame.
 
-    :param file: its path
+    :param file: its path; for a bucket, an object with ``name`` and ``read_bytes()``, whose ``str()`` is the URI
     :param rows: number of rows in it
     :param tables: the tables they were meant for, as far as they name any
     :param at: when the file was last modified
     """
 
-    file: Path
+    file: File
     kind: str
     """``rows`` or ``frame``."""
     rows: int
@@ -87,13 +88,15 @@ class Replay:
 def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
     """Returns the dead letters in a directory, oldest first.
 
-    :param directory: a ``dead_letter_dir``, or an ``sf_dir`` that contains ``.rejected``; a path or a ``file:`` URI
+    :param directory: a ``dead_letter_dir``, or an ``sf_dir`` that contains ``.rejected``; a path or a URI
     :raises ~questdb_sf.slots.SlotUnreadable: if the directory cannot be read
     :raises ~questdb_sf.errors.DataError: if a file is not a valid dead letter
     """
-    root = _place.local(directory)
+    root = _place.of(directory)
     try:
         files = [file for file in root.iterdir() if file.suffix in (".jsonl", ".qwp")]
+    except slots.SlotUnreadable:
+        raise
     except OSError as error:
         text = f"cannot list {root}: {error.strerror}"
         if isinstance(error, FileNotFoundError) and root == Path(directory):
@@ -105,8 +108,8 @@ def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
     return sorted(letters, key=lambda letter: (letter.at, letter.file))
 
 
-def _letter(file: Path) -> DeadLetter:
-    at = datetime.fromtimestamp(file.stat().st_mtime, timezone.utc)
+def _letter(file: File) -> DeadLetter:
+    at = datetime.fromtimestamp(_files.modified(file), timezone.utc)
     if file.suffix == ".qwp":
         tables = _decoded(file).tables
         names = [table.name for table in tables]
@@ -120,7 +123,7 @@ def _letter(file: Path) -> DeadLetter:
     return DeadLetter(file, ROWS, rows, sorted(filter(None, named)), reason, at)
 
 
-def _decoded(file: Path) -> frames.Message:
+def _decoded(file: File) -> frames.Message:
     try:
         return frames.decode(file.read_bytes())
     except frames.MalformedMessage as error:
@@ -129,14 +132,14 @@ def _decoded(file: Path) -> frames.Message:
         ) from error
 
 
-def _refusal_text(frame: Path) -> str:
+def _refusal_text(frame: File) -> str:
     try:
         return saved.for_display(frame.with_suffix(".txt").read_bytes()).strip()
     except FileNotFoundError:
         return "(reason unknown: no .txt file)"
 
 
-def _texts(file: Path) -> dict[int, str]:
+def _texts(file: File) -> dict[int, str]:
     """The lines by number, without blank ones. Users correct rows in editors, which may change the encoding."""
     try:
         lines = saved.decode(file.read_bytes()).split("\n")
@@ -145,7 +148,7 @@ def _texts(file: Path) -> dict[int, str]:
     return {number: text for number, text in enumerate(lines, 1) if text.strip()}
 
 
-def _lines(file: Path) -> Iterator[tuple[str, dict[str, Any]]]:
+def _lines(file: File) -> Iterator[tuple[str, dict[str, Any]]]:
     """Each line as it is written, and parsed."""
     for number, text in _texts(file).items():
         try:
@@ -224,12 +227,14 @@ def replay(
         "table_column": table_column,
         "timestamp_unit": timestamp_unit,
     }
-    with _sent.exclusive(_place.local(directory)):
+    with _files.exclusive(_place.of(directory)) as check:
         letters = find(directory)
-        return _replay(letters, commands.connect_string(server), flags) if letters else []
+        return _replay(letters, commands.connect_string(server), flags, check) if letters else []
 
 
-def _replay(letters: list[DeadLetter], target: str, flags: dict[str, str | None]) -> list[Replay]:
+def _replay(
+    letters: list[DeadLetter], target: str, flags: dict[str, str | None], check: Callable[[], None]
+) -> list[Replay]:
     tables = {name for letter in letters if letter.kind == FRAME for name in letter.tables}
     report = commands.check(target, *sorted(tables))
     for finding in report["findings"]:
@@ -244,14 +249,14 @@ def _replay(letters: list[DeadLetter], target: str, flags: dict[str, str | None]
     if files := [one.file for one in letters if one.kind == ROWS]:
         rows_sent = _sent.Sent(root)
         with commands.RowReplay(target) as engine:
-            outcomes = [_replay_rows(file, flags, engine, rows_sent) for file in files]
+            outcomes = [_replay_rows(file, flags, engine, rows_sent, check) for file in files]
     kept = [one for one in letters if one.kind == FRAME]
     # Beside the slots, a new frame may get the name of one that was sent.
     sent = _sent.Sent(root) if kept and root.name != _place.REJECTED else None
     ready = []
     for letter in kept:
         if sent and sent.has(_sent.Entry(letter.file.name)):
-            _mark_replayed(letter.file, b"")
+            _files.set_aside(letter.file, REPLAYED, b"")
             outcomes.append(Replay(str(letter.file), repeated=letter.rows))
         elif missing := [name for name in letter.tables if name.lower() not in found]:
             outcomes.append(Replay(str(letter.file), 0, [_NO_TABLE.format(missing[0])]))
@@ -260,16 +265,22 @@ def _replay(letters: list[DeadLetter], target: str, flags: dict[str, str | None]
             outcomes.append(Replay(str(letter.file), 0, [_LACKS_SYMBOLS]))
         else:
             ready.append((letter, frame))
+    check()
     unit = flags["timestamp_unit"]
     return outcomes + (_replay_frames(ready, target, unit, sent) if ready else [])
 
 
 def _replay_rows(
-    file: Path, flags: dict[str, str | None], engine: commands.RowReplay, sent: _sent.Sent
+    file: File,
+    flags: dict[str, str | None],
+    engine: commands.RowReplay,
+    sent: _sent.Sent,
+    check: Callable[[], None],
 ) -> Replay:
     outcome = Replay(str(file))
     unsent = []
     for batch in _batches(file):
+        check()
         done, new = [], []
         for text, line in batch:
             entry = _sent.Entry.of(file, text, line)
@@ -292,11 +303,11 @@ def _replay_rows(
             outcome.left.append(f"row {line.get('row_number')}{partition}: {why}")
         sent.record(done)
     if outcome.sent or outcome.repeated:
-        _mark_replayed(file, "".join(unsent).encode())
+        _files.set_aside(file, REPLAYED, "".join(unsent).encode())
     return outcome
 
 
-def _batches(file: Path) -> Iterator[list[tuple[str, dict[str, Any]]]]:
+def _batches(file: File) -> Iterator[list[tuple[str, dict[str, Any]]]]:
     batch, characters = [], 0
     for text, line in _lines(file):
         batch.append((text, line))
@@ -314,32 +325,6 @@ def _request(text: str, line: dict[str, Any], flags: dict[str, str | None]) -> s
     return f"[{known},{text}]"
 
 
-def _mark_replayed(file: Path, rest: bytes) -> None:
-    """Moves the file to ``.replayed`` and keeps the unsent rows under the original name."""
-    os.link(file, unused_name(file, REPLAYED))
-    if rest:
-        _replace(file, rest)
-    else:
-        file.unlink()
-        _checksum(file).unlink(missing_ok=True)
-
-
-def _checksum(file: Path) -> Path:
-    """Hadoop keeps this beside a local file, and would refuse to read the changed file."""
-    return file.with_name(f".{file.name}.crc")
-
-
-def _replace(file: Path, content: bytes) -> None:
-    _checksum(file).unlink(missing_ok=True)
-    temporary = file.with_name(f".{file.name}.rest")
-    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    with os.fdopen(descriptor, "wb") as out:
-        out.write(content)
-        out.flush()
-        _platform.full_sync(out.fileno())
-    temporary.replace(file)
-
-
 def _replay_frames(
     ready: list[tuple[DeadLetter, bytes]],
     target: str,
@@ -348,7 +333,9 @@ def _replay_frames(
 ) -> list[Replay]:
     """Drains the frames from a temporary slot. Rows that are refused again stay."""
     drops = "".join(f"on_{category}_error=drop;" for category in _CATEGORIES)
-    with tempfile.TemporaryDirectory(prefix=".replay-", dir=ready[0][0].file.parent) as scratch:
+    root = ready[0][0].file.parent
+    beside = root if isinstance(root, Path) else None
+    with tempfile.TemporaryDirectory(prefix=".replay-", dir=beside) as scratch:
         slot = Path(scratch, "replay")
         tables = {name for letter, _ in ready for name in letter.tables}
         server = target.replace("::", f"::{drops}", 1)
@@ -374,9 +361,9 @@ def _keep_refused(letter: DeadLetter, refused: list[DeadLetter]) -> Replay:
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")
-            _replace(name.with_suffix(".txt"), part.reason.encode())
-            _replace(name, part.file.read_bytes())
-        _mark_replayed(letter.file, refused[0].file.read_bytes() if refused else b"")
+            _files.replace(name.with_suffix(".txt"), part.reason.encode())
+            _files.replace(name, part.file.read_bytes())
+        _files.set_aside(letter.file, REPLAYED, refused[0].file.read_bytes() if refused else b"")
         if refused:
-            _replace(letter.file.with_suffix(".txt"), refused[0].reason.encode())
+            _files.replace(letter.file.with_suffix(".txt"), refused[0].reason.encode())
     return Replay(str(letter.file), sent, [part.reason for part in refused])

@@ -1,4 +1,4 @@
-"""Turns what a user or a message of the sink gives as ``dead_letter_dir`` into a local directory."""
+"""Turns what a user or a message of the sink gives as ``dead_letter_dir`` into a directory or a folder of a bucket."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import unquote
 
+from questdb_sf.dead_letters import _objects
 from questdb_sf.slots import SlotUnreadable
 
 REJECTED: Final = ".rejected"
@@ -16,13 +17,21 @@ _URI = re.compile(r"(?P<scheme>[A-Za-z][A-Za-z0-9+.-]+):(?=/)(?://[^/]*)?(?P<pat
 _PASSWORD = re.compile(r"(://[^/:@\s]*):[^@\s]+@")
 
 
-def local(directory: str | os.PathLike[str]) -> Path:
+def of(directory: str | os.PathLike[str]) -> Path | _objects.ObjectPath:
     """The directory that holds the letters. For another file system, the error names the command that fetches them."""
     given = os.fspath(directory)
     root = Path(given)
     if (uri := _URI.fullmatch(given)) and not root.exists():
+        in_bucket = given.lower().startswith(("s3://", "s3a://"))
+        shown = _PASSWORD.sub(r"\1:***@", given)
+        if in_bucket and shown == given:
+            return _objects.folder(given)
+        if in_bucket:
+            raise SlotUnreadable(
+                f"{shown} has a secret key; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead, "
+                f"or {how_to_fetch(shown)}"
+            )
         if uri["scheme"].lower() != "file":
-            shown = _PASSWORD.sub(r"\1:***@", given)
             raise SlotUnreadable(f"{shown} is not a local directory; {how_to_fetch(shown)}")
         # Hadoop prints a path as it is, and other programs escape it.
         root = Path(uri["path"]) if Path(uri["path"]).exists() else Path(unquote(uri["path"]))

@@ -10,15 +10,12 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
-import os
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator
-from pathlib import Path
+from collections.abc import Iterable
 from typing import Any, Final, NamedTuple
 
-from questdb_sf import _platform
-from questdb_sf.errors import ErrorCode, StorageError
+from questdb_sf.dead_letters import _files
 
 JOURNAL: Final = ".sent"
 _NAME = re.compile(
@@ -36,7 +33,7 @@ class Entry(NamedTuple):
     text: str = ""
 
     @classmethod
-    def of(cls, file: Path, text: str, line: dict[str, Any]) -> Entry:
+    def of(cls, file: _files.File, text: str, line: dict[str, Any]) -> Entry:
         """The entry of a line. Earlier releases record no ``row_hash``."""
         found = _ROW.search(text)
         row = line.get("row_hash") or _hash(f"{line['table'] or ''}\n{found[1] if found else text}")
@@ -50,21 +47,15 @@ def _hash(text: str) -> str:
 class Sent:
     """The journal of a directory. It has a line of JSON for each batch that the server has acknowledged."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: _files.File) -> None:
         self._journal = directory / JOURNAL
         self._earlier: Counter[Entry] = Counter()
         self._files: defaultdict[tuple[str, str], Counter[str]] = defaultdict(Counter)
-        # Opening it to append fails now, before a row is sent that could not be recorded.
-        with os.fdopen(self._open(), "rb") as journal:
-            lines = journal.readlines()
-        for line in lines:
+        for line in _files.lines(self._journal):
             with contextlib.suppress(ValueError, TypeError):  # a kill may cut a line short
                 self._earlier.update([Entry(*entry) for entry in json.loads(line)])
         for entry in self._earlier.elements():
             self._copies(entry)[entry.file] += 1
-
-    def _open(self) -> int:
-        return os.open(self._journal, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o600)
 
     def _copies(self, entry: Entry) -> Counter[str]:
         """How often each file of the entry's batch has its row among the lines that are done."""
@@ -90,10 +81,7 @@ class Sent:
     def record(self, entries: Iterable[Entry]) -> None:
         """Forces the entries to the journal."""
         if done := list(entries):
-            with os.fdopen(self._open(), "ab") as journal:
-                journal.write(b"\n" + json.dumps(done).encode())
-                journal.flush()
-                _platform.full_sync(journal.fileno())
+            _files.append(self._journal, json.dumps(done).encode())
 
 
 def _letters(copies: Counter[str]) -> int:
@@ -104,18 +92,3 @@ def _letters(copies: Counter[str]) -> int:
         run, task = (name["run"], name.group("write", "partition")) if name else (None, file)
         runs[run][task] = max(runs[run][task], count)
     return max((tasks.total() for tasks in runs.values()), default=0)
-
-
-@contextlib.contextmanager
-def exclusive(directory: Path) -> Iterator[None]:
-    """Keeps a second replay out of a directory, where the system can lock one."""
-    with contextlib.ExitStack() as stack:
-        with contextlib.suppress(OSError):
-            descriptor = os.open(directory, os.O_RDONLY)
-            stack.callback(os.close, descriptor)
-            if _platform.try_lock(descriptor) is False:
-                raise StorageError(
-                    ErrorCode.SLOT_LOCKED,
-                    f"another process is replaying {directory}; nothing was sent. Wait until it has ended",
-                )
-        yield

@@ -1,19 +1,26 @@
 package org.questdbsf.spark.deadletter;
 
 import java.io.IOException;
-import java.util.List;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkEnv;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.internals.Streams;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -23,6 +30,13 @@ import org.questdbsf.spark.options.SfOptions;
  * weeks later, and its letter is its only copy.
  */
 public final class DeadLetterCheck {
+  /**
+   * The good directories of each running stream, whose foreachBatch starts a write for each
+   * micro-batch.
+   */
+  private static final PerContext<Map<Object, Set<String>>> PROBED =
+      PerContext.of(() -> Collections.synchronizedMap(new WeakHashMap<>()));
+
   private DeadLetterCheck() {}
 
   /**
@@ -38,13 +52,22 @@ public final class DeadLetterCheck {
     SparkSession session = SparkSession.active();
     DeadLetterDir dir = resolve(session, options.get(SfOption.DEAD_LETTER_DIR), queryId);
     checkDisk(dir, options, SparkEnv.get().conf());
-    String failure = probes ? probe(session, dir) : "";
+    Map<Object, Set<String>> probed = PROBED.in(EngineContext.shared());
+    Set<String> ofRun =
+        Streams.find(session, dir.origin().query())
+            .map(stream -> probed.computeIfAbsent(stream, any -> ConcurrentHashMap.newKeySet()))
+            .orElseGet(HashSet::new);
+    if (!probes || ofRun.contains(dir.uri())) {
+      return dir;
+    }
+    String failure = probe(session, dir);
     if (!failure.isEmpty()) {
       throw new SfException(
           ErrorCode.DISK_FAILED,
           "dead_letter_dir %s cannot be written %s. Correct the option, or let Spark's user create, rename and delete files there."
               .formatted(dir, DeadLetterDir.shown(failure)));
     }
+    ofRun.add(dir.uri());
     return dir;
   }
 
@@ -96,8 +119,12 @@ public final class DeadLetterCheck {
     if (!dir.isLocal() || session.sparkContext().isLocal()) {
       return probe.call("by the driver");
     }
-    JavaSparkContext context = new JavaSparkContext(session.sparkContext());
-    return context.parallelize(List.of("by an executor"), 1).map(probe).collect().get(0);
+    return session
+        .sparkContext()
+        .range(0, 1, 1, 1)
+        .toJavaRDD()
+        .map(any -> probe.call("by an executor"))
+        .reduce(String::concat);
   }
 
   /** Takes the steps of a letter with a hidden file. Returns who failed and why, or no text. */

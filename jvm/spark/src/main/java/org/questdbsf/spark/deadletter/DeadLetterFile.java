@@ -8,11 +8,12 @@ import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.RawLocalFileSystem;
+import org.apache.hadoop.fs.StreamCapabilities;
 import org.apache.hadoop.fs.permission.FsPermission;
 
 /**
- * A file in {@code dead_letter_dir}, hidden until it is complete. Only its owner can read it,
- * because it contains row data. Not thread-safe.
+ * A file in {@code dead_letter_dir}, hidden until it is complete. Where files have owners, only its
+ * owner can read it, because it contains row data. Not thread-safe.
  */
 public final class DeadLetterFile implements AutoCloseable {
   private static final FsPermission OWNERS_FILE = new FsPermission((short) 0600);
@@ -64,7 +65,9 @@ public final class DeadLetterFile implements AutoCloseable {
 
   /** Forces the file, gives it its name, and returns its URI for display. */
   public String commit() throws IOException {
-    out.hsync();
+    if (out.hasCapability(StreamCapabilities.HSYNC)) { // an object store keeps what is closed
+      out.hsync();
+    }
     close();
     if (!files.rename(hidden, visible)) {
       throw new IOException("cannot rename " + hidden + " to " + visible);

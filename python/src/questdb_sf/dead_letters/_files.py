@@ -1,0 +1,89 @@
+"""Changes the files of dead letters, on a disk or in a bucket, so that a kill at any step loses none."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import uuid
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import cast
+
+from questdb_sf import _platform
+from questdb_sf.dead_letters._objects import ObjectPath, held, lease
+from questdb_sf.slot_commands import unused_name
+
+File = Path | ObjectPath
+
+
+def modified(file: File) -> float:
+    """When a file of a listing was last changed."""
+    return file.listed_at if isinstance(file, ObjectPath) else file.stat().st_mtime
+
+
+def set_aside(file: File, suffix: str, rest: bytes) -> None:
+    """Gives the file a suffix, and keeps ``rest`` under the original name."""
+    name = unused_name(cast("Path", file), suffix).name
+    if isinstance(file, ObjectPath):
+        file.with_name(name).write_bytes(file.read_bytes())
+    else:
+        os.link(file, file.with_name(name))
+        _checksum(file).unlink(missing_ok=True)
+    if rest:
+        replace(file, rest)
+    else:
+        file.unlink()
+
+
+def _checksum(file: Path) -> Path:
+    """Hadoop keeps this beside a local file, and would refuse to read the changed file."""
+    return file.with_name(f".{file.name}.crc")
+
+
+def replace(file: File, content: bytes) -> None:
+    """Writes a file in one step."""
+    if isinstance(file, ObjectPath):
+        file.write_bytes(content)
+        return
+    _checksum(file).unlink(missing_ok=True)
+    temporary = file.with_name(f".{file.name}.rest")
+    _force(temporary, os.O_TRUNC, content)
+    temporary.replace(file)
+
+
+def append(journal: File, line: bytes) -> None:
+    """Forces a line to a journal. In a bucket, each line is an object whose name begins with the journal's."""
+    if isinstance(journal, ObjectPath):
+        journal.with_name(f"{journal.name}-{uuid.uuid4().hex}").write_bytes(line)
+    else:
+        _force(journal, os.O_APPEND, b"\n" + line)
+
+
+def lines(journal: File) -> list[bytes]:
+    """The lines of a journal, also of one that was copied between a bucket and a disk."""
+    if isinstance(journal, Path):
+        _force(journal, os.O_APPEND, b"")  # fails before a row is sent that could not be recorded
+    parts = (one for one in journal.parent.iterdir() if one.name.split("-")[0] == journal.name)
+    return [line for part in parts for line in part.read_bytes().splitlines()]
+
+
+def _force(file: Path, flag: int, content: bytes) -> None:
+    with os.fdopen(os.open(file, os.O_WRONLY | os.O_CREAT | flag, 0o600), "wb") as out:
+        out.write(content)
+        out.flush()
+        _platform.full_sync(out.fileno())
+
+
+@contextlib.contextmanager
+def exclusive(directory: File) -> Iterator[Callable[[], None]]:
+    """Keeps a second replay out of a directory, where the system can. Yields a check to call before each send."""
+    with contextlib.ExitStack() as stack:
+        if isinstance(directory, ObjectPath):
+            yield stack.enter_context(lease(directory))
+            return
+        with contextlib.suppress(OSError):
+            descriptor = os.open(directory, os.O_RDONLY)
+            stack.callback(os.close, descriptor)
+            if _platform.try_lock(descriptor) is False:
+                raise held(directory)
+        yield lambda: None
