@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 _NAME = "questdb-sf-bundle"
-_ENTRY = "org/questdbsf/spark/SfPlugin.class"
+ENTRY = "org/questdbsf/spark/SfPlugin.class"
 
 Setting = Callable[[str], str]
 """The value that a session would get for a key, or an empty string."""
@@ -57,6 +57,6 @@ def _has_connector(file: str) -> bool:
         return False
     try:
         with zipfile.ZipFile(file) as jar:
-            return _ENTRY in jar.namelist()
+            return ENTRY in jar.namelist()
     except (OSError, zipfile.BadZipFile):
         return False

@@ -7,7 +7,7 @@ import re
 import shlex
 import shutil
 import warnings
-from functools import lru_cache, partial
+from functools import lru_cache, partial, reduce
 from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
@@ -281,10 +281,24 @@ def _java_class(jvm: Any, name: str) -> Any:
     """A public class of the jar by room and name, or None if the JVM has no such jar."""
     from py4j.java_gateway import JavaPackage
 
-    found = jvm.org.questdbsf
-    for part in name.split("."):
-        found = getattr(found, part)
-    return None if isinstance(found, JavaPackage) else found
+    def find() -> Any:
+        found = reduce(getattr, name.split("."), jvm.org.questdbsf)
+        return None if isinstance(found, JavaPackage) else found
+
+    return find() or (find() if _use_added_jars(jvm) else None)
+
+
+def _use_added_jars(jvm: Any) -> bool:
+    """Lets this thread see the connector's jar if it came from ADD JAR, which shows it only to its own thread."""
+    from pyspark.sql import SparkSession
+
+    if (session := SparkSession._instantiatedSession) is None:
+        return False
+    loader = session._jsparkSession.sharedState().jarClassLoader()
+    if loader.getResource(_jars.ENTRY) is None:
+        return False
+    jvm.java.lang.Thread.currentThread().setContextClassLoader(loader)
+    return True
 
 
 @lru_cache(maxsize=1)

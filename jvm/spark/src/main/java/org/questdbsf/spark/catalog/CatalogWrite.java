@@ -12,6 +12,7 @@ import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.internal.connector.SupportsStreamingUpdateAsAppend;
 import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.driver.SinkException;
+import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
@@ -103,7 +104,7 @@ final class CatalogWrite
 
   @Override
   public CustomMetric[] supportedCustomMetrics() {
-    return SfCustomMetrics.all();
+    return Accumulators.showable(SfCustomMetrics.all());
   }
 
   @Override

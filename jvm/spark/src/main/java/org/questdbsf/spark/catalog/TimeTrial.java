@@ -3,7 +3,7 @@ package org.questdbsf.spark.catalog;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.connector.write.BatchWrite;
@@ -12,6 +12,7 @@ import org.apache.spark.sql.connector.write.DataWriterFactory;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
+import org.apache.spark.util.LongAccumulator;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.FlatSchema;
 
@@ -30,12 +31,10 @@ final class TimeTrial implements BatchWrite {
   record Bounds(SfOptions options, StructType frame, int ordinal, long first, long last)
       implements Serializable {}
 
-  private record Outcome(WriterCommitMessage message, boolean fitted)
-      implements WriterCommitMessage {}
-
   private final BatchWrite write;
   private final Bounds bounds;
   private final boolean overwrites;
+  private final LongAccumulator unfit = SparkSession.active().sparkContext().longAccumulator();
   private boolean failed;
 
   TimeTrial(BatchWrite write, Bounds bounds, boolean overwrites) {
@@ -53,7 +52,7 @@ final class TimeTrial implements BatchWrite {
 
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
-    return new Factory(write.createBatchWriterFactory(info), bounds);
+    return new Factory(write.createBatchWriterFactory(info), bounds, unfit);
   }
 
   @Override
@@ -62,24 +61,18 @@ final class TimeTrial implements BatchWrite {
   }
 
   @Override
-  public void commit(WriterCommitMessage[] outcomes) {
-    failed = !Stream.of(outcomes).allMatch(outcome -> ((Outcome) outcome).fitted);
+  public void commit(WriterCommitMessage[] messages) {
+    failed = !unfit.isZero();
     if (failed && overwrites) {
-      abort(outcomes);
+      abort(messages);
     } else {
-      write.commit(messages(outcomes));
+      write.commit(messages);
     }
   }
 
   @Override
-  public void abort(WriterCommitMessage[] outcomes) {
-    write.abort(messages(outcomes));
-  }
-
-  private static WriterCommitMessage[] messages(WriterCommitMessage[] outcomes) {
-    return Stream.of(outcomes)
-        .map(it -> it instanceof Outcome outcome ? outcome.message : null)
-        .toArray(WriterCommitMessage[]::new);
+  public void abort(WriterCommitMessage[] messages) {
+    write.abort(messages);
   }
 
   @Override
@@ -87,10 +80,11 @@ final class TimeTrial implements BatchWrite {
     return write.toString();
   }
 
-  private record Factory(DataWriterFactory factory, Bounds bounds) implements DataWriterFactory {
+  private record Factory(DataWriterFactory factory, Bounds bounds, LongAccumulator unfit)
+      implements DataWriterFactory {
     @Override
     public DataWriter<InternalRow> createWriter(int partitionId, long taskId) {
-      return new TrialWriter(factory.createWriter(partitionId, taskId), bounds);
+      return new TrialWriter(factory.createWriter(partitionId, taskId), bounds, unfit);
     }
   }
 
@@ -98,9 +92,11 @@ final class TimeTrial implements BatchWrite {
     private final DataWriter<InternalRow> writer;
     private final Bounds bounds;
     private final UnaryOperator<InternalRow> flatten;
+    private final LongAccumulator unfit;
     private boolean fitted = true;
 
-    TrialWriter(DataWriter<InternalRow> writer, Bounds bounds) {
+    TrialWriter(DataWriter<InternalRow> writer, Bounds bounds, LongAccumulator unfit) {
+      this.unfit = unfit;
       this.writer = writer;
       this.bounds = bounds;
       this.flatten = new FlatSchema(bounds.options, bounds.frame).rows();
@@ -121,7 +117,10 @@ final class TimeTrial implements BatchWrite {
 
     @Override
     public WriterCommitMessage commit() throws IOException {
-      return new Outcome(writer.commit(), fitted);
+      if (!fitted) {
+        unfit.add(1);
+      }
+      return writer.commit();
     }
 
     @Override

@@ -6,10 +6,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.SplittableRandom;
 import org.apache.spark.SparkContext;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.SparkSession;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
@@ -259,7 +257,8 @@ public final class OutageGate implements AutoCloseable {
     String description = context.getLocalProperty(DESCRIPTION);
     context.setJobDescription("Waiting for QuestDB: " + fromDriver.cause());
     try {
-      return new JavaSparkContext(context).parallelize(List.of(0), 1).map(probe).collect().get(0);
+      String cause = context.range(0, 1, 1, 1).toJavaRDD().map(probe).reduce(String::concat);
+      return cause.isEmpty() ? null : new Unreachable(fromDriver.host(), cause);
     } catch (Exception e) { // Scala throws checked exceptions without declaring them
       if (e instanceof InterruptedException || status.stopped()) {
         throw new InterruptedException();

@@ -16,6 +16,7 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
@@ -24,12 +25,14 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.Parcel;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
@@ -245,14 +248,22 @@ public final class QueryRegistry implements AutoCloseable {
     session.streams().addListener(new QueryEndListener());
   }
 
-  /** Listens for removed executors, which send no further reports. Once per application. */
-  public void listenForRemovedExecutors(SparkContext context) {
+  /**
+   * Listens for removed executors, and for the last reports of failed tasks. Once per application.
+   */
+  public void listenToExecutors(SparkContext context) {
     if (listening.add(context)) {
       context.addSparkListener(executorListener);
     }
   }
 
   private final class ExecutorListener extends SparkListener {
+    @Override
+    public void onTaskEnd(SparkListenerTaskEnd end) {
+      Parcel.open(Accumulators.leftBy(end.reason()), TaskReport.class)
+          .forEach(QueryRegistry.this::receive);
+    }
+
     @Override
     public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
       List<WriteRun> known = all();

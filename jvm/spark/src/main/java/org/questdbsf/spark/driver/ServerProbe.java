@@ -1,7 +1,7 @@
 package org.questdbsf.spark.driver;
 
-import java.io.Serializable;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.spark.api.java.function.Function;
 import org.questdbsf.error.SfException;
@@ -19,13 +19,13 @@ import org.questdbsf.spark.plan.LaneSettings;
  * Tests whether a lane could connect, by trying each server once. Runs on the driver or as a task,
  * and sends no rows.
  */
-record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.Unreachable> {
+record ServerProbe(LaneSettings lanes) implements Function<Object, String> {
   /**
    * Why a lane would wait.
    *
    * @param host the last server tried
    */
-  record Unreachable(String host, String cause) implements Serializable {}
+  record Unreachable(String host, String cause) {}
 
   /** Returns null if a lane would not wait: it would connect, or be refused for good. */
   Unreachable attempt() throws InterruptedException {
@@ -47,13 +47,14 @@ record ServerProbe(LaneSettings lanes) implements Function<Integer, ServerProbe.
     return new Unreachable(hosts.get(hosts.size() - 1).toString(), round.describe());
   }
 
+  /** Returns the cause, or no text. Any driver and any serializer can read a text. */
   @Override
-  public Unreachable call(Integer ignored) throws InterruptedException {
+  public String call(Object ignored) throws InterruptedException {
     try {
       lanes.requireSecrets();
     } catch (SfException e) {
-      return null; // this is no outage, and the tasks will say what is missing
+      return ""; // this is no outage, and the tasks will say what is missing
     }
-    return attempt();
+    return Optional.ofNullable(attempt()).map(Unreachable::cause).orElse("");
   }
 }

@@ -167,10 +167,8 @@ public final class SparkRules {
   }
 
   /**
-   * Refuses a jar that came with a session ({@code addArtifacts} of Spark Connect). Spark's own
-   * threads do not see its classes, so the rows would arrive, and then the write would fail when
-   * the driver reads the task reports. The lanes would also outlive their class loader, which Spark
-   * closes with the session.
+   * Refuses a jar that came with a session ({@code addArtifacts} of Spark Connect). The lanes would
+   * outlive their class loader, which Spark closes with the session.
    *
    * @throws SfException SPARK_UNSUPPORTED
    */
@@ -178,8 +176,8 @@ public final class SparkRules {
     BuildInfo jar = BuildInfo.loaded();
     if (Sessions.id(session).filter(id -> jar.place().contains("/" + id + "/")).isPresent()) {
       throw OptionRules.unsupported(
-          "The sink's jar was added with addArtifacts, so Spark's driver cannot read the task"
-              + " reports. Start the Spark server with the jar instead: --packages"
+          "The sink's jar was added with addArtifacts, so Spark may unload it while rows are on"
+              + " their way. Start the Spark server with the jar instead: --packages"
               + " org.questdbsf:questdb-sf-bundle:"
               + jar.version()
               + ", or --jars.");

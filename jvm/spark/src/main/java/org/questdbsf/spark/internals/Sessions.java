@@ -78,4 +78,20 @@ public final class Sessions {
       return false;
     }
   }
+
+  /**
+   * Whether the jar came after the session, as with ADD JAR. The driver's own threads then do not
+   * see its classes.
+   */
+  public static boolean isJarLate() {
+    return Hook.DISPLAY
+        .attempt(
+            () -> {
+              ClassLoader atStart =
+                  SparkSession.active().sharedState().jarClassLoader().getParent();
+              return atStart.getResource(Sessions.class.getName().replace('.', '/') + ".class")
+                  == null;
+            })
+        .orElse(false);
+  }
 }

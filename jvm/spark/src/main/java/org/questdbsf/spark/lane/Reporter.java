@@ -82,6 +82,11 @@ public final class Reporter {
     link = null;
   }
 
+  boolean isConnected() {
+    Link to = link;
+    return to != null && to.application() == SparkEnv.get();
+  }
+
   synchronized void add(MeteredPool pool) {
     pools.add(pool);
   }

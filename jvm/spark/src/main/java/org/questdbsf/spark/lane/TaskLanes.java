@@ -1,5 +1,6 @@
 package org.questdbsf.spark.lane;
 
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.questdbsf.error.SfException;
@@ -105,5 +106,13 @@ public final class TaskLanes {
   /** Leaves the lanes' counts in the SQL tab to other tasks, because this one was aborted. */
   public void abortMetrics() {
     metrics.abort(pool);
+  }
+
+  /** The report of a failed task; empty if its errors reach the driver anyway. */
+  public Optional<TaskReport> reportOfFailure() {
+    return pools.reporter().isConnected()
+        ? Optional.empty()
+        : Optional.of(
+            pools.reporter().report(MeteredPool.run(settings), pool, TaskReport.Output.NONE));
   }
 }

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
-import org.questdbsf.spark.internals.SqlTab;
+import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.TaskReport;
@@ -46,6 +46,6 @@ public final class TaskMetrics {
         }
       }
     }
-    SqlTab.show(context, byType);
+    Accumulators.show(context, byType);
   }
 }

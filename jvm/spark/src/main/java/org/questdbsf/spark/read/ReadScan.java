@@ -38,7 +38,9 @@ import org.questdbsf.read.ScanRuns;
 import org.questdbsf.read.Select;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Reading;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
 import org.questdbsf.spark.read.ReadTable.Look;
@@ -91,6 +93,7 @@ public final class ReadScan
    */
   private final Map<Thread, Translation> runtimeFilters = new ConcurrentHashMap<>();
 
+  private final boolean jarIsLate = Sessions.isJarLate();
   private volatile boolean takesFilters;
   private Planned planned;
   private Statistics estimate;
@@ -167,7 +170,7 @@ public final class ReadScan
 
   @Override
   public CustomMetric[] supportedCustomMetrics() {
-    return ReadMetrics.supported();
+    return Accumulators.showable(ReadMetrics.supported());
   }
 
   @Override
@@ -224,7 +227,8 @@ public final class ReadScan
         ofRows(),
         waits,
         made.look().execution(),
-        runs.share(spark.isLocal()));
+        runs.share(spark.isLocal()),
+        jarIsLate);
   }
 
   private boolean cachesKeepRows() {

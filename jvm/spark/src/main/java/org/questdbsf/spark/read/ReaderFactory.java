@@ -11,6 +11,7 @@ import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.error.SfException;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadServers;
@@ -34,7 +35,8 @@ record ReaderFactory(
     Projection columns,
     boolean waitsForWal,
     String execution,
-    UUID runs)
+    UUID runs,
+    boolean jarIsLate)
     implements PartitionReaderFactory, Reading {
   static final String EXECUTION_ID = "spark.sql.execution.id";
 
@@ -51,6 +53,9 @@ record ReaderFactory(
 
   @Override
   public PartitionReader<ColumnarBatch> createColumnarReader(InputPartition partition) {
+    if (jarIsLate) {
+      SfException.serializeAsText();
+    }
     TaskContext task = TaskContext.get();
     OwnReads.refuseRecomputation(task, source);
     ReadServers servers = ReadTable.serversOf(server.config).only(server.host);

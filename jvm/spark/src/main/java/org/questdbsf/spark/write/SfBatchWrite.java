@@ -25,6 +25,7 @@ final class SfBatchWrite implements BatchWrite {
   private final StructType schema;
   private final StagedWrite staged; // null for a plain append
   private final boolean counted;
+  private final TaskResults results;
   private BatchJob job;
 
   SfBatchWrite(
@@ -40,6 +41,7 @@ final class SfBatchWrite implements BatchWrite {
     this.registry = registry;
     this.run = run;
     this.schema = schema;
+    this.results = new TaskResults(session.sparkContext());
   }
 
   /** Called once, after the jobs that the rows depend on and before the first task. */
@@ -49,10 +51,10 @@ final class SfBatchWrite implements BatchWrite {
     job.awaitServer(session);
     if (staged != null) {
       job.stage();
-    } else if (counted && info.numPartitions() > 0) {
+    } else if (counted) {
       job.countStored();
     }
-    return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
+    return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()), results);
   }
 
   /**
@@ -64,8 +66,9 @@ final class SfBatchWrite implements BatchWrite {
   }
 
   @Override
-  public void commit(WriterCommitMessage[] messages) {
+  public void commit(WriterCommitMessage[] tasks) {
     try (var scope = logContext().open()) {
+      var messages = results.receiveAll(tasks.length);
       SfCommitMessage.removeRepeatedLetters(run.settings(), SfWriterFactory.NO_EPOCH, messages);
       var reports = SfCommitMessage.reports(messages);
       TinyTasks.advise(run.options(), reports);
@@ -80,7 +83,7 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public void abort(WriterCommitMessage[] messages) {
     try (var scope = logContext().open()) {
-      job.aborted(SfCommitMessage.reports(messages));
+      job.aborted(SfCommitMessage.reports(results.receive()));
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
       LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }

@@ -3,6 +3,7 @@ package org.questdbsf.spark.write;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -320,7 +321,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     updateSparkMetrics();
     TaskReport report = lanes.report(output());
     lanes.release(true);
-    return new SfCommitMessage(report, taskId);
+    return SfCommitMessage.of(report, taskId);
   }
 
   /** Updates Spark's output metrics and the SQL tab with the final counts. */
@@ -358,6 +359,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private void reportStored() {
     long stored = rowsBefore + (rows == null ? 0 : rows.settle(SETTLE_MILLIS));
     context.taskMetrics().outputMetrics().setRecordsWritten(stored);
+  }
+
+  Optional<TaskReport> reportOfFailure() {
+    return lanes.reportOfFailure();
   }
 
   private void quietly(Runnable step) {

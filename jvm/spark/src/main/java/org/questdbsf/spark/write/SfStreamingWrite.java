@@ -13,7 +13,8 @@ import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
-record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWrite {
+record SfStreamingWrite(WriteRun run, StructType schema, TaskResults results)
+    implements StreamingWrite {
   private static final Logger LOG = EscapingLogger.of(SfStreamingWrite.class);
 
   @Override
@@ -21,7 +22,8 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
     return SinkException.raisedInQuery(
         () -> {
           run.gate().enter();
-          return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()));
+          return new SfWriterFactory(
+              run.settings(), schema, run.budget(info.numPartitions()), results);
         });
   }
 
@@ -34,12 +36,13 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
   }
 
   @Override
-  public void commit(long epochId, WriterCommitMessage[] messages) {
+  public void commit(long epochId, WriterCommitMessage[] tasks) {
+    var messages = results.receiveAll(tasks.length);
     SfCommitMessage.removeRepeatedLetters(run.settings(), epochId, messages);
     TinyTasks.advise(run.options(), end(messages));
   }
 
-  private List<TaskReport> end(WriterCommitMessage[] messages) {
+  private List<TaskReport> end(List<SfCommitMessage> messages) {
     run.gate().leave();
     List<TaskReport> reports = SfCommitMessage.reports(messages);
     run.ledger().commit(reports);
@@ -50,7 +53,7 @@ record SfStreamingWrite(WriteRun run, StructType schema) implements StreamingWri
   @Override
   public void abort(long epochId, WriterCommitMessage[] messages) {
     try {
-      end(messages);
+      end(results.receive());
     } catch (RuntimeException e) { // rethrowing would hide why the batch failed
       LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }

@@ -16,6 +16,7 @@ import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.driver.StartCheck;
 import org.questdbsf.spark.driver.WriteRun;
+import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.OptionRules;
@@ -74,7 +75,10 @@ public final class SfWrite implements Write {
 
   @Override
   public StreamingWrite toStreaming() {
-    return new SfStreamingWrite(SinkException.raisedInQuery(this::stream), schema);
+    return new SfStreamingWrite(
+        SinkException.raisedInQuery(this::stream),
+        schema,
+        new TaskResults(table.session().sparkContext()));
   }
 
   /**
@@ -137,7 +141,7 @@ public final class SfWrite implements Write {
         pools.prepareDisk(table.options());
         pools.reporter().connect(registry::receive);
       }
-      registry.listenForRemovedExecutors(context);
+      registry.listenToExecutors(context);
       return registry.newRun(isStaged() ? stage(checked) : checked, stream, pools::report);
     } catch (InterruptedException e) {
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
@@ -187,7 +191,7 @@ public final class SfWrite implements Write {
 
   @Override
   public CustomMetric[] supportedCustomMetrics() {
-    return SfCustomMetrics.all();
+    return Accumulators.showable(SfCustomMetrics.all());
   }
 
   @Override

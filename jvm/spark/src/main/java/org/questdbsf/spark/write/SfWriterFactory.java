@@ -32,9 +32,12 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private final LaneSettings settings;
   private final StructType schema;
   private final ConnectionBudget budget;
+  private final TaskResults results;
   private final Map<Endpoint, Set<String>> worked;
 
-  SfWriterFactory(LaneSettings settings, StructType schema, ConnectionBudget budget) {
+  SfWriterFactory(
+      LaneSettings settings, StructType schema, ConnectionBudget budget, TaskResults results) {
+    this.results = results;
     this.settings = settings;
     this.schema = schema;
     this.budget = budget;
@@ -57,7 +60,9 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     pools.limitConnections(settings, budget);
     SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);
     Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
-    return linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock());
+    return results.collecting(
+        linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock()),
+        writer::reportOfFailure);
   }
 
   /** Writes the version first, because another version might fail on the rest or misread it. */

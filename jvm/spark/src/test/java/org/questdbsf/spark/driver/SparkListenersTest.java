@@ -100,7 +100,7 @@ class SparkListenersTest {
   @Test
   void aRemovedExecutorLosesItsGauges() throws Exception {
     SparkContext context = TestSpark.SESSION.sparkContext();
-    driver.registry.listenForRemovedExecutors(context);
+    driver.registry.listenToExecutors(context);
     DriverLedger ledger = driver.begin(Planned.stream("q")).ledger();
     new Reports("8").with(SfMetric.UNACKED_FRAMES, 8).to(ledger);
     new Reports("9").with(SfMetric.UNACKED_FRAMES, 9).to(ledger);
