@@ -66,7 +66,7 @@ integration: build ## test the sink against QuestDB in a container; SERVER=real 
 kills: build ## SIGKILL the driver, executors and server mid-stream; SERVER=real; ARGS="--scenario driver --runs 2"
 	@.venv/bin/python -m integration.kills.run $(ARGS)
 
-clusters: build ## run the manual's command lines on Kafka, YARN and Kubernetes, as root; SERVER=real; ARGS="kafka" selects one
+clusters: build ## run the manual's command lines on Kafka, YARN, Kubernetes, and with proxies and S3, as root; SERVER=real; ARGS="cloud" selects one
 	@tools/setup.sh maven network
 	@.venv/bin/python -m integration.clusters.run $(ARGS)
 

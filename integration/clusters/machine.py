@@ -73,7 +73,7 @@ class Machine:
         self.work = work
         self.logs = self.folder("logs")
         socket.sethostname(NODE)
-        names = f"127.0.0.1 localhost {NODE} kafka questdb namenode kubernetes\n"
+        names = f"127.0.0.1 localhost {NODE} kafka questdb namenode kubernetes gateway\n"
         call("mount", "--bind", self.file("hosts", names), "/etc/hosts")
         call("ip", "link", "set", "dev", "lo", "up")
 

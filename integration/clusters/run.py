@@ -15,11 +15,18 @@ from pathlib import Path
 from typing import Any
 
 from integration.clusters import kubernetes, machine, software
-from integration.clusters.scenarios import PLATFORMS
+from integration.clusters.cloud import Cloud
+from integration.clusters.scenarios import Kafka, Kubernetes, Platform, Yarn
 from integration.clusters.verdict import Verdict
 from tests.harness import servers
 from tests.harness.server import REPOSITORY
 
+PLATFORMS: dict[str, type[Platform]] = {
+    "kafka": Kafka,
+    "yarn": Yarn,
+    "kubernetes": Kubernetes,
+    "cloud": Cloud,
+}
 SCENARIOS = [f"{name}-{one}" for name, kind in PLATFORMS.items() for one in kind.scenarios]
 BARS = {"real_time_p50_millis": 100, "backlog_transactions": 200}
 """They hold on idle cores, so a miss is reported and does not fail the run."""
@@ -40,7 +47,7 @@ def inside(name: str, chosen: Sequence[str], work: Path) -> None:
         began = time.monotonic()
         steps = getattr(platform, scenario.removeprefix(f"{name}-").replace("-", "_"))
         steps()
-        verdict |= platform.stream.judge()
+        verdict |= platform.judge()
         topic = platform.stream.topic
         say(
             f"{scenario}: {steps.__doc__} {len(topic.rides)} rows and {len(topic.malformed)} letters"
@@ -62,9 +69,13 @@ def enclose(name: str, chosen: Sequence[str]) -> dict[str, Any]:
     shutil.rmtree(work, ignore_errors=True)
     work.mkdir(parents=True)
     # The job must find only the wheel, and behave the same outside UTC.
-    theirs = ("PYSPARK_", "PYTHON", "SPARK_", "HADOOP_", "QDB_CLIENT", "JDK_JAVA_OPTIONS")
+    theirs = ("PYSPARK_", "PYTHON", "SPARK_", "HADOOP_", "AWS_", "QDB_CLIENT", "JDK_JAVA_OPTIONS")
     environment = {key: value for key, value in os.environ.items() if not key.startswith(theirs)}
-    environment |= {"TZ": "Asia/Kathmandu", "LC_ALL": "C.UTF-8"}
+    environment |= {
+        "TZ": "Asia/Kathmandu",
+        "LC_ALL": "C.UTF-8",
+        "AWS_EC2_METADATA_DISABLED": "true",
+    }
     environment.setdefault("JAVA_HOME", str(Path(shutil.which("java") or "").resolve().parents[1]))
     run = [sys.executable, "-m", "integration.clusters.run", name, f"--inside={work}"]
     run = [*PLATFORMS[name].launcher, *run]
@@ -89,8 +100,8 @@ def obstacle(platforms: Sequence[str]) -> str | None:
     """Says why these platforms cannot run here, or returns None."""
     if servers.kind() == "image":
         return "a container is outside the run's namespaces: set QUESTDB_JAR"
-    if "kubernetes" in platforms and not shutil.which("micromamba"):
-        return "micromamba, which installs Kubernetes from conda-forge, is not on the path"
+    if {"kubernetes", "cloud"} & set(platforms) and not shutil.which("micromamba"):
+        return "micromamba, which installs Kubernetes and SeaweedFS from conda-forge, is not on the path"
     return machine.obstacle() or (kubernetes.obstacle() if "kubernetes" in platforms else None)
 
 

@@ -14,6 +14,7 @@ from integration.clusters.hadoop import Hadoop, hdfs_files, local_files
 from integration.clusters.kubernetes import LAUNCHER, Node
 from integration.clusters.machine import Machine
 from integration.clusters.stream import TABLE, Stream, command
+from integration.clusters.verdict import Verdict
 from tests.harness.waiting import eventually
 
 BACKLOG = 100_000
@@ -45,6 +46,10 @@ class Platform(ABC):
             self._kill()
             self.stream.await_end()
         self._running = None
+
+    def judge(self) -> Verdict:
+        """Compares all messages so far."""
+        return self.stream.judge()
 
     @abstractmethod
     def _kill(self) -> None:
@@ -238,6 +243,3 @@ class Kubernetes(Platform):
         self.stream.await_commit()
         self._lose_executor()
         self.stream.server.start()
-
-
-PLATFORMS: dict[str, type[Platform]] = {"kafka": Kafka, "yarn": Yarn, "kubernetes": Kubernetes}

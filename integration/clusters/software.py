@@ -92,21 +92,52 @@ def hadoop() -> Path:
 def kubernetes() -> Path:
     """Kubernetes and etcd, from conda-forge."""
     packages = [f"kubernetes-{part}=1.34" for part in ("server", "node", "client")] + ["etcd"]
+    return _conda("kubernetes", packages)
+
+
+def seaweedfs() -> Path:
+    """An S3 store, from conda-forge."""
+    return _conda("seaweedfs", ["seaweedfs=4.18"])
+
+
+def hadoop_aws() -> Path:
+    """The jars with which Spark uses S3."""
+    return _jars("hadoop-aws", "org.apache.hadoop:hadoop-aws:3.5.0")
+
+
+def _conda(name: str, packages: list[str]) -> Path:
     create = ("micromamba", "create", "--yes", "--override-channels", "--channel", "conda-forge")
-    return _once("kubernetes", packages, lambda to: _call(*create, "--prefix", to, *packages))
+    return _once(name, packages, lambda to: _call(*create, "--prefix", to, *packages))
 
 
 def container_runtime() -> Path:
     """containerd, runc and busybox, unpacked from Debian's packages."""
-    packages = ("containerd", "runc", "busybox-static")
+    return _debian("runtime", "containerd", "runc", "busybox-static")
 
+
+def proxies() -> Path:
+    """The proxies nginx and tinyproxy, unpacked from Debian's packages."""
+    return _debian("proxies", "nginx", "tinyproxy-bin")
+
+
+def _debian(name: str, *packages: str) -> Path:
     def fill(folder: Path) -> None:
-        folder.mkdir()
-        _call("apt-get", "download", *packages, cwd=folder)
+        # The machine's lists of packages may be missing or stale, and only root may update them.
+        (folder / "lists/partial").mkdir(parents=True)
+        apt = (
+            "apt-get",
+            "-o",
+            f"Dir::State::Lists={folder}/lists",
+            "-o",
+            f"Dir::Cache={folder}/lists",
+        )
+        _call(*apt, "update")
+        _call(*apt, "download", *packages, cwd=folder)
+        shutil.rmtree(folder / "lists")
         for package in folder.glob("*.deb"):
             _call("dpkg", "--extract", package, folder)
 
-    return _once("runtime", packages, fill)
+    return _once(name, packages, fill)
 
 
 def wheel() -> Path:
