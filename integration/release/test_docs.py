@@ -72,8 +72,8 @@ def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> No
     """test_installing.py and test_trial.py run the first three. `make demo` takes minutes."""
     lines = (block(README, "pip install") + block(README, "make demo")).splitlines()
     assert [line.partition("#")[0].strip() for line in lines] == [
-        *('pip install ".[spark]"', "questdb-sf demo", "questdb-sf server"),
-        *("make build", "make demo", "make test"),
+        *('pip install ".[spark]"', "questdb-sf server", "questdb-sf demo"),
+        *("make demo", "make build", "make test"),
     ]
 
 
@@ -134,7 +134,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
     assert_shown_twice(
         reader,
         {
-            README: ["1000 rows"],
+            README: ["|    2|", "1000 rows"],
             WRITING: ["| tea|     4.25|"],
             DOCS / "reading.md": ["|  2|", "|   60|"],
             DOCS / "rerunning.md": ["sales: 1"],
@@ -145,6 +145,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
             DOCS / "monitoring.md": ["acknowledged 10"],
         },
     )
+    server.assert_count("events", 1000)
     server.assert_count("watched", 10)
     server.assert_rows("prices", "Item, Price_USD", [["tea", 4.25]])
     server.await_count("readings", 100)
