@@ -51,7 +51,8 @@ def test_every_block_is_run() -> None:
     on_its_own = {
         "README.md": 2,
         "docs/writing.md": 2,
-        "docs/kafka.md": 4,  # `make clusters` runs the commands of these two pages.
+        "docs/kafka.md": 4,  # `make clusters` runs the commands of these three pages.
+        "docs/cloud.md": 3,
         "docs/deployment.md": 5,
         "docs/internals/development.md": 1,
     }

@@ -65,6 +65,18 @@ def test_the_start_probes_the_place_with_the_sessions_settings(spark, options, t
     assert ids((tmp_path / "letters").as_uri()) == [BIG]
 
 
+def test_foreach_batch_probes_the_place_once(spark, options, tmp_path):
+    changed = []
+
+    def write(batch, _):
+        save(batch, options)
+        changed.append((tmp_path / "letters").stat().st_mtime_ns)
+
+    frame = feed(tmp_path / "in", 2, size=1).stream(spark).select("id", "ts")
+    finish(frame.writeStream.foreachBatch(write).trigger(availableNow=True).start())
+    assert changed[0] == changed[1]
+
+
 def test_the_drivers_log_says_where_rows_went_and_why(spark, options, spark_log):
     save(spark.sql(f"SELECT {BIG} id, timestamp_seconds(1) ts"), options)
     place = options["dead_letter_dir"]

@@ -6,6 +6,7 @@ import os
 import pytest
 
 from questdb_sf import _platform, cli, dead_letters
+from questdb_sf.dead_letters import _objects
 from questdb_sf.errors import DataError, ErrorCode, StorageError
 
 ROWS = [{"city": "Zürich"}, {"city": "Oslo"}]
@@ -70,3 +71,19 @@ def test_a_second_replay_at_the_same_time_is_refused(tmp_path):
     os.close(held)
     assert refused.value.code is ErrorCode.SLOT_LOCKED
     assert dead_letters.replay(tmp_path, "127.0.0.1:1") == []
+
+
+def test_a_lease_keeps_a_second_replay_out_until_it_lapses(tmp_path, monkeypatch):
+    fs = pytest.importorskip("pyarrow.fs")
+    monkeypatch.setattr(_objects, "_BEAT_SECONDS", 0.02)
+    folder = _objects.ObjectPath("s3", tmp_path, fs.LocalFileSystem())
+    (tmp_path / ".replaying-killed").touch()
+    os.utime(tmp_path / ".replaying-killed", (1, 1))
+    with _objects.lease(folder) as check:
+        with pytest.raises(StorageError, match="another process"), _objects.lease(folder):
+            pass
+        check()
+        monkeypatch.setattr(_objects, "_LEASE_SECONDS", 0)
+        with pytest.raises(StorageError, match="could not renew"):
+            check()
+    assert list(tmp_path.iterdir()) == []
