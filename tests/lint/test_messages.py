@@ -24,6 +24,7 @@ SNAKE = re.compile(r"(?<![\w./${:])[a-z][a-z0-9]*(?:_[a-z0-9]+)+(?![\w/(])")
 COMMAND = re.compile(r"questdb-sf (slots|frame|dlq|doctor|check)(?: ([a-z-]+))?")
 # snake_case words that are not options or metrics: option values, SQL, examples and command output.
 OTHERS = {
+    *("http_proxy", "https_proxy", "no_proxy", "unknown_ca", "handshake_failure", "decrypt_error"),
     *("questdb_sf_query", "questdb_sf_table", "questdb_sf_slot", "questdb_sf_code"),  # MDC
     *("unsafe_off", "dead_letter", "retriable_other", "nightly_load"),
     *("query_id", "last_refresh_finish_timestamp", "refresh_base_table_txn"),

@@ -12,7 +12,6 @@ import org.questdbsf.Stable;
 @Stable
 public class SfException extends RuntimeException {
   private static final long serialVersionUID = 1L;
-  private static final String AS_TEXT = "org.questdbsf.errorsAsText";
 
   private final ErrorCode code;
   private final String fault;
@@ -53,16 +52,6 @@ public class SfException extends RuntimeException {
 
   /** A driver without this class would report a task's failure as one of unknown reason. */
   protected Object writeReplace() {
-    if (!Boolean.getBoolean(AS_TEXT)) {
-      return this;
-    }
-    RuntimeException plain = new RuntimeException(toString());
-    plain.setStackTrace(getStackTrace());
-    return plain;
-  }
-
-  /** From now on, this process serializes these errors as the JDK's own, with the same text. */
-  public static void serializeAsText() {
-    System.setProperty(AS_TEXT, "true");
+    return PlainErrors.serialized(this);
   }
 }

@@ -15,6 +15,7 @@ import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Credentials;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.TlsSettings;
+import org.questdbsf.net.Tunnel;
 import org.questdbsf.qwp.QwpLimits;
 
 class LongStatementTest extends WithTestServer {
@@ -31,7 +32,8 @@ class LongStatementTest extends WithTestServer {
             30_000,
             "false",
             "t/1",
-            path));
+            path,
+            Tunnel.Route.DIRECT));
   }
 
   private static String padded(String sql, int bytes) {

@@ -11,7 +11,7 @@ import org.apache.spark.sql.connector.read.PartitionReader;
 import org.apache.spark.sql.connector.read.PartitionReaderFactory;
 import org.apache.spark.sql.vectorized.ColumnarBatch;
 import org.questdbsf.config.SenderConfig;
-import org.questdbsf.error.SfException;
+import org.questdbsf.error.PlainErrors;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadServers;
@@ -54,7 +54,7 @@ record ReaderFactory(
   @Override
   public PartitionReader<ColumnarBatch> createColumnarReader(InputPartition partition) {
     if (jarIsLate) {
-      SfException.serializeAsText();
+      PlainErrors.enable();
     }
     TaskContext task = TaskContext.get();
     OwnReads.refuseRecomputation(task, source);

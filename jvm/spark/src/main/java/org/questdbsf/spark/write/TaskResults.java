@@ -13,6 +13,7 @@ import org.apache.spark.sql.connector.write.DataWriter;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.util.CollectionAccumulator;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.PlainErrors;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.internals.Sessions;
@@ -96,7 +97,7 @@ final class TaskResults implements Serializable {
   private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
     in.defaultReadObject();
     if (jarIsLate) {
-      SfException.serializeAsText();
+      PlainErrors.enable();
     }
   }
 }
