@@ -297,10 +297,10 @@ def keep_days(spark: Any, server: QuestDb) -> list[str]:
     ]
     spark.sql("USE questdb")
     spark.sql("CACHE TABLE days")
-    found.append((spark.catalog.isCached("questdb.days"),))
+    found.append((spark.catalog.isCached("questdb.public.days"),))
     spark.sql("DROP TABLE questdb.days")
     try:
-        spark.sql("SELECT * FROM questdb.days").collect()
+        spark.sql("SELECT * FROM days").collect()
     except Exception as error:
         found.append(("TABLE_OR_VIEW_NOT_FOUND" in str(error),))
     return (
