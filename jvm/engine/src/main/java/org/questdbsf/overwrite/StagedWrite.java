@@ -56,6 +56,7 @@ public final class StagedWrite {
   private Numbering numbering = Numbering.NONE;
   private boolean refused;
   private boolean serverTime;
+  private boolean committed;
   private boolean mayGetRows; // from tasks that were killed, or from lost connections
   private BooleanSupplier mustClean = () -> false;
 
@@ -238,6 +239,7 @@ public final class StagedWrite {
     try {
       NewRows rows = staging.rows(sent);
       sweep(replaced instanceof Replaced.All ? swap(rows) : insert(rows));
+      committed = true;
     } catch (SqlFailure e) {
       throw unchanged(e);
     }
@@ -339,16 +341,17 @@ public final class StagedWrite {
       return;
     }
     mustClean = () -> false;
-    Statements brief = db.briefly();
     boolean interrupted = Thread.interrupted();
+    // A claim that stays would put a known success in doubt, so a restart is waited out.
+    Statements cleanup = committed && !interrupted ? db : db.briefly();
     try {
       if (replaced instanceof Replaced.All) {
-        brief.discard(names.copy());
+        cleanup.discard(names.copy());
       } else {
-        brief.drop(names.ready());
+        cleanup.drop(names.ready());
       }
       // Drop repeatedly: the server recreates the table when it reads late frames of killed tasks.
-      for (int i = 0; i < DROP_ATTEMPTS && brief.discard(staging()) && mayGetRows; i++) {
+      for (int i = 0; i < DROP_ATTEMPTS && cleanup.discard(staging()) && mayGetRows; i++) {
         Thread.sleep(DROP_PAUSE_MILLIS);
       }
     } catch (SqlFailure | InterruptedException e) {
