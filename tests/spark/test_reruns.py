@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import contextmanager, nullcontext
+from threading import Timer
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -251,6 +252,19 @@ def test_an_atomic_append_is_all_or_nothing(spark, days):
 
 
 @pytest.mark.nightly
+@pytest.mark.nightly
+def test_a_restart_after_an_atomic_append_leaves_no_doubt(days):
+    def restart(_):
+        days.relay.__exit__()
+        Timer(12, days.relay.open).start()  # longer than a failed write waits to clean up
+        raise ConnectionResetError
+
+    days.create()
+    days.once_before(b"DROP+TABLE", restart)
+    days.save(days.row(7), "append", atomic="on")
+    assert (days.sums(), days.left()) == ([24, 24, 31, 24, 24], [])
+
+
 def test_an_unknown_outcome_is_said(days):
     days.create()
     days.once_before(b"INSERT+ATOMIC", days.lose_answer)
