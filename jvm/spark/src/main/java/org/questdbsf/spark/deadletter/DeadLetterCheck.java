@@ -115,30 +115,18 @@ public final class DeadLetterCheck {
 
   /** Only an executor can try its own disk: the driver may have other mounts and another user. */
   private static String probe(SparkSession session, DeadLetterDir dir) {
-    Probe probe = new Probe(dir);
+
     if (!dir.isLocal() || session.sparkContext().isLocal()) {
-      return probe.call("by the driver");
+      return new Probe(dir, "by the driver").call(null);
     }
-    return session
-        .sparkContext()
-        .range(0, 1, 1, 1)
-        .toJavaRDD()
-        .map(any -> probe.call("by an executor"))
-        .reduce(String::concat);
+    return Sessions.askExecutor(session.sparkContext(), new Probe(dir, "by an executor"));
   }
 
   /** Takes the steps of a letter with a hidden file. Returns who failed and why, or no text. */
-  private static final class Probe implements Function<String, String> {
-    private static final long serialVersionUID = 1L;
-
-    private final DeadLetterDir dir;
-
-    Probe(DeadLetterDir dir) {
-      this.dir = dir;
-    }
+  private record Probe(DeadLetterDir dir, String who) implements Function<Object, String> {
 
     @Override
-    public String call(String who) {
+    public String call(Object ignored) {
       try {
         FileSystem files = dir.files();
         String name = ".probe-" + UUID.randomUUID();

@@ -18,6 +18,7 @@ import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.ServerProbe.Unreachable;
 import org.questdbsf.spark.internals.QueryStatus;
+import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;
@@ -257,7 +258,7 @@ public final class OutageGate implements AutoCloseable {
     String description = context.getLocalProperty(DESCRIPTION);
     context.setJobDescription("Waiting for QuestDB: " + fromDriver.cause());
     try {
-      String cause = context.range(0, 1, 1, 1).toJavaRDD().map(probe).reduce(String::concat);
+      String cause = Sessions.askExecutor(context, probe);
       return cause.isEmpty() ? null : new Unreachable(fromDriver.host(), cause);
     } catch (Exception e) { // Scala throws checked exceptions without declaring them
       if (e instanceof InterruptedException || status.stopped()) {

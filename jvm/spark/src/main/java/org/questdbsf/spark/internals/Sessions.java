@@ -3,6 +3,8 @@ package org.questdbsf.spark.internals;
 import java.time.ZoneId;
 import java.util.Optional;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.spark.SparkContext;
+import org.apache.spark.api.java.function.Function;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -93,5 +95,13 @@ public final class Sessions {
                   == null;
             })
         .orElse(false);
+  }
+
+  /**
+   * Runs one task. Unlike parallelize and collect, this sends no array that Kryo would have to
+   * know.
+   */
+  public static String askExecutor(SparkContext context, Function<Object, String> question) {
+    return context.range(0, 1, 1, 1).toJavaRDD().map(question).reduce(String::concat);
   }
 }

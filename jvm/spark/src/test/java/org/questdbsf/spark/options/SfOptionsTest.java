@@ -59,7 +59,7 @@ class SfOptionsTest {
       option.connectKey().ifPresent(key -> assertEquals(option.key(), key.key()));
       assertEquals(
           option.secret(),
-          option.key().matches("password|token|tls_roots_password|connect_string"),
+          option.key().matches(".*password|token|proxy|connect_string"),
           option.key());
     }
   }
