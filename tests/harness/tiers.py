@@ -19,6 +19,9 @@ NIGHTLY = (
     "integration/cluster/test_speculation.py",
     "integration/cluster/test_handlers.py::test_without_the_plugin_errors_come_with_what_tasks_commit",
     # Each starts drivers of its own. test_driver_killed_in_a_micro_batch still kills and restarts one.
+    "integration/cluster/test_restart.py::test_what_goes_wrong_with_adopted_slots_reaches_a_handler",
+    "integration/cluster/test_restart.py::test_slots_of_another_target_are_left_alone",
+    "integration/cluster/test_restart.py::test_an_older_value_that_is_replayed_later_wins",
     "integration/cluster/test_restart.py::test_python_killed_with_handlers_in_use",
     "integration/cluster/test_restart.py::test_slots_of_a_killed_driver_are_adopted",
     "integration/cluster/test_restart.py::test_the_same_checkpoint_with_another_address",
@@ -51,6 +54,9 @@ NIGHTLY = (
     "integration/sink/test_symbols.py",
     "tests/sender/test_replay.py::test_many_rows_and_a_long_one_are_sent_and_one_too_long_stays",
     # Each is one more case of a test that stays.
+    "tests/spark/test_catalog.py::test_a_replace_can_be_repeated",
+    "tests/spark/test_long_text.py::test_a_long_option_is_cut[words]",
+    "tests/spark/test_overwrite.py::test_a_second_run_after_a_stop_between_the_renames[True-False]",
     "tests/spark/test_hooks.py::test_no_write_reads_its_own_rows[only the extension]",
     "tests/spark/test_hooks.py::test_pushdown_and_the_cache_keep_results[only the extension]",
     "tests/spark/test_hooks.py::test_update_mode_keeps_its_rules[extension]",
@@ -101,7 +107,10 @@ OLDEST_SPARK_SAMPLE = (
     # The interfaces of pushdown.
     "tests/spark/test_scan.py::test_pushed_parts_show_and_keep_the_result",
     "tests/spark/test_scan.py::test_the_size_is_an_upper_bound",
-    "tests/spark/test_pushdown.py",
+    "tests/spark/test_pushdown.py::test_groups_are_made_by_the_server",
+    "tests/spark/test_pushdown.py::test_date_trunc_groups_and_filters_in_the_sessions_zone",
+    "tests/spark/test_pushdown.py::test_the_keys_of_a_small_side_narrow_the_scan",
+    "tests/spark/test_pushdown.py::test_a_correlated_count_of_no_rows_is_zero",
     # A stream with its listener, and errors on their way to Python.
     "tests/spark/test_handlers.py::test_handlers_hear_of_starts_ends_and_row_errors",
     "tests/spark/test_exceptions.py",
