@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import contextmanager, nullcontext
-from threading import Timer
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -252,12 +251,11 @@ def test_an_atomic_append_is_all_or_nothing(spark, days):
 
 
 @pytest.mark.nightly
-@pytest.mark.nightly
 def test_a_restart_after_an_atomic_append_leaves_no_doubt(days):
-    def restart(_):
-        days.relay.__exit__()
-        Timer(12, days.relay.open).start()  # longer than a failed write waits to clean up
-        raise ConnectionResetError
+    def restart(request):
+        down = iter([True] * 5)
+        days.relay.before = lambda data: lose_request(data) if next(down, False) else data
+        lose_request(request)
 
     days.create()
     days.once_before(b"DROP+TABLE", restart)

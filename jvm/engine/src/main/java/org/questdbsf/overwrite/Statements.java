@@ -54,7 +54,12 @@ record Statements(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
 
   /** Runs a change that may run twice, again if its answer is lost. */
   void repeatable(String statement) throws SqlFailure, InterruptedException {
-    until(() -> false, statement);
+    until(
+        () -> {
+          rows("SELECT 1"); // waits, because behind a proxy a restart looks like many lost answers
+          return false;
+        },
+        statement);
   }
 
   /** Runs a change. If its answer is lost, it runs again unless it has had its effect. */
