@@ -115,8 +115,8 @@ def test_the_slot_is_refused_where_frame_8_was_forced(tmp_path: Path) -> None:
 
 def test_headings_that_the_code_names_are_on_their_pages() -> None:
     named = set()
-    for folder, suffix in (("jvm", "java"), ("python/src", "py")):
-        for path in (REPO / folder).rglob(f"*.{suffix}"):
+    for folder, suffix in (("jvm/*/src", "java"), ("python/src", "py")):
+        for path in REPO.glob(f"{folder}/**/*.{suffix}"):
             text = re.sub(r"\n\s*(?:\*|//|#)? *", " ", path.read_text(encoding="utf-8"))
             named |= set(re.findall(r"docs/([\w/-]+\.md)(?:, \"([^\"]+)\")?", text))
     assert named
