@@ -71,8 +71,8 @@ def test_the_copy_of_a_slow_task_wins(start_server: Any, tmp_path: Path) -> None
             assert int(last[table]["rows_written"]) == total
             assert last[table]["server_errors"] == last[table]["failed_slots"] == "0"
         assert differences(server, "keys", total) == []
-        transactions = server.sql("SELECT count() FROM wal_transactions('keys')")[0][0]
-        assert transactions > total / FRAME_ROWS + HELD / FRAME_ROWS / 4  # includes the loser's
+        merged = "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = 'keys'"
+        eventually("the loser's rows are replaced", lambda: server.sql(merged)[0][0] > HELD / 4)
         distinct = "SELECT count_distinct(id) FROM plain"  # await_count includes duplicates
         eventually("every id", lambda: server.sql(distinct)[0][0] >= total)
         assert missing(server, "plain", total) == []
