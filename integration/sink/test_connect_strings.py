@@ -108,6 +108,8 @@ CASES = [
     Case("protocol_version=2", OK, UNKNOWN, UNKNOWN, "it is a version of another protocol"),
     Case("qwp_ws_progress=manual", OK, UNKNOWN, UNKNOWN, "there is no call that drives a sender"),
     Case("transaction=on", NO, UNKNOWN, UNKNOWN),
+    Case("proxy=disable;proxy_username=u;proxy_password=p", NO, OK, OK, "keys for a proxy"),
+    Case("client_cert=c.pem;client_key=c.key;client_key_password=p", NO, CONFLICT, CONFLICT),
     *each(
         f"transaction=off user=u;pass=p catch_up_cap_gap_min_escalation_window_millis={LONGEST}"
         " connection_listener_inbox_capacity=9 max_lifetime_ms=9 housekeeper_interval_ms=9",
