@@ -144,16 +144,20 @@ def test_a_first_run_keeps_the_day_of_another(spark, days, value):
     assert days.sums() == ([9] if value < 0 else [1, 9])
 
 
-@pytest.mark.parametrize("others", [0, 1])
-def test_a_failed_first_append_drops_only_its_own_rows(spark, days, others):
+@pytest.mark.parametrize(
+    ("others", "keys"), [("", ""), ("", "v"), ("/write/v4", ""), ("/write/v4", "v"), ("RENAME+TABLE", "")]
+)
+def test_a_failed_first_append_drops_only_its_own_rows(spark, days, others, keys):
     if others:
         other = f"INSERT INTO {days.table} VALUES ('2026-01-04', 9)"
-        days.once_before(b"/write/v4", lambda _: days.server.sql(other))
+        days.once_before(others.encode(), lambda _: days.server.sql(other))
     value = "if(id = 7777, raise_error('broken'), 0L) v"
-    rows = spark.range(0, 9000, 1, 3).selectExpr("timestamp_seconds(id) ts", value)
+    rows = spark.range(0, 9000, 1, 3).selectExpr("timestamp_seconds(id div 2) ts", value)
+    writer = rows.write.option("dedup_keys", keys) if keys else rows.write
     with pytest.raises(Exception, match="broken"):
-        rows.write.saveAsTable(days.name, mode="append", timestamp="ts", frame_rows=500)
-    assert len(tables(days.server, days.table)) == others
+        writer.saveAsTable(days.name, mode="append", timestamp="ts", frame_rows=500)
+    assert tables(days.server, days.table) == ([days.table] if others else [])
+    assert tables(days.server, "failed_") == []
     assert not others or days.sums() == [0, 9]
 
 

@@ -17,10 +17,10 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.overwrite.Committed;
 import org.questdbsf.overwrite.Replaced;
+import org.questdbsf.overwrite.Rollback;
 import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
@@ -291,46 +291,16 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         .saveAsTable(TableProperties.quoted(cached.catalog()) + "." + TableProperties.quoted(name));
   }
 
-  /** Never throws, which would hide why the write failed. */
   @Override
   public void abortStagedChanges() {
-    if (created == null && replacement == null) {
-      return;
-    }
-
     if (replacement != null) {
       replacement.close();
-      return;
+    } else if (created != null) {
+      long own = write == null ? 0 : write.appended();
+      // Fewer rows may hide another job's. A statement that starts again needs the name all the
+      // same.
+      boolean restarts = trial != null && trial.failed();
+      new Rollback(options.server(), created).run(found -> restarts ? found <= own : found == own);
     }
-    String drop = "DROP TABLE " + Sql.identifier(name);
-    try {
-      ServerTables server = options.server();
-      if (server
-          .describe(name)
-          .filter(now -> now.identity().equals(created.identity()))
-          .isEmpty()) {
-        return;
-      }
-      if (hasOtherRows(server)) {
-        LOG.warn(
-            "Table '{}' stays, because it may have rows of another job. It may also have some of"
-                + " this one. If you need none, run: {}",
-            name,
-            drop);
-      } else {
-        server.execute(drop);
-        RecordedTypes.forget(server, created);
-      }
-    } catch (SfException e) {
-      LOG.warn(
-          "Table '{}' is left with some of its rows ({}). Run: {}", name, e.getMessage(), drop);
-    }
-  }
-
-  private boolean hasOtherRows(ServerTables server) {
-    server.awaitApplied(name);
-    long stored =
-        (Long) server.query("SELECT count() FROM " + Sql.identifier(name)).rows().get(0).get(0);
-    return stored > (write == null ? 0 : write.appended());
   }
 }
