@@ -69,7 +69,7 @@ record ProxyRoute(SecretRef proxy, String username, SecretRef password) implemen
     String url = variable(environment, name);
     boolean exempt =
         Stream.of(variable(environment, "no_proxy").split("[,\\s]+"))
-            .anyMatch(entry -> exempts(entry, server));
+            .anyMatch(entry -> !entry.isEmpty() && exempts(entry, server));
     return url.isEmpty() || exempt
         ? Optional.empty()
         : Optional.of(tunnel(url, "environment variable " + name));
@@ -84,6 +84,7 @@ record ProxyRoute(SecretRef proxy, String username, SecretRef password) implemen
   private static boolean exempts(String entry, Endpoint server) {
     String domain = entry.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.?", ".");
     return entry.equals("*")
+        || server.isInSubnet(entry)
         || Stream.of(server.host(), server.authority())
             .anyMatch(name -> ("." + name.toLowerCase(Locale.ROOT)).endsWith(domain));
   }

@@ -5,9 +5,9 @@
  * (checked and typed, by {@code ConfigRules}). A {@link org.questdbsf.config.ConfigPreset} supplies
  * the defaults, and each {@link org.questdbsf.config.Behavior} is a setting without a key. {@link
  * org.questdbsf.config.Policy} says how to handle a refused frame, {@link
- * org.questdbsf.config.SecretRef} is a secret or a reference to one, {@link
- * org.questdbsf.config.ClearCredentials} warns of credentials without TLS, and {@link
- * org.questdbsf.config.SafeMaximum} clamps two keys.
+ * org.questdbsf.config.SecretRef} is a secret or a reference to one, {@code ProxyRoute} chooses a
+ * forward proxy, {@link org.questdbsf.config.ClearCredentials} warns of credentials without TLS,
+ * and {@link org.questdbsf.config.SafeMaximum} clamps two keys.
  *
  * <p>May depend on: {@code error}, {@code runtime} (for warnings), the limits of {@code qwp}, and
  * the settings of {@code net} and {@code slot.log}. Must not depend on: anything that acts on

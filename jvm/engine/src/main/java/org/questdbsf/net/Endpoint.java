@@ -1,7 +1,11 @@
 package org.questdbsf.net;
 
+import io.netty.util.NetUtil;
 import java.io.Serializable;
+import java.math.BigInteger;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * One address of a QuestDB server.
@@ -11,6 +15,8 @@ import java.util.Objects;
  * @param prefix the path under which a proxy serves it, such as {@code /questdb}; or empty
  */
 public record Endpoint(String host, int port, String prefix) implements Serializable {
+  private static final Pattern SUBNET = Pattern.compile("([^/]+)/(\\d{1,3})");
+
   /** An address without a prefix. */
   public Endpoint(String host, int port) {
     this(host, port, "");
@@ -37,6 +43,19 @@ public record Endpoint(String host, int port, String prefix) implements Serializ
   /** {@code host:port}, an IPv6 literal in brackets: the form of a URL and of a Host header. */
   public String authority() {
     return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
+  }
+
+  /** Whether the host is an IP literal in a subnet such as 10.0.0.0/8. No name is resolved. */
+  public boolean isInSubnet(String cidr) {
+    Matcher subnet = SUBNET.matcher(cidr);
+    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+    byte[] network =
+        subnet.matches() ? NetUtil.createByteArrayFromIpAddressString(subnet.group(1)) : null;
+    return address != null
+        && network != null
+        && address.length == network.length
+        && new BigInteger(1, address).xor(new BigInteger(1, network)).bitLength()
+            <= address.length * Byte.SIZE - Integer.parseInt(subnet.group(2));
   }
 
   /** The address as {@code addr} takes it. */

@@ -95,7 +95,6 @@ final class TlsContexts {
     KeyStore store = storeFor(content);
     char[] password = settings.rootsPassword().get();
     try {
-
       store.load(new ByteArrayInputStream(content), password);
       if (store.size() == 0) {
         throw new GeneralSecurityException(

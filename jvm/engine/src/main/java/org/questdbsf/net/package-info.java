@@ -7,6 +7,9 @@
  * org.questdbsf.net.Retry} repeats such rounds. {@code ResponseSanitizer} removes credentials and
  * control characters from responses. {@code JsonString} writes JSON strings.
  *
+ * <p>For proxies, {@code Tunnel} goes through a forward one, {@code ClientCertificate} identifies
+ * the client, and {@code Refusal} explains their answers.
+ *
  * <p>{@link org.questdbsf.net.Server} holds what a process knows of a server. Its {@link
  * org.questdbsf.net.ConnectionPermits} keep send loops within a {@link
  * org.questdbsf.net.ConnectionBudget}.

@@ -87,4 +87,18 @@ class ProxyKeysTest {
     var environment = Map.of("HTTPS_PROXY", "http://p:1", "no_proxy", exempt);
     assertEquals(tunneled, ProxyRoute.ofSystem(SERVER, "https", environment).isPresent());
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "db.corp.test.,'',true",
+    "10.1.2.3,10.0.0.0/8,false",
+    "10.1.2.3,10.0.0.0/16,true",
+    "fd00::1,'10.0.0.0/8,fc00::/7',false",
+    "db,0.0.0.0/0,true"
+  })
+  void subnetsExemptOnlyTheirAddresses(String host, String exempt, boolean tunneled) {
+    var environment = Map.of("https_proxy", "http://p:1", "no_proxy", exempt);
+    assertEquals(
+        tunneled, ProxyRoute.ofSystem(new Endpoint(host, 9000), "https", environment).isPresent());
+  }
 }

@@ -115,7 +115,6 @@ public final class DeadLetterCheck {
 
   /** Only an executor can try its own disk: the driver may have other mounts and another user. */
   private static String probe(SparkSession session, DeadLetterDir dir) {
-
     if (!dir.isLocal() || session.sparkContext().isLocal()) {
       return new Probe(dir, "by the driver").call(null);
     }

@@ -55,7 +55,6 @@ final class TaskResults implements Serializable {
       @Override
       public void abort() throws IOException {
         writer.abort();
-
         afterFailure.get().ifPresent(report -> ofFailed.add(Parcel.of(report)));
       }
 
