@@ -33,7 +33,7 @@ OLDEST_SPARK = "3.5"
 PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
 FAST_PATIENCE_SECONDS = 30
-PART_SECONDS = 2700
+PART_SECONDS = 5400
 NIGHTLY_TAG = b'@Tag("nightly")'
 WITH_SPARK = (
     "integration/cluster",

@@ -53,9 +53,7 @@ print(json.dumps(seen))
 
 
 @pytest.mark.spark
-@pytest.mark.parametrize(
-    "master", ["local[2]", pytest.param("local-cluster[2,1,1024]", marks=pytest.mark.nightly)]
-)
+@pytest.mark.parametrize("master", ["local[2]", "local-cluster[2,1,1024]"])
 def test_counters_handlers_and_errors_are_true(server, table, tmp_path, master):
     done = ran(JOB, master, server.addr, table, folder=tmp_path)
     assert json.loads(done.stdout.splitlines()[-1]) == {

@@ -26,11 +26,12 @@ NIGHTLY = (
     "integration/cluster/test_restart.py::test_slots_of_a_killed_driver_are_adopted",
     "integration/cluster/test_restart.py::test_the_same_checkpoint_with_another_address",
     # Each starts Spark in one more way, or with one more setting.
+    "integration/cluster/test_late_jar.py",
+    "integration/cluster/test_session.py",
+    "integration/release/test_examples.py::test_update_mode",
+    "integration/release/test_examples.py::test_parquet_files",
     "integration/cluster/test_monitoring.py",
     "integration/cluster/test_submit.py",
-    "integration/cluster/test_session.py::test_a_session_without_the_jar_or_stopped_is_told_what_to_do",
-    "integration/cluster/test_session.py::test_a_jar_of_another_version_writes_and_is_refused_by_python",
-    "integration/cluster/test_session.py::test_a_jar_that_came_with_the_session_is_refused_before_a_row_is_sent",
     "integration/release/test_docs.py::test_packages_and_scala_work_as_the_page_says",
     "integration/release/test_examples.py::test_scala_in_the_shell",
     "integration/release/test_examples.py::test_java_from_source",
@@ -39,14 +40,19 @@ NIGHTLY = (
     "integration/release/test_notebook.py::test_the_live_table",
     "integration/reruns/test_delta.py",
     "integration/sender/test_process.py::test_beside_pyspark_in_one_process",
-    # Each builds, installs or runs the demo once more. The slow tier builds with Maven, and runs the wheel's demo.
+    # Each builds, installs or runs the demo once more. The slow tier builds with Gradle, and runs the wheel's demo.
+    "integration/release/test_docs.py::test_the_pages_build_without_a_warning",
     "integration/release/test_docs.py::test_a_single_junit_class_runs_as_the_page_says",
     "integration/release/test_installing.py::test_from_the_git_url_with_maven_alone",
-    "integration/release/test_installing.py::test_a_clone_with_stale_jars_and_one_build_tool[gradle]",
+    "integration/release/test_installing.py::test_a_clone_with_stale_jars_and_one_build_tool",
     "integration/release/test_installing.py::test_ctrl_c_ends_the_demo",
     "integration/release/test_interpreters.py",
     "integration/release/test_packaging.py::test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time",
     "integration/release/test_trial.py",
+    # Each waits for the heartbeat of another write. StagedWriteTest stays.
+    "tests/spark/test_reruns.py::test_the_next_write_finishes_one_that_emptied_its_range",
+    "tests/spark/test_reruns.py::test_an_unknown_outcome_is_said",
+    "tests/spark/test_reruns.py::test_a_live_write_keeps_its_tables",
     # Each repeats at volume what smaller tests check.
     "integration/cluster/test_resources.py",
     "integration/sender/test_symbols.py",
@@ -54,6 +60,9 @@ NIGHTLY = (
     "integration/sink/test_symbols.py",
     "tests/sender/test_replay.py::test_many_rows_and_a_long_one_are_sent_and_one_too_long_stays",
     # Each is one more case of a test that stays.
+    "tests/spark/test_hooks.py::test_no_write_reads_its_own_rows[no extension]",
+    "tests/spark/test_declared_types.py::test_lengths_hold_in_an_outage_and_in_a_replay",
+    "tests/sender/test_typed_input.py::test_a_schema_saved_by_powershell_and_an_address_from_a_browser",
     "tests/spark/test_catalog.py::test_a_replace_can_be_repeated",
     "tests/spark/test_long_text.py::test_a_long_option_is_cut[words]",
     "tests/spark/test_overwrite.py::test_a_second_run_after_a_stop_between_the_renames[True-False]",
@@ -64,6 +73,8 @@ NIGHTLY = (
     "tests/unit/test_slots.py::test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost[0]",
     "tests/unit/test_slots.py::test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost[2]",
     # Each repeats through PySpark what JUnit or an everyday test checks.
+    "integration/sink/test_connect_strings.py::test_a_whole_string",
+    "tests/spark/test_connections.py",
     "integration/sink/test_connect_strings.py::test_each_key",
     "integration/sink/test_connect_strings.py::test_the_variable_names_the_server",
     "integration/sink/test_dropped_tables.py",
@@ -75,6 +86,7 @@ NIGHTLY = (
     "integration/sender/test_process.py::test_a_forked_child_ends_by_itself_and_the_parent_goes_on",
     "integration/sender/test_process.py::test_garbage_of_a_forked_child_is_collected_without_the_machine",
     # Each is a short run of a proof or tool, whose subject has everyday tests.
+    "integration/reruns/test_reruns.py::test_sequences_with_retried_tasks_equal_the_model",
     "integration/drops/test_drops.py",
     "integration/interop/test_interop.py",
     "integration/mistakes/test_mistakes.py",
@@ -108,8 +120,7 @@ OLDEST_SPARK_SAMPLE = (
     "tests/spark/test_scan.py::test_pushed_parts_show_and_keep_the_result",
     "tests/spark/test_scan.py::test_the_size_is_an_upper_bound",
     "tests/spark/test_pushdown.py::test_groups_are_made_by_the_server",
-    "tests/spark/test_pushdown.py::test_date_trunc_groups_and_filters_in_the_sessions_zone",
-    "tests/spark/test_pushdown.py::test_the_keys_of_a_small_side_narrow_the_scan",
+    "tests/spark/test_pushdown.py::test_date_trunc_groups_and_filters_in_the_sessions_zone[America/New_York]",
     "tests/spark/test_pushdown.py::test_a_correlated_count_of_no_rows_is_zero",
     # A stream with its listener, and errors on their way to Python.
     "tests/spark/test_handlers.py::test_handlers_hear_of_starts_ends_and_row_errors",

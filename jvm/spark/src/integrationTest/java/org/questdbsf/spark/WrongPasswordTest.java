@@ -3,6 +3,7 @@ package org.questdbsf.spark;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.questdbsf.error.ErrorCode;
@@ -14,6 +15,7 @@ import org.questdbsf.testserver.TestServerOptions;
 @ExtendWith(TestSpark.class)
 class WrongPasswordTest {
   @Test
+  @Tag("nightly")
   void theErrorNamesTheServerAndNotThePassword() throws Exception {
     try (TestServer guarded =
         TestServer.start(TestServerOptions.defaults().withUser("ann", "right"))) {
