@@ -94,7 +94,7 @@ def test_a_jar_of_another_version_writes_and_is_refused_by_python(
     jars = str(old), str(jar_path())
     done = ran(OTHER_JAR, *jars, server.addr, str(log_settings), folder=tmp_path)
     built, *refused = done.stdout.splitlines()
-    assert built == "{}"  # no second jar
+    assert built == "{'spark.sql.extensions': 'org.questdbsf.spark.QuestDbExtensions'}"  # no jar
     (warning,) = [line for line in done.stderr.splitlines() if "UserWarning" in line]
     assert len(refused) == 2
     assert all(text.startswith("VERSION_MISMATCH: ") for text in refused)

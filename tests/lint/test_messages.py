@@ -30,6 +30,7 @@ OTHERS = {
     *("query_id", "last_refresh_finish_timestamp", "refresh_base_table_txn"),
     *(
         "table_name",
+        "wal_dedup_row_count_since_start",
         "wal_tables",
         "current_timestamp",
         "from_json",

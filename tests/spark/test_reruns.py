@@ -145,7 +145,8 @@ def test_a_first_run_keeps_the_day_of_another(spark, days, value):
 
 
 @pytest.mark.parametrize(
-    ("others", "keys"), [("", ""), ("", "v"), ("/write/v4", ""), ("/write/v4", "v"), ("RENAME+TABLE", "")]
+    ("others", "keys"),
+    [("", ""), ("", "v"), ("/write/v4", ""), ("/write/v4", "v"), ("RENAME+TABLE", "")],
 )
 def test_a_failed_first_append_drops_only_its_own_rows(spark, days, others, keys):
     if others:
