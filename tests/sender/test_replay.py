@@ -1,6 +1,7 @@
 """Dead letters are judged against the live table when they are replayed, and a halted slot can be drained."""
 
 import json
+import os
 import shlex
 
 import pytest
@@ -183,3 +184,24 @@ def test_no_letter_is_sent_twice_and_equal_rows_are_all_sent(server, table, tmp_
     server.assert_count(table, 7)
     assert server.sql(f"SELECT n FROM {table} ORDER BY n") == [[n] for n in (1, 1, 1, 1, 2, 3, 4)]
     server.assert_count("t", 1)
+
+
+def test_copied_frames_are_replayed_in_the_order_of_their_refusal(server, table, tmp_path):
+    pytest.importorskip("jpype")
+    create(server, table, "n BYTE")
+    server.sql(f"ALTER TABLE {table} DEDUP ENABLE UPSERT KEYS(ts)")
+    offline = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=0;"
+    slot = f"target_id=one;sf_min_free_bytes=0;sf_dir={tmp_path};"
+    with Sender(offline + slot) as sender:
+        for n in (301, 302, 303):
+            sender.row(table, columns={"n": n}, at=Micros(START))
+            sender.flush()
+    with Sender(f"ws::addr={server.addr};on_schema_error=drop;{slot}") as sender:
+        assert sender.drain(timeout=30)
+    for age, file in enumerate(sorted((tmp_path / ".rejected").iterdir())):
+        os.utime(file, (9 - age, 9 - age))
+    assert all(letter.reason.endswith("BYTE") for letter in dead_letters.find(tmp_path))
+    server.sql(f"ALTER TABLE {table} ALTER COLUMN n TYPE INT")
+    server.await_applied(table)
+    assert [one.sent for one in dead_letters.replay(tmp_path, server.addr)] == [1, 1, 1]
+    server.assert_rows(table, "n", [[303]])

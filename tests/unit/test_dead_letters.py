@@ -87,3 +87,18 @@ def test_a_lease_keeps_a_second_replay_out_until_it_lapses(tmp_path, monkeypatch
         with pytest.raises(StorageError, match="could not renew"):
             check()
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_corrected_file_keeps_its_place(tmp_path):
+    seconds = {"c": "00", "b": "00.001", "a": "00.001002003"}
+    for age, (name, second) in enumerate(seconds.items()):
+        line = {"at": f"2026-01-01T00:00:{second}Z", "table": "t", "row": {}}
+        (tmp_path / f"{name}.jsonl").write_text(json.dumps(line))
+        os.utime(tmp_path / f"{name}.jsonl", (9 - age, 9 - age))
+    assert [letter.file.stem for letter in dead_letters.find(tmp_path)] == list(seconds)
+
+
+def test_a_refusal_of_the_store_names_the_object_and_the_right(tmp_path):
+    fs = pytest.importorskip("pyarrow.fs")
+    with pytest.raises(OSError, match=r"cannot write s3://.*you may write there"):
+        _objects.ObjectPath("s3", tmp_path, fs.LocalFileSystem()).write_bytes(b"")

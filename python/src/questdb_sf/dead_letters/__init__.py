@@ -42,6 +42,7 @@ _REASON = re.compile(
     r"(?P<code>[A-Z_]+): (?P<reason>(?:table '(?P<table>[^']+)'(?:, column '(?P<column>[^']+)')?)?.*)",
     re.DOTALL,
 )
+_REFUSED_AT = "\nRefused at "
 _CATEGORIES = ("schema", "parse", "security", "write", "internal", "unknown")
 
 
@@ -104,23 +105,35 @@ def find(directory: str | os.PathLike[str]) -> list[DeadLetter]:
                 f". If it is on a cluster's default file system, {_place.how_to_fetch(str(root))}"
             )
         raise slots.SlotUnreadable(text) from error
-    letters = [_letter(file) for file in files if not file.name.startswith(".")]
-    return sorted(letters, key=lambda letter: (letter.at, letter.file))
+    dated = [_dated(file) for file in files if not file.name.startswith(".")]
+    return [letter for _, letter in sorted(dated, key=lambda one: (one[0], one[1].file))]
 
 
-def _letter(file: File) -> DeadLetter:
+def _dated(file: File) -> tuple[datetime, DeadLetter]:
+    """A letter with the time of its refusal, because copying or correcting a file changes the file's time."""
     at = datetime.fromtimestamp(_files.modified(file), timezone.utc)
     if file.suffix == ".qwp":
         tables = _decoded(file).tables
         names = [table.name for table in tables]
         rows = sum(table.rows for table in tables)
-        return DeadLetter(file, FRAME, rows, names, _refusal_text(file), at)
-    rows, reason, named = 0, "", set()
+        reason, _, stated = _refusal_text(file).partition(_REFUSED_AT)
+        return _instant(stated, at), DeadLetter(file, FRAME, rows, names, reason, at)
+    rows, reason, stated, named = 0, "", "", set()
     for rows, (_, line) in enumerate(_lines(file), 1):
         if rows == 1:
             reason = ": ".join(filter(None, map(line.get, ("code", "reason"))))
+            stated = str(line.get("at"))
         named.add(line["table"])
-    return DeadLetter(file, ROWS, rows, sorted(filter(None, named)), reason, at)
+    letter = DeadLetter(file, ROWS, rows, sorted(filter(None, named)), reason, at)
+    return _instant(stated, at), letter
+
+
+def _instant(text: str, default: datetime) -> datetime:
+    """Parses Java's ISO text, for which Python 3.10 takes neither nanoseconds nor the Z."""
+    try:
+        return datetime.fromisoformat(text.removesuffix("Z")[:26]).replace(tzinfo=timezone.utc)
+    except ValueError:
+        return default
 
 
 def _decoded(file: File) -> frames.Message:
@@ -350,7 +363,7 @@ def _replay_frames(
                 refused = sorted(Path(scratch, _place.REJECTED).glob(f"replay-{fsn:016x}*.qwp"))
                 if sent and not refused:
                     sent.record([_sent.Entry(letter.file.name)])
-                outcomes.append(_keep_refused(letter, [_letter(file) for file in refused]))
+                outcomes.append(_keep_refused(letter, [_dated(file)[1] for file in refused]))
         return outcomes
 
 
@@ -358,12 +371,13 @@ def _keep_refused(letter: DeadLetter, refused: list[DeadLetter]) -> Replay:
     """Replaces a frame with the parts of it that were refused again."""
     sent = max(0, letter.rows - sum(part.rows for part in refused))
     if sent or not refused:
+        first = f"{_REFUSED_AT}{_dated(letter.file)[0]:%Y-%m-%dT%H:%M:%S.%fZ}" if refused else ""
         # The first part takes the letter's name, last: a kill may repeat rows, but loses none.
         for n, part in enumerate(refused[1:], 1):
             name = letter.file.with_name(f"{letter.file.stem}-{time.time_ns():x}-{n}.qwp")
-            _files.replace(name.with_suffix(".txt"), part.reason.encode())
+            _files.replace(name.with_suffix(".txt"), (part.reason + first).encode())
             _files.replace(name, part.file.read_bytes())
         _files.set_aside(letter.file, REPLAYED, refused[0].file.read_bytes() if refused else b"")
         if refused:
-            _files.replace(letter.file.with_suffix(".txt"), refused[0].reason.encode())
+            _files.replace(letter.file.with_suffix(".txt"), (refused[0].reason + first).encode())
     return Replay(str(letter.file), sent, [part.reason for part in refused])

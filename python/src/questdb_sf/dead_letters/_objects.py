@@ -77,16 +77,30 @@ class ObjectPath:
         return bool(self.store.get_file_info(str(self.key)).is_file)
 
     def read_bytes(self) -> bytes:
-        with self.store.open_input_file(str(self.key)) as source:
+        with self._attempt("read"), self.store.open_input_file(str(self.key)) as source:
             return bytes(source.read())
 
     def write_bytes(self, content: bytes) -> None:
-        with self.store.open_output_stream(str(self.key), compression=None) as target:
+        with (
+            self._attempt("write"),
+            self.store.open_output_stream(str(self.key), compression=None) as target,
+        ):
             target.write(content)
 
     def unlink(self) -> None:
-        with contextlib.suppress(FileNotFoundError):
+        with contextlib.suppress(FileNotFoundError), self._attempt("delete"):
             self.store.delete_file(str(self.key))
+
+    @contextlib.contextmanager
+    def _attempt(self, verb: str) -> Iterator[None]:
+        try:
+            yield
+        except FileNotFoundError:
+            raise
+        except OSError as error:
+            raise SlotUnreadable(
+                f"cannot {verb} {self}: {error}; check that the store answers, and that you may {verb} there"
+            ) from error
 
 
 def folder(uri: str) -> ObjectPath:

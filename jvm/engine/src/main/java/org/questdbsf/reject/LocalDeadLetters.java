@@ -35,13 +35,18 @@ public final class LocalDeadLetters implements DeadLetterSink {
       throws IOException {
     createDirectory();
     Path file = fsn == NO_FRAME ? pathForRow(slot, error) : pathForFrame(slot, fsn, frame);
-    byte[] reason = (error.describe() + "\n").getBytes(StandardCharsets.UTF_8);
+    byte[] reason = explanation(error).getBytes(StandardCharsets.UTF_8);
     write(reasonFile(file), reason);
     write(file, frame);
     io.forceDirectory(directory);
     String what = fsn == NO_FRAME ? "An oversized row" : "Frame " + fsn;
     LOG.warn("{} of {} was dropped and saved to {}: {}", what, slot, file, error.describe());
     return file.toString();
+  }
+
+  /** The text beside a saved frame. Its time keeps letters in order when their files are copied. */
+  public static String explanation(SenderError error) {
+    return error.describe() + "\nRefused at " + error.at() + "\n";
   }
 
   private void createDirectory() throws IOException {

@@ -67,7 +67,8 @@ final class FrameDeadLetters {
               .map(range -> range.task().attempt())
               .map(attempt -> "frame-" + attempt + "." + unique)
               .orElse(run.queryId() + "-" + slot + "-" + unique);
-      return DeadLetterFile.saveFrame(run.letters(), name, frame, error.describe());
+      return DeadLetterFile.saveFrame(
+          run.letters(), name, frame, LocalDeadLetters.explanation(error));
     };
   }
 
