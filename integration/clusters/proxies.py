@@ -29,7 +29,7 @@ def certify(
     """Writes NAME.pem and NAME.key. All authorities have one name, so that only the signature tells them apart."""
     signed = (
         f"/CN={name} -CA {authority}.pem -CAkey {authority}.key -addext basicConstraints=CA:FALSE"
-        " -addext subjectAltName=DNS:gateway,IP:127.0.0.1"
+        " -addext subjectAltName=DNS:gateway,DNS:localhost,IP:127.0.0.1"
     )
     files = f"-nodes -keyout {name}.key -out {name}.pem"
     openssl(folder, f"req -x509 -newkey {key} {files} -subj {signed if authority else '/CN=ca'}")

@@ -157,6 +157,12 @@ def test_keys_in_each_usual_form(site, server, table):
     server.assert_count(table, len(forms))
 
 
+def test_a_name_without_a_dot_reaches_the_proxy(site, server, table):
+    site.nginx({"location": "if ($ssl_server_name != localhost) { return 421; } location"})
+    site.send(table, addr=f"localhost:{site.port}/questdb")
+    server.assert_count(table, 1)
+
+
 def test_a_proxy_is_used_only_on_request(site, monkeypatch):
     site.nginx()
     site.forward()

@@ -203,7 +203,7 @@ def on_error(
     """Calls a function for each error of the sink in this application, from all executors.
 
     With the plugin (:func:`configure` enables it) or in local mode, the call comes at once. Otherwise an executor's
-    errors arrive with its next finished task, and an error that ends a query appears only in the query's exception.
+    errors arrive when its next task ends.
 
     You may register several handlers. Spark calls back on a port that other local processes can reach, but only
     calls with this registration's token get through.

@@ -18,6 +18,7 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.net.ws.SchemeProbe;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableCheck;
@@ -117,27 +118,23 @@ public final class ServerCheck {
     if (failure.httpStatus() == 404 && !failure.isOfProxy()) {
       return "use a QuestDB that speaks QWP, and the port of its web console";
     }
+    if (failure.httpStatus() == 503) { // HAProxy's answer to a path that it has no rule for
+      return "check that QuestDB is running, and that addr has the path prefix that the proxy"
+                 + " expects";
+    }
     if (failure.isOfProxy() || failure.httpStatus() != 0) {
       return "for what a proxy needs, see `questdb-sf manual cloud`";
     }
-    if (settings.tls() && !speaksPlain(failure.endpoint())) {
-      return "check host, port and tls_roots; if a proxy asks for a client certificate, check"
-          + " client_cert too";
+    if ((settings.tls() || failure.hungUp())
+        && SchemeProbe.speaksOther(failure.endpoint(), settings)) {
+      return settings.tls()
+          ? "this port answers without TLS; use ws:: instead of wss::, or the port that has TLS"
+          : "this port speaks TLS; use wss:: (tls=on)";
     }
     return settings.tls()
-        ? "this port answers without TLS; use ws:: instead of wss::, or the port that has TLS"
+        ? "check host, port and tls_roots; if a proxy asks for a client certificate, check"
+              + " client_cert too"
         : "check host and port, and that the server is running; use wss:: if it has TLS";
-  }
-
-  /** Sends no credentials. */
-  private boolean speaksPlain(Endpoint endpoint) throws InterruptedException {
-    try (QwpConnection connection =
-        QwpConnection.open(endpoint, settings.withOtherScheme(), ConnectionEvents.IGNORED)) {
-      connection.close(CLOSE_MILLIS);
-      return true;
-    } catch (ConnectFailure e) {
-      return e.httpStatus() == 401;
-    }
   }
 
   private boolean queryVersion(Endpoint endpoint) throws InterruptedException {

@@ -339,10 +339,15 @@ final class Connector {
                   round.describeByHost()));
     }
     if (!mayRetry()) {
+      boolean advised =
+          round.only(Kind.MISCONFIGURED)
+              && round.failures().stream().allMatch(ConnectFailure::isOfProxy);
       throw failed(
           ErrorCode.CONNECT_FAILED,
-          "no server accepted a connection (%s); to retry, set initial_connect_retry=on or async"
-              .formatted(round.describeByHost()));
+          "no server accepted a connection (%s)%s"
+              .formatted(
+                  round.describeByHost(),
+                  advised ? "" : "; to retry, set initial_connect_retry=on or async"));
     }
     boolean onlyRoles = round.only(Kind.ROLE_TOPOLOGY, Kind.ROLE_TRANSIENT); // includes small caps
     long sleep = onlyRoles ? backoff.roleRefusalSleepMillis() : backoff.nextSleepMillis();

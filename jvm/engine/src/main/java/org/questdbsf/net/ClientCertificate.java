@@ -12,6 +12,7 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
+import java.security.UnrecoverableKeyException;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
@@ -87,7 +88,14 @@ public record ClientCertificate(Path chain, Path key, Supplier<String> password)
       throw new GeneralSecurityException(
           "the store has " + keys.size() + " private keys; export one with its certificate");
     }
-    return (PrivateKeyEntry) store.getEntry(keys.get(0), new KeyStore.PasswordProtection(secret()));
+    try {
+      return (PrivateKeyEntry)
+          store.getEntry(keys.get(0), new KeyStore.PasswordProtection(secret()));
+    } catch (UnrecoverableKeyException e) {
+      throw new GeneralSecurityException(
+          "the key has another password than its store; make them equal with `keytool -keypasswd`",
+          e);
+    }
   }
 
   private PKCS8EncodedKeySpec pkcs8(byte[] content, PublicKey certified)

@@ -45,7 +45,7 @@ public abstract class HttpExchange<T, E extends Exception>
   private static final int MAX_EXCERPT_LENGTH = 300;
 
   /** Ends before the first word with an entity, in which the sanitizer would not know a secret. */
-  private static final Pattern TITLE = Pattern.compile("(?i)<title[^<>]*+>([^<&]+)[< ]");
+  private static final Pattern TITLE = Pattern.compile("(?i)<(?:title|h1)[^<>]*+>([^<&]+)[< ]");
 
   protected final Endpoint endpoint;
   protected final ConnectSettings settings;
@@ -253,16 +253,16 @@ public abstract class HttpExchange<T, E extends Exception>
     }
   }
 
-  /** The start of a body as one line for display. Of an HTML page, only the title. */
+  /** The start of a body as one line for display. Of an HTML page, the title or the first lines. */
   protected final String excerpt(Response response) {
     String text = sanitizer.clean(new String(response.body(), StandardCharsets.UTF_8));
     text = text.replaceAll("\\s+", " ").strip();
     if (text.startsWith("<")) {
-      Matcher title = TITLE.matcher(text);
+      Matcher title = TITLE.matcher(text.replace("</h1>", " ") + " ");
       if (!title.find()) {
         return "an HTML page, probably from a web server or a proxy";
       }
-      text = "an HTML page with the title '" + title.group(1).strip() + "'";
+      text = "an HTML page that says '" + title.group(1).replace("  ", " ").strip() + "'";
     }
     return text.length() <= MAX_EXCERPT_LENGTH
         ? text

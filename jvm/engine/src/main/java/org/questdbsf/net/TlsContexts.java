@@ -21,6 +21,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
@@ -32,6 +33,7 @@ final class TlsContexts {
   private static final int JKS_MAGIC = 0xfeedfeed;
   private static final byte DER_SEQUENCE = 0x30;
   private static final int MAX_FILE_BYTES = 4 << 20;
+  private static final Pattern LABEL = Pattern.compile("(?i)(?!-)[a-z0-9-]{1,63}(?<!-)");
   private static final Pattern PEM = Pattern.compile("-BEGIN (?:X509 )?CERTIFICATE-++([^-]*+)");
 
   private TlsContexts() {}
@@ -57,14 +59,17 @@ final class TlsContexts {
     SslHandler handler = context.newHandler(alloc, endpoint.host(), endpoint.port());
     // Disable the handshake's timeout, because the exchange has one for TLS and HTTP together.
     handler.setHandshakeTimeoutMillis(0);
+    SSLEngine engine = handler.engine();
+    SSLParameters parameters = engine.getSSLParameters();
+    if (LABEL.matcher(endpoint.host()).matches()) { // the JDK sends only names with a dot
+      parameters.setServerNames(List.of(new SNIHostName(endpoint.host())));
+    }
     if (verify) {
       // Enable the host name check explicitly. Netty 4.1 has it off by default, and Spark 4.2
       // switches it off by a system property.
-      SSLEngine engine = handler.engine();
-      SSLParameters parameters = engine.getSSLParameters();
       parameters.setEndpointIdentificationAlgorithm("HTTPS");
-      engine.setSSLParameters(parameters);
     }
+    engine.setSSLParameters(parameters);
     return handler;
   }
 

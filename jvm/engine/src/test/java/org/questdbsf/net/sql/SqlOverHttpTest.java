@@ -129,9 +129,10 @@ class SqlOverHttpTest {
   void keepsTheTextOfAProxyAndNamesAPage() throws Exception {
     SqlFailure text = failureOf(answering(json("502 Bad Gateway", "no\nupstream")));
     assertEquals("no upstream", text.serverMessage());
-    SqlFailure failure = failureOf(answering(json("502 Bad Gateway", "<h1>no\nupstream</h1>")));
+    SqlFailure failure =
+        failureOf(answering(json("502 Bad Gateway", "<body><h1>502</h1>\nNo server.\n</body>")));
     assertEquals(502, failure.httpStatus());
-    assertEquals("an HTML page, probably from a web server or a proxy", failure.serverMessage());
+    assertEquals("an HTML page that says '502 No server.'", failure.serverMessage());
     assertFalse(failure.getMessage().contains("at character"), failure.getMessage());
   }
 

@@ -15,6 +15,7 @@ import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.ws.ConnectionEvents;
 import org.questdbsf.net.ws.QwpConnection;
+import org.questdbsf.net.ws.SchemeProbe;
 import org.questdbsf.runtime.EngineContext;
 
 /**
@@ -67,10 +68,6 @@ final class FirstConnect {
     return settings.within(Math.max(1, left / shares));
   }
 
-  /**
-   * With TLS on one side only, a server may close the connection silently, as a stopping server
-   * does. Only a try with the other scheme distinguishes them. That try sends no credentials.
-   */
   private boolean speaksOtherScheme(ConnectFailure failure, int shares)
       throws InterruptedException {
     boolean ended =
@@ -85,13 +82,7 @@ final class FirstConnect {
         settings.tls()
             ? settings.within(1 + PLAIN_PROBE_MILLIS / settings.endpoints().size())
             : bounded(shares);
-    try {
-      open(failure.endpoint(), probe.withOtherScheme());
-      return true;
-    } catch (ConnectFailure e) {
-      // TLS proxies answer plain requests with 400, so that status proves nothing.
-      return settings.tls() ? e.kind() == Kind.AUTH : e.httpStatus() > 0;
-    }
+    return SchemeProbe.speaksOther(failure.endpoint(), probe);
   }
 
   private ConnectFailure wrongScheme(ConnectFailure failure) {
