@@ -120,7 +120,7 @@ public final class ServerCheck {
     }
     if (failure.httpStatus() == 503) { // HAProxy's answer to a path that it has no rule for
       return "check that QuestDB is running, and that addr has the path prefix that the proxy"
-                 + " expects";
+          + " expects";
     }
     if (failure.isOfProxy() || failure.httpStatus() != 0) {
       return "for what a proxy needs, see `questdb-sf manual cloud`";
@@ -133,7 +133,7 @@ public final class ServerCheck {
     }
     return settings.tls()
         ? "check host, port and tls_roots; if a proxy asks for a client certificate, check"
-              + " client_cert too"
+            + " client_cert too"
         : "check host and port, and that the server is running; use wss:: if it has TLS";
   }
 
