@@ -169,6 +169,8 @@ PARTS = {
     ),
     "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
     "junit": Part([junit("test")], ("java",)),
+    # It takes the core that JUnit leaves idle while Spark's tests finish.
+    "error-prone": Part([gradle("errorProne")], ("java",), after=("junit",)),
     "pytest-4.3": Part([everyday("pytest-4.3", *FAST_WITH_SPARK)], ("jars",)),
     "pytest-python": Part(
         [
@@ -183,7 +185,8 @@ PARTS = {
     # The slow tier. Its one run of Gradle reuses what the everyday tier has built, and builds what is missing.
     "venv-3.5": Part([command("tools/setup.sh", "maven", "spark", OLDEST_SPARK)], ("venv",)),
     "maven": Part(
-        [gradle("errorProne assemble publishToMavenLocal integrationTestCommand")], after=("java",)
+        [gradle("assemble publishToMavenLocal integrationTestCommand")],
+        after=("java", "error-prone"),
     ),
     "package": Part(
         [
@@ -242,7 +245,7 @@ PARTS = {
 }
 """A part comes after those that it waits for."""
 TIERS = {
-    "fast": ("lint", "junit", "pytest-4.3", "pytest-python"),
+    "fast": ("lint", "junit", "error-prone", "pytest-4.3", "pytest-python"),
     "slow": ("junit-integration", "pytest-integration", "pytest-3.5", "samples"),
     "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
 }

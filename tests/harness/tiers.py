@@ -40,7 +40,9 @@ NIGHTLY = (
     "integration/release/test_notebook.py::test_the_live_table",
     "integration/reruns/test_delta.py",
     "integration/sender/test_process.py::test_beside_pyspark_in_one_process",
-    # Each builds, installs or runs the demo once more. The slow tier builds with Gradle, and runs the wheel's demo.
+    # Each builds, installs or runs the demo. The slow tier builds with Gradle, and runs the wheel on Spark 3.5.
+    "integration/release/test_installing.py::test_from_the_wheel_without_any_build_tool",
+    "integration/release/test_docs.py::test_make_server_starts_the_local_server",
     "integration/release/test_docs.py::test_the_pages_build_without_a_warning",
     "integration/release/test_docs.py::test_a_single_junit_class_runs_as_the_page_says",
     "integration/release/test_installing.py::test_from_the_git_url_with_maven_alone",
@@ -73,10 +75,8 @@ NIGHTLY = (
     "tests/unit/test_slots.py::test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost[0]",
     "tests/unit/test_slots.py::test_any_flipped_byte_can_be_repaired_and_no_good_frame_before_it_is_lost[2]",
     # Each repeats through PySpark what JUnit or an everyday test checks.
-    "integration/sink/test_connect_strings.py::test_a_whole_string",
     "tests/spark/test_connections.py",
-    "integration/sink/test_connect_strings.py::test_each_key",
-    "integration/sink/test_connect_strings.py::test_the_variable_names_the_server",
+    "integration/sink/test_connect_strings.py",
     "integration/sink/test_dropped_tables.py",
     "integration/sink/test_outages.py",
     "integration/sink/test_security.py::test_tls[roots.p12]",
