@@ -15,15 +15,26 @@ import java.util.Map;
 
 /** The embedded QuestDB. Serves only HTTP and PostgreSQL, on 127.0.0.1. */
 final class QuestDb implements AutoCloseable {
-  /** Cuts startup from five seconds to one and keeps stdout free for the ready line. */
-  private static final Map<String, String> SETTINGS =
+  /**
+   * Every listener that QuestDB has. These replace inherited variables, and a variable outranks
+   * server.conf. HTTP's address has two names, of which this one wins.
+   */
+  private static final Map<String, String> LISTENERS =
       Map.ofEntries(
-          Map.entry("QDB_HTTP_BIND_TO", "127.0.0.1:0"),
+          Map.entry("QDB_HTTP_ENABLED", "true"),
+          Map.entry("QDB_HTTP_NET_BIND_TO", "127.0.0.1:0"),
+          Map.entry("QDB_PG_ENABLED", "true"),
           Map.entry(
               "QDB_PG_NET_BIND_TO",
               "127.0.0.1:" + Integer.getInteger("questdbsf.testserver.pgPort", 0)),
-          Map.entry("QDB_LINE_TCP_ENABLED", "false"),
           Map.entry("QDB_HTTP_MIN_ENABLED", "false"),
+          Map.entry("QDB_LINE_TCP_ENABLED", "false"),
+          Map.entry("QDB_LINE_UDP_ENABLED", "false"),
+          Map.entry("QDB_QWP_UDP_ENABLED", "false"));
+
+  /** Cuts startup from five seconds to one and keeps stdout free for the ready line. */
+  private static final Map<String, String> SETTINGS =
+      Map.ofEntries(
           Map.entry("QDB_TELEMETRY_ENABLED", "false"),
           // Without this, QuestDB still creates sys.telemetry_wal and keeps its writer open.
           Map.entry("QDB_TELEMETRY_DISABLE_COMPLETELY", "true"),
@@ -75,6 +86,7 @@ final class QuestDb implements AutoCloseable {
     // QuestDB has one logger per JVM, configured from the first root that it sees.
     LogFactory.configureRootDir(root.toString());
     Map<String, String> env = new HashMap<>(System.getenv());
+    env.putAll(LISTENERS);
     env.putAll(SETTINGS);
     // By default QuestDB allocates up to 16 MiB for each column file.
     for (String file : List.of("WRITER_DATA", "WRITER_DATA_INDEX_VALUE", "WAL_WRITER_DATA")) {

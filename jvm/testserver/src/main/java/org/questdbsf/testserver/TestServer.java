@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -71,6 +72,9 @@ public final class TestServer implements AutoCloseable {
    * @throws IllegalStateException if the database cannot start or a port cannot be bound
    */
   public static TestServer start(TestServerOptions options) {
+    // QuestDB capitalizes the names of its variables in the JVM's locale. In Turkish it would miss
+    // each one with an i, and listen on all addresses.
+    Locale.setDefault(Locale.ROOT);
     SslContext tls = options.tls() == null ? null : options.tls().context();
     Path root;
     try {
