@@ -32,6 +32,15 @@
     <property name="format" value="\b(TODO|FIXME|XXX)\b"/>
     <property name="message" value="Finish it or file an issue: no {0} in the code."/>
   </module>
+  <module name="RegexpSingleline">
+    <property name="id" value="digits"/>
+    <property name="format" value="^(?!.*Locale\.ROOT).*&quot;.*%[-,.0-9]*[df]"/>
+    <property name="message" value="This prints the digits of the default locale: use %s, or Locale.ROOT on this line."/>
+  </module>
+  <module name="SuppressionSingleFilter">
+    <property name="id" value="digits"/>
+    <property name="files" value="[\\/](src[\\/](test|integrationTest)|bench)[\\/]"/>
+  </module>
   <module name="TreeWalker">
     <module name="SuppressWarningsHolder"/>
     <module name="AvoidStarImport"/>

@@ -250,7 +250,7 @@ public final class ConnectString {
       } else if (Character.isISOControl(c)) {
         throw malformed(
             String.format(
-                "the value of %s has a control character (U+%04X) at position %d; remove it",
+                "the value of %s has a control character (U+%04X) at position %s; remove it",
                 key, (int) c, at));
       }
       value.append(c);

@@ -58,7 +58,7 @@ final class ColumnTypes {
       if (first != 0 && here != first) {
         throw new RefusedException(
             RefusedException.SCHEMA_MISMATCH,
-            "array dimensionality mismatch in QWP batch [column=%s, expectedDims=%d, actualDims=%d]"
+            "array dimensionality mismatch in QWP batch [column=%s, expectedDims=%s, actualDims=%s]"
                 .formatted(column.name(), first, here));
       }
       first = here;
@@ -81,7 +81,7 @@ final class ColumnTypes {
     if (column.scale() > precision) {
       throw new RefusedException(
           RefusedException.SCHEMA_MISMATCH,
-          "column '%s': %s of scale %d, a new column takes at most %d"
+          "column '%s': %s of scale %s, a new column takes at most %s"
               .formatted(column.name(), column.type(), column.scale(), precision));
     }
     return ColumnType.getDecimalType(precision, column.scale());

@@ -40,7 +40,7 @@ final class DecimalCells {
         Numbers.doubleToDecimal(value, scratch, precision(target), scale, false);
       } catch (NumericException e) {
         throw new ValueRefusedException(
-            "double value %s cannot be converted to %s [column=%s, scale=%d]"
+            "double value %s cannot be converted to %s [column=%s, scale=%s]"
                 .formatted(value, target.typeName(), target.name(), scale));
       }
       put(row, target, scratch);

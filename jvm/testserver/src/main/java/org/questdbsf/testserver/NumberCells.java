@@ -89,7 +89,7 @@ final class NumberCells {
       throws ValueRefusedException {
     if (value < min || value > max) {
       throw new ValueRefusedException(
-          "integer value %d out of range for %s [column=%s, min=%d, max=%d]"
+          "integer value %s out of range for %s [column=%s, min=%s, max=%s]"
               .formatted(value, target.typeName(), target.name(), min, max));
     }
     return value;

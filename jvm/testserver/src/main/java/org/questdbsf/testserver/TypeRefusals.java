@@ -12,7 +12,7 @@ final class TypeRefusals {
     QwpType wire = values.type();
     if (wire == QwpType.GEOHASH && ColumnType.isGeoHash(target.type())) {
       return mismatch(
-          "GeoHash precision mismatch [column=%s, columnType=%s, wireBits=%d]"
+          "GeoHash precision mismatch [column=%s, columnType=%s, wireBits=%s]"
               .formatted(target.name(), target.typeName(), values.precision()));
     }
     if (wire == QwpType.GEOHASH && isFixedWidth(target)) {

@@ -61,7 +61,7 @@ final class FrameDeadLetters {
         return besideSlots.store(slot, fsn, frame, error);
       }
       // An attempt may use several lanes, and each counts its own FSNs.
-      String unique = "%d_%x".formatted(fsn, clock.nanoTime());
+      String unique = "%s_%x".formatted(fsn, clock.nanoTime());
       String name =
           rows.find(fsn)
               .map(range -> range.task().attempt())
