@@ -15,28 +15,15 @@ from pathlib import Path
 
 from tests.harness.reports import REPOSITORY
 
-COMMIT = "cfa512c211d38bcb5e91c67c4537bf1fb8f875dc"
-LIKE = "july"
+COMMIT = "796d7606c726e2ef15b29977ab52936e4410265b"
+LIKE = "10.2"
 """The QuestDB that the release's test server imitated by default, and that its tests assume."""
 PUBLIC = ("tests/sender", "tests/spark", "integration/sender", "integration/sink")
 LEFT_OUT = (
     # It compares the package's error codes with the release's Java source, so any new code fails it.
     "tests/sender/test_rows.py::test_codes_are_those_of_the_jvm",
-    # They expect the wording for a missing table, and one cache entry under two names.
-    "tests/spark/test_catalog.py::test_a_missing_table_is_called_missing",
-    "tests/spark/test_catalog.py::test_no_name_of_a_table_has_stale_rows",
-    # It makes a staging table whose name has no checksum.
-    "tests/spark/test_overwrite.py::test_a_second_run_after_a_stop_between_the_renames[False]",
-    # They expect TRUNCATE, and a REPLACE with other columns or without the table's keys, to be refused.
-    "tests/spark/test_catalog.py::test_tables_from_rows",
-    "tests/spark/test_catalog.py::test_what_questdb_cannot_do_changes_nothing",
-    # They answer 404 at an address that earlier tests have used, which is now an outage.
-    "tests/sender/test_live_tables.py::test_without_sql_it_is_refused_too",
-    "tests/spark/test_scan.py::test_server_without_the_read_endpoint",
-    # It expects a frame to be sent after its lookup has timed out. Now the frame waits.
-    "integration/sink/test_outages.py::test_a_half_open_connection",
 )
-"""Each entry needs a reason: the test looks at internals, or the changelog has an upgrade step for it."""
+"""Each entry needs a reason: the test looks at internals, or it expects a wrong result that has been corrected."""
 
 
 def main(arguments: Sequence[str]) -> int:

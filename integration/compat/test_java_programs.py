@@ -2,14 +2,17 @@
 
 import os
 import subprocess
+import zipfile
 from pathlib import Path
 
 import pyspark
 import pytest
 
 from questdb_sf.spark import jar_path
+from tests.harness.waiting import eventually
 
-PROGRAMS = sorted(Path(__file__).parent.glob("java/*/Program.java"))
+HERE = Path(__file__).parent
+PROGRAMS = sorted(HERE.glob("java/*/Program.java"))
 SPARK_HOME = Path(pyspark.__file__).parent
 SENDER_AND_SINK = [
     "refused=true",
@@ -38,36 +41,47 @@ RESULTS = {
         "day=[2024-03-12]",
         "groups=[[v1,10], [v2,20]]",
     ],
+    "796d7606": ["rows=3", "newest=[[0], [1], [2]]", "complete=3"],
 }
 
 
-def run(*command, directory):
-    environment = {**os.environ, "SPARK_HOME": str(SPARK_HOME), "SPARK_LOCAL_IP": "127.0.0.1"}
-    done = subprocess.run(
-        command,
-        cwd=directory,
-        env=environment,
-        capture_output=True,
-        text=True,
-        timeout=300,
-        check=False,
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+@pytest.fixture(scope="module")
+def runner(tmp_path_factory):
+    """One JVM of ``spark-submit`` for all programs. Returns a function that runs one, and gives its output."""
+    directory = tmp_path_factory.mktemp("java")
+    javac = ("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none")
+    subprocess.run([*javac, "-d", directory, HERE / "java/Runner.java"], check=True)
+    with zipfile.ZipFile(directory / "runner.jar", "w") as jar:
+        jar.write(directory / "Runner.class", "Runner.class")
+    command = [SPARK_HOME / "bin/spark-submit", "--master", "local[1]", "--jars", jar_path()]
+    command += ["--conf", "spark.ui.enabled=false", "--class", "Runner", "runner.jar", jar_path()]
+    with (
+        (directory / "errors.log").open("w") as errors,
+        subprocess.Popen(
+            command,
+            cwd=directory,
+            env={**os.environ, "SPARK_HOME": str(SPARK_HOME), "SPARK_LOCAL_IP": "127.0.0.1"},
+            stdin=subprocess.PIPE,
+            stdout=errors,
+            stderr=errors,
+            text=True,
+        ) as process,
+    ):
+
+        def run(source, work, *arguments):
+            print(source, work, *arguments, sep="\t", file=process.stdin, flush=True)
+            printed = work / "printed"
+            eventually("the program's end", lambda: printed.exists() or process.poll() is not None)
+            assert printed.exists(), Path(errors.name).read_text()
+            return printed.read_text()
+
+        yield run
+        process.kill()
 
 
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: program.parent.name)
-def test_the_program_compiles_and_writes_its_rows(program, server, tmp_path):
-    libraries = f"{jar_path()}:{SPARK_HOME}/jars/*"
-    javac = ("javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none")
-    run(*javac, "-cp", libraries, "-d", "classes", program, directory=tmp_path)
-    run("jar", "cf", "program.jar", "-C", "classes", ".", directory=tmp_path)
-    printed = run(
-        *(SPARK_HOME / "bin/spark-submit", "--master", "local[1]", "--jars", jar_path()),
-        *("--conf", "spark.ui.enabled=false", "--class", "Program", "program.jar"),
-        *(server.addr, tmp_path / "sf"),
-        directory=tmp_path,
-    )
+def test_the_program_compiles_and_writes_its_rows(program, runner, server, tmp_path):
+    printed = runner(program, tmp_path, server.addr, tmp_path / "sf")
     assert printed.splitlines() == RESULTS[program.parent.name]
     quotes = [[i, f"v{i}", 10 * i, i + 0.5] for i in range(3)]
     server.assert_rows("quotes", "timestamp::long, venue, size, price", quotes)

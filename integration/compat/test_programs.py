@@ -55,12 +55,26 @@ PYTHON_RESULTS = {
         "other zone": "CONFIG_CONFLICT",
         "unrecorded": "timestamp",
     },
+    "796d7606": {
+        "drained": True,
+        "objects": "TYPE_UNSUPPORTED",
+        "letters": [["n", "VALUE_INVALID"]],
+        "types": ["timestamp", "char(4)", "varchar(3)", "string collate UTF8_LCASE"],
+        "padded": [["ab  ", "FRA", "Oslo"]],
+        "too long": "VALUE_INVALID",
+        "days": [["2026-01-05", 3], ["2026-01-06", 2]],
+        "outside": "VALUE_INVALID",
+        "update": "SPARK_UNSUPPORTED",
+        "qualified": [3],
+        "cached": True,
+    },
 }
 SHELL_RESULTS = {
     "82070a7": ['"clean"', "null", "20", "true", "0", "8"],
     "fb678d5": ["questdb-sf", "{}", "true", "0", "13", "status 1", "status 2", '"USAGE"'],
     "3535b3ed": ['"clean"', "true", '"clean"', "true", "0", "13", "status 2"],
     "cfa512c2": ["true", "true", "0", "13", "status 1"],
+    "796d7606": ["true", "0", "rows frame frame", "status 1"],
 }
 
 

@@ -50,7 +50,8 @@ def _record(name, checkout, work):
         subprocess.run(command, cwd=work, check=True)
         server.assert_count(f"types_{name}", writer.BATCH_ROWS)
         recorded_types.save(server, f"types_{name}", work / "data/types/tables.json")
-    shutil.rmtree(work / "data/types/checkpoint")
+    for part in ("types", "casts"):
+        shutil.rmtree(work / "data" / part / "checkpoint")
     for target in work.glob("data/**/.target"):
         target.write_text(re.sub(r"(?m)^written_on=.*", "written_on=host", target.read_text()))
 

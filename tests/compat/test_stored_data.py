@@ -4,6 +4,7 @@ integration/compat replays the dead letters, which takes several JVMs.
 """
 
 import json
+import os
 from datetime import date, datetime
 from ipaddress import IPv4Address
 from uuid import UUID
@@ -14,6 +15,9 @@ from questdb_sf import cli, dead_letters, slot_commands, slots
 from tests.compat import recorded_types, writer
 from tests.compat.releases import DATA, RELEASES, copy_of
 from tests.harness.spark import time_zone
+
+SINCE_0_4_0 = sorted(casts.parent.name for casts in DATA.glob("*/casts"))
+"""The releases that also left pending casts, recorded lengths and collations, and letters with their time."""
 
 
 def sender_row(x):
@@ -56,6 +60,12 @@ def test_a_stream_resumes_from_its_checkpoint(spark, server, tmp_path, release, 
     server.assert_rows(f"{commit_on}_{release}", writer.VALUES, rows)
 
 
+def drain(directory, server):
+    (slot,) = (slot for slot in directory.glob("sf/spark-*") if slots.inspect(slot).waiting)
+    connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
+    assert slot_commands.drain(slot, connect_string, any_target=True) == 0
+
+
 @pytest.mark.parametrize("kept_in", ["tables", "slot"])
 @pytest.mark.parametrize("release", sorted(types.parent.name for types in DATA.glob("*/types")))
 def test_recorded_types_govern_reads_and_writes(spark, server, tmp_path, release, kept_in):
@@ -63,9 +73,7 @@ def test_recorded_types_govern_reads_and_writes(spark, server, tmp_path, release
     if kept_in == "tables":
         recorded_types.restore(server, table, directory / "tables.json")
     else:
-        (slot,) = directory.glob("sf/spark-*")
-        connect_string = f"ws::addr={server.addr};sf_min_free_bytes=0;"
-        assert slot_commands.drain(slot, connect_string, any_target=True) == 0
+        drain(directory, server)
     options = {"addr": server.addr, "table": table}
     with time_zone(spark, "Asia/Tokyo"):
         instants = spark.sql(
@@ -77,6 +85,48 @@ def test_recorded_types_govern_reads_and_writes(spark, server, tmp_path, release
         assert sorted(frame.collect()) == [
             (date(2024, 3, day), datetime(2024, 3, day, 2, 30)) for day in range(5, 16)
         ]
+    if release in SINCE_0_4_0:
+        assert_texts_keep_their_types(spark, server, table)
+
+
+def assert_texts_keep_their_types(spark, server, table):
+    options = {"addr": server.addr, "table": table}
+
+    def write(code):
+        rows = spark.sql(f"SELECT now() ts, 'z' kind, '{code}' code")
+        rows.write.format("questdb-sf").mode("append").save(timestamp="ts", **options)
+
+    write("DE")
+    with pytest.raises(Exception, match=r"VALUE_INVALID.*VARCHAR\(3\)"):
+        write("Italy")
+    stored = [["ab   ", "FRA"]] * writer.BATCH_ROWS + [[None, None], ["z    ", "DE"]]
+    server.assert_rows(table, "kind, code", stored)
+    found = spark.read.format("questdb-sf").load(**options).where("city = 'OSLO'").count()
+    assert found == (writer.BATCH_ROWS if spark.version >= "4" else 0)
+
+
+@pytest.mark.parametrize("release", SINCE_0_4_0)
+def test_pending_casts_are_made_when_the_slot_is_drained(server, tmp_path, release):
+    """The rows were written in New York while the server was away. The table keeps wall times as in Paris."""
+    table = f"types_{release}"
+    recorded_types.restore(server, table, DATA / release / "types/tables.json")
+    drain(copy_of(release, "casts", tmp_path), server)
+    server.assert_count(table, 2 * writer.BATCH_ROWS)
+    assert server.sql(f"SELECT day, wall, kind FROM {table} WHERE code IS NULL ORDER BY id") == [
+        [f"2024-04-{day:02}T00:00:00.000000Z", f"2024-04-{day:02}T07:30:00.000000Z", "c    "]
+        for day in range(1, 1 + writer.BATCH_ROWS)
+    ]
+
+
+@pytest.mark.parametrize("release", SINCE_0_4_0)
+@pytest.mark.parametrize("backwards", [False, True])
+def test_dead_letters_keep_their_order_in_a_copy(tmp_path, release, backwards):
+    directory = copy_of(release, "dead-letters", tmp_path)
+    for seconds, file in enumerate(sorted(directory.iterdir(), reverse=backwards)):
+        os.utime(file, (seconds, seconds))
+    letters = dead_letters.find(directory)
+    ids = [line["row"]["id"] for letter in letters for line in dead_letters.show(letter)]
+    assert ids == [1, 3, 5, *range(5), *range(10, 15)]
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -4,6 +4,7 @@ The tests read what it left with the same source and options, so change nothing 
 """
 
 import json
+import socket
 import sys
 from pathlib import Path
 from urllib.request import Request, urlopen
@@ -23,6 +24,15 @@ TIMES = (
     "timestampadd(DAY, value, TIMESTAMP_NTZ '2024-03-05 02:30:00') AS wall",
 )
 """Columns whose Spark types are recorded. New York's clocks skip the time of row 5."""
+TEXTS = ("'ab' AS kind", "'FRA' AS code", "'Oslo' COLLATE UTF8_LCASE AS city")
+LENGTHS = {"kind": "char(5)", "code": "varchar(3)"}
+"""Columns whose lengths and collation are recorded, from 796d7606 on."""
+UNCAST = (
+    "timestamp(date_add(DATE '2024-04-01', int(value))) AS day",
+    "timestampadd(DAY, value, TIMESTAMP '2024-04-01 09:30:00') AS wall",
+    "'c' AS kind",
+)
+"""Instants and a plain text for those columns. Without a server, their casts wait in the slot."""
 
 
 def row(n):
@@ -35,7 +45,7 @@ def options(addr, table, **more):
     return {"addr": addr, "table": table, **fixed, **more}
 
 
-def run_one_batch(spark, addr, release, commit_on, directory, *more_columns, **more):
+def run_one_batch(spark, addr, release, commit_on, directory, *more_columns, lengths=None, **more):
     """Starts or resumes the stream that is kept in a directory."""
     chosen = options(addr, f"{commit_on}_{release}", commit_on=commit_on) | more
     if commit_on == "store":
@@ -48,11 +58,12 @@ def run_one_batch(spark, addr, release, commit_on, directory, *more_columns, **m
             "drain_on_stop_millis": "0",
         }
     source = spark.readStream.format("rate-micro-batch")
+    rows = source.options(rowsPerBatch=BATCH_ROWS, numPartitions=1).load()
+    rows = rows.selectExpr(*COLUMNS, *more_columns)
+    for column, length in (lengths or {}).items():  # as a table of Spark's marks its columns
+        rows = rows.withMetadata(column, {"__CHAR_VARCHAR_TYPE_STRING": length})
     query = (
-        source.options(rowsPerBatch=BATCH_ROWS, numPartitions=1)
-        .load()
-        .selectExpr(*COLUMNS, *more_columns)
-        .writeStream.format("questdb-sf")
+        rows.writeStream.format("questdb-sf")
         .options(checkpointLocation=str(directory / "checkpoint"), **chosen)
         .trigger(once=True)
         .start()
@@ -98,7 +109,16 @@ def main(addr, release, directory):
     # Acknowledgements are still held, so these rows are both in their table and in a slot.
     spark.conf.set("spark.sql.session.timeZone", "America/New_York")
     typed = {"table": f"types_{release}", "ntz_zone": "Europe/Paris"}
-    run_one_batch(spark, addr, release, "store", directory / "types", *TIMES, **typed)
+    columns = *TIMES, *TEXTS
+    run_one_batch(
+        spark, addr, release, "store", directory / "types", *columns, lengths=LENGTHS, **typed
+    )
+    with socket.socket() as away:  # it never listens
+        away.bind(("127.0.0.1", 0))
+        addr = f"127.0.0.1:{away.getsockname()[1]}"
+        run_one_batch(
+            spark, addr, release, "store", directory / "casts", *UNCAST, table=typed["table"]
+        )
     spark.stop()
 
 
