@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import re
 import socket
 import time
@@ -31,12 +32,22 @@ class Gateway(Relay):
         """The seconds of silence in both directions after which a connection is closed."""
         self.status: Callable[[str], int | None] = lambda request: None
         """Sees each request, and returns the gateway's own HTTP status, or None to pass it on. It may block."""
+        self.sql_error: str | None = None
+        """If set, the gateway's own answers have this text in the form of QuestDB's errors."""
+        self.expired_tokens: set[str] = set()
+        """A new request with one of these gets 401. An open WebSocket stays, as on a server."""
         self.share_commits = False
         """Whether frames that arrive together get one transaction, whatever the server would do."""
         self.requests: list[str] = []
         """Each HTTP request, upgrades included, in the form ``GET /exec?query=SELECT 1``."""
         self.messages: list[bytes] = []
         """The first 8 bytes of each binary WebSocket message from a client, as the server gets them."""
+        self._answer_sizes: list[int] = []
+
+    @property
+    def bytes_from_server(self) -> int:
+        """What the server has sent on all connections."""
+        return sum(self._answer_sizes)
 
     @property
     def deferred_frames(self) -> int:
@@ -68,10 +79,15 @@ class Gateway(Relay):
                     up.send(inbound.take(data))
                 else:
                     inbound.upgraded |= data.startswith(b"HTTP/1.1 101")
+                    self._answer_sizes.append(len(data))
                     down.send(data)
         if inbound.refusal:
-            head = f"HTTP/1.1 {inbound.refusal} Gateway\r\nConnection: close\r\nContent-Length: 11"
-            down.send(f"{head}\r\n\r\nno upstream".encode())
+            error = self.sql_error
+            body = (
+                json.dumps({"query": "", "error": error, "position": 0}) if error else "no upstream"
+            )
+            head = f"HTTP/1.1 {inbound.refusal} Gateway\r\nConnection: close"
+            down.send(f"{head}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         up.send(None)
         down.send(None)
 
@@ -126,7 +142,9 @@ class _Inbound:
                 break
             request = unquote_plus(head.partition(" HTTP/")[0])
             self._gateway.requests.append(request)
-            self.refusal = self._gateway.status(request)
+            token = re.search(r"(?im)^authorization: *Bearer +(\S+)", head)
+            expired = token and token[1] in self._gateway.expired_tokens
+            self.refusal = 401 if expired else self._gateway.status(request)
             if self.refusal:
                 break
             start = end

@@ -72,6 +72,11 @@ class ServerProcess(QuestDb, ABC):
         """The base URL of the HTTP API."""
         return f"{'https' if self._argument('--tls-') else 'http'}://{self.addr}"
 
+    @property
+    def pid(self) -> int:
+        """The id of the process that :meth:`start` started."""
+        return self._running().pid
+
     def change_arguments(self, *arguments: str) -> None:
         """Sets the arguments for the next start."""
         self._arguments = arguments
