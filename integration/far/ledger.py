@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 
 from integration.rows import Verdict
@@ -16,16 +16,20 @@ class Ledger:
 
     def __init__(self, server: QuestDb) -> None:
         self.server = server
-        self._fed: dict[str, list[int]] = {}
+        self._fed: dict[str, list[int]] = defaultdict(list)
         self._next = 0
 
     def create(self, prefix: str, count: int = 1) -> list[str]:
         """Creates tables for the rows of :mod:`integration.rows`, and returns their names."""
         names = [f"{prefix}_{n}" for n in range(count)]
         for name in names:
-            self.server.sql(f"CREATE TABLE {name} ({_COLUMNS}) TIMESTAMP(ts) PARTITION BY DAY WAL")
-            self._fed[name] = []
+            self.create_table(name)
         return names
+
+    def create_table(self, name: str, *more_columns: str) -> None:
+        columns = ", ".join((_COLUMNS, *more_columns))
+        self.server.sql(f"CREATE TABLE {name} ({columns}) TIMESTAMP(ts) PARTITION BY DAY WAL")
+        self._fed[name] = []
 
     def take(self, tables: Sequence[str], each: int) -> range:
         """Returns the ids of new rows. The caller must write row n to ``tables[n % len(tables)]``."""
@@ -37,15 +41,15 @@ class Ledger:
 
     def compare(self) -> Counter[str]:
         """Counts the ``rows``, and those that are ``lost``, ``altered`` or there ``twice``. Prints examples."""
-        found: Counter[str] = Counter()
-        for table, ids in self._fed.items():
-            self.server.await_applied(table)
-            verdict = Verdict.of(self.server, table, ids)
-            for line in verdict.examples():
-                print(line, flush=True)
-            lost, altered = len(verdict.lost), len(verdict.altered)
-            found.update(rows=len(ids), lost=lost, altered=altered, twice=verdict.surplus)
-        return found
+        return sum(map(self._compare, self._fed), Counter())
+
+    def _compare(self, table: str) -> Counter[str]:
+        self.server.await_applied(table)
+        verdict = Verdict.of(self.server, table, self._fed[table])
+        for line in verdict.examples():
+            print(line, flush=True)
+        lost, altered = len(verdict.lost), len(verdict.altered)
+        return Counter(rows=verdict.fed, lost=lost, altered=altered, twice=verdict.surplus)
 
     def assert_exact(self) -> None:
         found = self.compare()

@@ -16,11 +16,12 @@ from pathlib import Path
 from typing import Any
 
 from integration.far import flushes, times
+from integration.far.judge import Judge
 from integration.far.ledger import Ledger
 from integration.far.statements import MOST_FOR_BATCH, MOST_FOR_SMALL, Statements
 from tests.harness import class_archives, servers
 from tests.harness.gateway import Gateway
-from tests.harness.reports import say, short
+from tests.harness.reports import say
 from tests.harness.spark import end_writes, session
 
 ROUND_TRIP, ZONE = 0.08, "America/New_York"
@@ -38,24 +39,21 @@ class Proof:
         self._server = stack.enter_context(servers.new_server(self._work / "root"))
         self._ledger = Ledger(self._server)
         self._counts: Counter[str] = Counter()
-        self._figures: dict[str, float] = {}
-        self._failed: list[str] = []
+        self._judge = Judge()
 
     def run(self, parts: Sequence[str]) -> dict[str, Any]:
         """Goes on after a part that raises, so that its rows are compared too."""
         for part in parts:
-            began = time.monotonic()
-            try:
-                getattr(self, part)()
-            except Exception as error:
-                say(f"{part}: {type(error).__name__}: {short(str(error))}")
-                self._failed.append(part)
-            say(f"{part} took {time.monotonic() - began:.0f} s")
+            self._judge.attempt(part, getattr(self, part))
         self._counts.update(self._ledger.compare())
         for key in ("lost", "altered", "twice"):
-            self._judge(key, self._counts[key], 0)
-        about = {"server": servers.kind(), "rows": self._counts["rows"], "failed": self._failed}
-        return self._figures | about
+            self._judge.at_most(key, self._counts[key], 0)
+        about = {
+            "server": servers.kind(),
+            "rows": self._counts["rows"],
+            "failed": self._judge.failed,
+        }
+        return self._judge.figures | about
 
     def flush(self) -> None:
         with Gateway(self._server, ROUND_TRIP) as gateway:
@@ -64,7 +62,7 @@ class Proof:
             )
         say(f"a later flush took {ours:.2f} s, and {released:.2f} s with the released client")
         key = f"flush_{len(self._tables)}_tables_vs_released"
-        self._judge(key, round(ours / released, 2), MOST_VS_RELEASED)
+        self._judge.at_most(key, round(ours / released, 2), MOST_VS_RELEASED)
 
     def requests(self) -> None:
         with Gateway(self._server, ROUND_TRIP) as gateway:
@@ -101,7 +99,7 @@ class Proof:
             say(f"{name}: {of_sender} frames of Sender and {of_sink} of the sink shared a commit")
             assert of_sender and of_sink, "no frames arrived together; raise --frames"
             shared += gateway.deferred_frames
-        self._figures["frames_sharing_commits"] = shared
+        self._judge.figures["frames_sharing_commits"] = shared
 
     def _tell_10_2(self, gateway: Gateway) -> None:
         if servers.scriptable():
@@ -112,14 +110,8 @@ class Proof:
         told = b"10.2.0-".ljust(len(real), b"X")[: len(real)]
         gateway.before = lambda data: data.replace(real, told)
 
-    def _judge(self, key: str, value: float, most: float) -> None:
-        self._figures[key] = value
-        if value > most:
-            say(f"{key} is {value}, and may be at most {most}")
-            self._failed.append(key)
-
     def _judge_requests(self, name: str, made: Sequence[str], most: int) -> None:
-        self._judge(f"requests_{name}", len(made), most)
+        self._judge.at_most(f"requests_{name}", len(made), most)
         if len(made) > most:
             for request, count in Counter(one[:150] for one in made).most_common(12):
                 say(f"{count:5} {request}")

@@ -31,19 +31,7 @@ class Footprint:
     @staticmethod
     def of(pid: int) -> Footprint:
         """Runs a full collection in a JVM, and measures it."""
-        patient = "-J-Dsun.tools.attach.attachTimeout=120000"
-        histogram = subprocess.run(
-            ["jcmd", patient, str(pid), "GC.class_histogram"],
-            capture_output=True,
-            text=True,
-            check=True,
-            timeout=300,
-        ).stdout
-        heap: Counter[str] = Counter()
-        for size, name in re.findall(r"^ *\d+: +\d+ +(\d+) +(\S+)", histogram, re.MULTILINE):
-            heap[name] += int(size)
-        if not heap:
-            raise RuntimeError(f"jcmd gave no histogram of process {pid}: {histogram[:500]}")
+        heap = live_heap(pid)
         # A JVM that is killed would leave this socket behind. It makes a new one when asked.
         Path(f"/tmp/.java_pid{pid}").unlink(missing_ok=True)
         return Footprint(pid, heap, _descriptors(pid))
@@ -56,6 +44,24 @@ class Footprint:
             min((sample.heap for sample in samples), key=Counter.total),
             min((sample.descriptors for sample in samples), key=Counter.total),
         )
+
+
+def live_heap(pid: int) -> Counter[str]:
+    """Runs a full collection in a JVM. Returns the bytes of its live objects, by class."""
+    patient = "-J-Dsun.tools.attach.attachTimeout=120000"
+    histogram = subprocess.run(
+        ["jcmd", patient, str(pid), "GC.class_histogram"],
+        capture_output=True,
+        text=True,
+        check=True,
+        timeout=300,
+    ).stdout
+    heap: Counter[str] = Counter()
+    for size, name in re.findall(r"^ *\d+: +\d+ +(\d+) +(\S+)", histogram, re.MULTILINE):
+        heap[name] += int(size)
+    if not heap:
+        raise RuntimeError(f"jcmd gave no histogram of process {pid}: {histogram[:500]}")
+    return heap
 
 
 def _descriptors(pid: int) -> Counter[str]:
