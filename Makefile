@@ -1,7 +1,7 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
 .PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-pull docker-stop integration kills soak drops fit reads interop torture hostile \
-  clusters crowd far reruns proofs selftest audit bench docs screenshots reference format clean distclean
+  clusters crowd far aged reruns proofs selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
 # The server to run against: testserver, or real (the QuestDB in QUESTDB_JAR or QUESTDB_IMAGE).
@@ -75,6 +75,9 @@ crowd: build ## run more lanes than the server accepts connections; SERVER=real;
 
 far: build ## count requests and compare values behind a relay of 80 ms; SERVER=real; ARGS="--only flush --tables 20"
 	@.venv/bin/python -m integration.far.run $(ARGS)
+
+aged: build ## play a year of writes beside a grown database, and measure what grows; SERVER=real; ARGS="--only year --days 30 --tables 100 --hours 500"
+	@.venv/bin/python -m integration.aged.run $(ARGS)
 
 reruns: build ## replace days, overwrite and append through failed tasks and kills; SERVER=real; ARGS="--sequences 8 --steps rename"
 	@.venv/bin/python -m integration.reruns.run $(ARGS)

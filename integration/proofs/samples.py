@@ -61,6 +61,10 @@ SAMPLES = {
     "demo": Sample("", "rows_in_questdb"),
     "crowd": Sample("lanes --batches 2", "peak_connections"),
     "far": Sample("--tables 30 --rounds 3 --frames 200", "rows"),
+    "aged": Sample(
+        "--only mappings read year --days 10 --tables 100 --hours 500 --refusal 2",
+        "heap_end_vs_warm",
+    ),
     "reruns": Sample("--sequences 4 --server-kills 1 --driver-kills 1 --seed 1", "interrupted"),
     "clusters": Sample("--scenario kafka-real-time", "scenarios"),
 }

@@ -50,6 +50,12 @@ OTHERS = {
     "predicates_differing",  # of make conformance
     *("flush_200_tables_vs_released", "requests_batch_200_tables"),  # of make far
     *("requests_small_write", "requests_small_read", "requests_insert"),
+    *(
+        "server_mappings_added",
+        "flush_bytes_day_365_vs_day_1",
+        "statements_per_batch",
+    ),  # of make aged
+    *("small_read_bytes_grown_vs_empty", "heap_end_vs_warm", "threads_end_vs_warm"),
     *("touched_outside", "tables_left"),  # of make reruns
     *("tpch_loaded", "tpch_equal"),  # of make reads
     *("tpcds_equal", "tpcds_empty", "worst_vs_no_pushdown", "sql_tests", "by_spark"),
