@@ -327,6 +327,49 @@ def test_no_name_of_a_table_has_stale_rows(sql: Any, spark: Any) -> None:
         spark.catalog.clearCache()
 
 
+@pytest.fixture
+def used(sql: Any, spark: Any) -> Any:
+    """Makes ``qdb`` the current catalog, with a table ``t`` of one row."""
+    sql("CREATE TABLE qdb.t AS SELECT timestamp_seconds(0) AS ts, 1 AS n")
+    sql("USE qdb")
+    yield
+    spark.conf.unset("spark.questdb.disabledHooks")
+    sql("USE spark_catalog.default")
+    spark.catalog.clearCache()
+
+
+@pytest.mark.usefixtures("used")
+def test_any_name_refreshes_or_uncaches_a_table(
+    sql: Any, spark: Any, server: ServerProcess
+) -> None:
+    steps = (
+        ("t", "REFRESH TABLE qdb.t", ""),
+        ("qdb.t", "REFRESH TABLE T", ""),
+        ("t", "UNCACHE TABLE qdb.t", ""),
+        ("t", "REFRESH TABLE qdb.t", "plan,cache"),
+    )
+    for rows, (cached, statement, hooks) in enumerate(steps, 2):
+        spark.catalog.clearCache()
+        spark.conf.set("spark.questdb.disabledHooks", hooks)
+        sql(f"CACHE TABLE {cached}")
+        server.sql("INSERT INTO t VALUES (0, 1)")
+        server.await_count("t", rows)
+        assert len(sql(f"SELECT * FROM {cached}")) == rows - 1
+        sql(statement)
+        assert len(sql(f"SELECT * FROM {cached}")) == rows, (statement, hooks)
+
+
+@pytest.mark.usefixtures("used")
+def test_a_column_is_qualified_with_or_without_the_namespace(sql: Any) -> None:
+    for query in (
+        "SELECT qdb.t.n + public.t.n - qdb.public.t.n FROM t ORDER BY QDB.T.ts",
+        "SELECT n FROM t WHERE EXISTS (SELECT * FROM range(2) WHERE id = qdb.t.n)",
+        "SELECT qdb.t.n FROM qdb.t LEFT JOIN t ON public.t.n = 2",
+    ):
+        assert sql(query) == [(1,)], query
+    refused("UNRESOLVED_COLUMN", sql, "SELECT qdb.t.missing FROM t")
+
+
 def test_a_missing_table_is_called_missing(sql: Any, spark: Any, server: ServerProcess) -> None:
     """Without the namespace, Spark would try the name as a file of the format ``questdb``."""
     spark.conf.set("spark.sql.catalog.questdb", "org.questdbsf.spark.QuestDbCatalog")

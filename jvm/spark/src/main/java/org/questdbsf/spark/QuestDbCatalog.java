@@ -1,7 +1,7 @@
 package org.questdbsf.spark;
 
-import static org.questdbsf.spark.catalog.CachedTables.PUBLIC;
 import static org.questdbsf.spark.driver.SinkException.raised;
+import static org.questdbsf.spark.internals.TableNames.PUBLIC;
 
 import java.util.Arrays;
 import java.util.Map;
@@ -87,6 +87,12 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
             .orElseThrow(() -> new NoSuchTableException(table));
     cached.loaded(read.described().name(), table);
     return new CatalogTable(cached, table, options, read);
+  }
+
+  /** Spark calls this for REFRESH TABLE, and itself refreshes only the name in the statement. */
+  @Override
+  public void invalidateTable(Identifier table) {
+    cached.refresh(SparkSession.active(), table.name(), table);
   }
 
   private Optional<ReadTable> read(Identifier table) {

@@ -1,5 +1,7 @@
 package org.questdbsf.spark.catalog;
 
+import static org.questdbsf.spark.internals.TableNames.PUBLIC;
+
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -20,13 +22,13 @@ import org.questdbsf.spark.internals.Sessions;
  * its log, and fails if it is gone.
  */
 public final class CachedTables {
-  /** The only namespace, which a name may leave out. */
-  public static final String PUBLIC = "public";
-
   private final String catalog;
 
-  /** The names that differ in case from the usual two, by the table's folded name. */
+  /** All names of each table that was loaded in another case than its own, by its folded name. */
   private final Map<String, Set<Identifier>> unusual = new ConcurrentHashMap<>();
+
+  /** The threads that run the fallback, for which Spark calls the catalog back. */
+  private final Set<Thread> refreshing = ConcurrentHashMap.newKeySet();
 
   public CachedTables(String catalog) {
     this.catalog = catalog;
@@ -40,7 +42,10 @@ public final class CachedTables {
   /** Notes the name by which Spark has loaded a table. */
   public void loaded(String table, Identifier name) {
     if (!usualNames(table).contains(name)) {
-      unusual.computeIfAbsent(Names.fold(table), key -> ConcurrentHashMap.newKeySet()).add(name);
+      Set<Identifier> names =
+          unusual.computeIfAbsent(Names.fold(table), key -> ConcurrentHashMap.newKeySet());
+      names.addAll(usualNames(table));
+      names.add(name);
     }
   }
 
@@ -64,6 +69,9 @@ public final class CachedTables {
 
   /** Never throws, because the statement has taken effect. */
   private void invalidate(SparkSession session, String table, Identifier except, boolean keep) {
+    if (refreshing.contains(Thread.currentThread())) {
+      return;
+    }
     Set<Identifier> names = new HashSet<>(usualNames(table));
     names.addAll(unusual.getOrDefault(Names.fold(table), Set.of()));
     names.remove(except);
@@ -73,10 +81,13 @@ public final class CachedTables {
               .flatMap(parts -> parts.map(TableProperties::quoted))
               .collect(Collectors.joining("."));
       if (!Sessions.invalidate(session, text, keep)) {
+        refreshing.add(Thread.currentThread());
         try {
           session.catalog().refreshTable(text);
         } catch (Exception e) { // Spark does not declare that of a missing table
           session.catalog().clearCache(); // the entry cannot be found, and none may be stale
+        } finally {
+          refreshing.remove(Thread.currentThread());
         }
       }
     }

@@ -25,6 +25,7 @@ import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.PlannedTable;
+import org.questdbsf.spark.internals.TableNames;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
 import org.questdbsf.spark.options.OptionRules;
@@ -45,6 +46,7 @@ public final class CatalogTable
         SupportsDeleteV2,
         ReportsSinkMetrics,
         OwnReads.Reader,
+        TableNames.Named,
         CatalogWrite.Target {
   /** With ACCEPT_ANY_SCHEMA Spark adds no casts; see {@link Insertion}. */
   private static final Set<TableCapability> CAPABILITIES =
@@ -207,10 +209,15 @@ public final class CatalogTable
   @Override
   public void committed(boolean streaming) {
     if (streaming) {
-      cached.uncache(session, table.name(), spelling);
+      uncacheOtherNames();
     } else {
       cached.refresh(session, table.name(), spelling);
     }
+  }
+
+  @Override
+  public void uncacheOtherNames() {
+    cached.uncache(session, table.name(), spelling);
   }
 
   private Insertion insertion() {

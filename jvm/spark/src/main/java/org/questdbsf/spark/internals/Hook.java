@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 
 /** A use of Spark's internals that another Spark may lack. */
 enum Hook {
-  /** The extension's rules for writes. */
+  /** The extension's rules for writes and names. */
   PLAN,
   /** The extension's rule for the optimizer. */
   PUSHDOWN,

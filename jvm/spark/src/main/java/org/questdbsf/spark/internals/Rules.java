@@ -26,6 +26,9 @@ public abstract class Rules implements SparkSessionExtensionsProvider {
   public final BoxedUnit apply(SparkSessionExtensions extensions) {
     if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
       extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, Rules::refuseRowChanges));
+      extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, TableNames::qualify));
+      extensions.injectPlanNormalizationRule(
+          session -> new Guarded(Hook.PLAN, TableNames::uncache));
       extensions.injectPostHocResolutionRule(
           session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
       extensions.injectPlanNormalizationRule(
