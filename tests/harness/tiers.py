@@ -116,6 +116,9 @@ OLDEST_SPARK_SAMPLE = (
     "tests/spark/test_hooks.py::test_no_write_reads_its_own_rows[no extension]",
     "tests/spark/test_hooks.py::test_update_mode_keeps_its_rules[only the extension]",
     "tests/spark/test_hooks.py::test_no_insert_reads_the_rows_of_another",
+    "tests/spark/test_catalog.py::test_any_name_refreshes_or_uncaches_a_table",
+    "tests/spark/test_catalog.py::test_a_column_is_qualified_with_or_without_the_namespace",
+    "tests/spark/test_united_lengths.py::test_the_catalog[extension]",
     # The interfaces of pushdown.
     "tests/spark/test_scan.py::test_pushed_parts_show_and_keep_the_result",
     "tests/spark/test_scan.py::test_the_size_is_an_upper_bound",

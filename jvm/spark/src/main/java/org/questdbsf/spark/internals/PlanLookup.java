@@ -26,7 +26,7 @@ public final class PlanLookup {
 
   private static WritePlan ofStream(SparkSession session, StreamingQuery stream)
       throws ReflectiveOperationException {
-    LogicalPlan query = (LogicalPlan) Scala.call(stream, "analyzedPlan");
+    LogicalPlan query = Streams.plan(stream);
     OutputMode mode = (OutputMode) Scala.call(stream, "outputMode");
     return WritePlan.of(
         query, StreamPlan.of(query, mode, Streams.isRealTime(session, stream.id().toString())));

@@ -11,7 +11,7 @@ import org.apache.spark.sql.types.StructType;
 public record PlannedTable(WriteTarget table, WritePlan plan) implements SupportsWrite {
   @Override
   public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
-    return table.newWriteBuilder(info, plan);
+    return table.newWriteBuilder(plan.corrected(info), plan);
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.questdbsf.spark.internals;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.streaming.StreamingQuery;
 
 /** The running streams of all sessions. A stream's own thread has a copy of the user's session. */
@@ -25,6 +26,10 @@ public final class Streams {
               .findAny()
               .orElse(null);
         });
+  }
+
+  static LogicalPlan plan(StreamingQuery stream) throws ReflectiveOperationException {
+    return (LogicalPlan) Scala.call(stream, "analyzedPlan");
   }
 
   /** No plan has the trigger, and Spark 3.5 lacks the class of this one. */

@@ -6,6 +6,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.spark.sql.catalyst.expressions.ApplyFunctionExpression;
+import org.apache.spark.sql.catalyst.expressions.Attribute;
 import org.apache.spark.sql.catalyst.expressions.Expression;
 import org.apache.spark.sql.catalyst.expressions.IsNull;
 import org.apache.spark.sql.catalyst.expressions.SubqueryExpression;
@@ -41,6 +42,15 @@ final class Trees {
     List<Expression> found = new ArrayList<>();
     node.mapExpressions(expression -> noted(found, expression));
     return found;
+  }
+
+  /** The columns of a node's result, in their order. */
+  static List<Attribute> output(LogicalPlan node) {
+    try {
+      return Scala.list(Scala.call(node, "output"), Attribute.class);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private static <T> T noted(List<T> found, T item) {

@@ -2,12 +2,17 @@ package org.questdbsf.spark.internals;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
+import org.apache.spark.sql.connector.write.LogicalWriteInfo;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 
 /**
  * What Spark's interfaces do not tell a write about its plan. Immutable.
@@ -16,15 +21,18 @@ import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
  * @param reads the reads from QuestDB that its rows depend on; empty if they are unknown
  * @param rows gives the rows of a batch write, if Spark tells
  * @param stream what is known if the write is a micro-batch
+ * @param outdatedLengths the columns that a union has freed of their CHAR(n) or VARCHAR(n)
  */
 public record WritePlan(
     Answer byName,
     Optional<List<Reading>> reads,
     Supplier<Optional<Dataset<?>>> rows,
-    StreamPlan stream) {
+    StreamPlan stream,
+    Set<String> outdatedLengths) {
 
   static WritePlan unknown() {
-    return new WritePlan(Answer.UNKNOWN, Optional.empty(), Optional::empty, StreamPlan.unknown());
+    return new WritePlan(
+        Answer.UNKNOWN, Optional.empty(), Optional::empty, StreamPlan.unknown(), Set.of());
   }
 
   static WritePlan of(SparkSession session, V2WriteCommand command) {
@@ -36,14 +44,15 @@ public record WritePlan(
         Answer.of(command.isByName()),
         Lineage.withCached(session, query, rows),
         () -> Hook.ROWS.attempt(rows),
-        StreamPlan.unknown());
+        StreamPlan.unknown(),
+        OutdatedLengths.in(query));
   }
 
   static WritePlan of(LogicalPlan query, StreamPlan stream) {
     // Real-Time Mode broadcasts each table, so its reads end before the first row is written.
     Optional<List<Reading>> reads =
         stream.realTime() == Answer.YES ? Optional.of(List.of()) : Lineage.of(query);
-    return new WritePlan(Answer.YES, reads, Optional::empty, stream);
+    return new WritePlan(Answer.YES, reads, Optional::empty, stream, OutdatedLengths.in(query));
   }
 
   /** What holds for a write that is either this one or the other. */
@@ -53,6 +62,21 @@ public record WritePlan(
         reads.flatMap(
             own -> other.reads.map(more -> Stream.concat(own.stream(), more.stream()).toList())),
         Optional::empty,
-        stream);
+        stream,
+        Stream.concat(outdatedLengths.stream(), other.outdatedLengths.stream())
+            .collect(Collectors.toUnmodifiableSet()));
   }
+
+  /** What Spark tells the write, without the lengths that no longer hold. */
+  LogicalWriteInfo corrected(LogicalWriteInfo info) {
+    return outdatedLengths.isEmpty()
+        ? info
+        : new Info(
+            info.queryId(),
+            OutdatedLengths.removed(info.schema(), outdatedLengths),
+            info.options());
+  }
+
+  private record Info(String queryId, StructType schema, CaseInsensitiveStringMap options)
+      implements LogicalWriteInfo {}
 }

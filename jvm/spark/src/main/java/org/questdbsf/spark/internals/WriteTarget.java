@@ -12,7 +12,8 @@ public interface WriteTarget extends SupportsWrite {
   /** Spark calls this only if the extension has not handed over the plan. */
   @Override
   default WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
-    return newWriteBuilder(info, PlanLookup.of(this, info));
+    WritePlan plan = PlanLookup.of(this, info);
+    return newWriteBuilder(plan.corrected(info), plan);
   }
 
   /** Whether the rows of a write may come from this table. */

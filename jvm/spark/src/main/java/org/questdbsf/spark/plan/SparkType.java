@@ -27,6 +27,7 @@ import org.apache.spark.sql.types.UserDefinedType;
 import org.apache.spark.sql.types.YearMonthIntervalType;
 import org.questdbsf.convert.ValueKind;
 import org.questdbsf.qwp.QwpType;
+import org.questdbsf.spark.internals.OutdatedLengths;
 
 /** Classifies Spark types. The engine's {@link ValueKind} says which columns take them. */
 public enum SparkType {
@@ -62,7 +63,6 @@ public enum SparkType {
   NULL(NullType.class, null),
   UNKNOWN(null, null);
 
-  private static final String LENGTH_METADATA = "__CHAR_VARCHAR_TYPE_STRING";
   private static final List<SparkType> ALL = List.of(values());
 
   private final Class<?> sparkClass; // null if the class alone does not identify the kind
@@ -118,8 +118,8 @@ public enum SparkType {
    * note.
    */
   static DataType declared(StructField field) {
-    return of(field.dataType()) == STRING && field.metadata().contains(LENGTH_METADATA)
-        ? DataType.fromDDL(field.metadata().getString(LENGTH_METADATA))
+    return of(field.dataType()) == STRING && field.metadata().contains(OutdatedLengths.NOTE)
+        ? DataType.fromDDL(field.metadata().getString(OutdatedLengths.NOTE))
         : field.dataType();
   }
 

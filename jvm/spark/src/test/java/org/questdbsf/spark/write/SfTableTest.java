@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -72,7 +73,8 @@ class SfTableTest {
     StreamPlan append = new StreamPlan(Answer.NO, Answer.YES, Answer.NO, Optional.empty());
     return table
         .newWriteBuilder(
-            info, new WritePlan(Answer.YES, Optional.of(List.of()), Optional::empty, append))
+            info,
+            new WritePlan(Answer.YES, Optional.of(List.of()), Optional::empty, append, Set.of()))
         .build();
   }
 
