@@ -24,7 +24,6 @@ import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Answer;
-import org.questdbsf.spark.internals.PlannedTable;
 import org.questdbsf.spark.internals.TableNames;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;

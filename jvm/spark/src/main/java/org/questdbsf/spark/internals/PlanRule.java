@@ -8,6 +8,7 @@ import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.execution.streaming.sources.WriteToMicroBatchDataSource;
+import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 
 /**
  * Gives each write its {@link WritePlan}. Runs when Spark normalizes a plan: the plan is resolved

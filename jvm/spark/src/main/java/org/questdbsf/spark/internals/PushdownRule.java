@@ -38,6 +38,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.PerContext;
 import org.questdbsf.spark.internals.Reading.OfScan;
+import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 
 /**
  * Rewrites the parts of a plan that read from QuestDB, just before Spark pushes work to its scans.

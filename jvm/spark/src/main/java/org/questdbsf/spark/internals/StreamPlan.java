@@ -1,15 +1,27 @@
 package org.questdbsf.spark.internals;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.spark.sql.catalyst.expressions.Alias;
+import org.apache.spark.sql.catalyst.expressions.Attribute;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.expressions.Literal;
+import org.apache.spark.sql.catalyst.expressions.NamedExpression;
+import org.apache.spark.sql.catalyst.expressions.aggregate.AggregateExpression;
+import org.apache.spark.sql.catalyst.plans.logical.Aggregate;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationDef;
 import org.apache.spark.sql.catalyst.plans.logical.CTERelationRef;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.streaming.OutputMode;
+import org.questdbsf.qwp.Names;
 
 /**
  * What is known of a streaming query.
@@ -65,5 +77,95 @@ public record StreamPlan(
     }
     return new StreamPlan(
         Answer.YES, stateless ? Answer.YES : Answer.UNKNOWN, realTime, Grouping.of(streams, query));
+  }
+
+  /**
+   * How the columns of a stream follow from the grouping of its last aggregation.
+   *
+   * @param groups the expressions that it groups by, as the user would call them
+   * @param sources for each column that can be traced, the groups that it is computed from
+   */
+  public record Grouping(List<String> groups, Map<String, Set<String>> sources) {
+    /** Among a column's sources: it can differ from one result of a group to the next. */
+    private static final String CHANGING = "(an aggregate)";
+
+    /** Among a column's sources: a joined table or the user's code, which may hold any group. */
+    private static final String UNTRACED = "(not traced)";
+
+    /** Whether a column can differ between two results of one group. */
+    public boolean changes(String column) {
+      return sourcesOf(column).contains(CHANGING);
+    }
+
+    /** The groups that are known to be in none of these columns. */
+    public List<String> missingFrom(Collection<String> columns) {
+      List<String> held = columns.stream().flatMap(column -> sourcesOf(column).stream()).toList();
+      return groups.stream()
+          .filter(group -> !held.contains(group) && !held.contains(UNTRACED))
+          .toList();
+    }
+
+    /** A field of a struct has the sources of its column. */
+    private Set<String> sourcesOf(String path) {
+      String name = Names.fold(path);
+      return sources.getOrDefault(
+          sources.containsKey(name) ? name : name.split("\\.", 2)[0], Set.of(UNTRACED));
+    }
+
+    /** Takes the streaming nodes of a query, each after its inputs. */
+    static Optional<Grouping> of(List<LogicalPlan> nodes, LogicalPlan query) {
+      Map<Expression, Set<String>> traced = new HashMap<>();
+      List<String> groups = null;
+      for (LogicalPlan node : nodes) {
+        if (node instanceof Aggregate) {
+          traced.clear();
+          groups = new ArrayList<>();
+          for (Expression group :
+              Scala.list(Scala.arguments(node).toList().get(0), Expression.class)) {
+            if (!group.foldable()) {
+              String name = nameOf(group, node);
+              groups.add(name);
+              traced.put(group.canonicalized(), Set.of(name));
+            }
+          }
+        }
+        for (Expression expression : Trees.expressions(node)) {
+          if (groups != null && expression instanceof Alias alias) {
+            traced.put(alias.toAttribute().canonicalized(), trace(alias.child(), traced));
+          }
+        }
+      }
+      Map<String, Set<String>> sources = new HashMap<>();
+      for (Attribute column : Scala.list(query.outputSet(), Attribute.class)) {
+        sources.put(Names.fold(column.name()), trace(column, traced));
+      }
+      return Optional.ofNullable(groups)
+          .map(all -> new Grouping(List.copyOf(all), Map.copyOf(sources)));
+    }
+
+    private static String nameOf(Expression group, LogicalPlan aggregate) {
+      for (Expression result : Trees.expressions(aggregate)) {
+        if (result instanceof Alias alias && alias.child().semanticEquals(group)) {
+          return alias.name();
+        }
+      }
+      return group instanceof NamedExpression named ? named.name() : group.sql();
+    }
+
+    private static Set<String> trace(Expression expression, Map<Expression, Set<String>> traced) {
+      Set<String> known = traced.get(expression.canonicalized());
+      List<Expression> parts = Trees.children(expression);
+      if (known != null) {
+        return known;
+      } else if (expression instanceof Attribute) {
+        return Set.of(UNTRACED);
+      } else if (expression instanceof AggregateExpression
+          || (parts.isEmpty() && !(expression instanceof Literal))) { // the clock, or chance
+        return Set.of(CHANGING);
+      }
+      return parts.stream()
+          .flatMap(part -> trace(part, traced).stream())
+          .collect(Collectors.toUnmodifiableSet());
+    }
   }
 }

@@ -1,8 +1,11 @@
 package org.questdbsf.spark.internals;
 
+import java.util.Set;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
+import org.apache.spark.sql.connector.catalog.TableCapability;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriteBuilder;
+import org.apache.spark.sql.types.StructType;
 
 /** A table of the connector, whose writes need to know their plans. */
 public interface WriteTarget extends SupportsWrite {
@@ -21,4 +24,49 @@ public interface WriteTarget extends SupportsWrite {
 
   /** The error that refuses a statement on this table. */
   RuntimeException unsupported(String message);
+
+  /** Stands for a table in the plan of one write, and gives that write its record. */
+  record PlannedTable(WriteTarget table, WritePlan plan) implements SupportsWrite {
+    @Override
+    public WriteBuilder newWriteBuilder(LogicalWriteInfo info) {
+      return table.newWriteBuilder(plan.corrected(info), plan);
+    }
+
+    @Override
+    public String name() {
+      return table.name();
+    }
+
+    @Override
+    @SuppressWarnings("deprecation")
+    public StructType schema() {
+      return table.schema();
+    }
+
+    @Override
+    public Set<TableCapability> capabilities() {
+      return table.capabilities();
+    }
+
+    /** The table that an object stands for, or else the object. */
+    public static Object unwrap(Object table) {
+      return table instanceof PlannedTable planned ? planned.table : table;
+    }
+
+    /** After a write, Spark refreshes the cached plans whose table equals this one. */
+    @Override
+    public boolean equals(Object other) {
+      return table.equals(unwrap(other));
+    }
+
+    @Override
+    public int hashCode() {
+      return table.hashCode();
+    }
+
+    @Override
+    public String toString() {
+      return table.toString();
+    }
+  }
 }
