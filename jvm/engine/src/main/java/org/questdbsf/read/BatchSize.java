@@ -1,6 +1,7 @@
 package org.questdbsf.read;
 
 import java.util.List;
+import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.result.ResultType;
 
 /**
@@ -10,7 +11,7 @@ import org.questdbsf.qwp.result.ResultType;
  * It frees their memory only when a whole batch fits. While batches are cut, it therefore keeps all
  * that it has sent, and at 2 GiB in one column it crashes. The number is fixed for a connection.
  */
-final class BatchSize {
+public final class BatchSize {
   /** Half of the default send buffer, so that rows may be twice as wide as expected. */
   private static final int TARGET_BYTES = 1 << 20;
 
@@ -42,7 +43,7 @@ final class BatchSize {
   BatchSize(List<ResultType> columns, long rowBytes, int limit) {
     // One more byte for each column covers its null bitmap; 8 cover a symbol's id or an offset.
     long fixed = columns.stream().mapToLong(column -> widthOf(column) + 1).sum();
-    boolean varies = columns.stream().anyMatch(BatchSize::varies);
+    boolean varies = columns.stream().anyMatch(column -> varies(column.type()));
     maxRows = fitting(fixed, Math.min(limit, varies ? MAX_ROWS_OF_VARYING_WIDTH : MAX_ROWS));
     rows = varies ? fitting(rowBytes > 0 ? rowBytes : UNKNOWN_WIDTH, maxRows) : maxRows;
   }
@@ -51,8 +52,9 @@ final class BatchSize {
     return column.type().width() > 0 ? column.type().width() : Long.BYTES;
   }
 
-  private static boolean varies(ResultType column) {
-    return switch (column.type()) {
+  /** Whether the size of a batch depends on the values of this type. */
+  public static boolean varies(QwpType type) {
+    return switch (type) {
       case VARCHAR, BINARY, DOUBLE_ARRAY, LONG_ARRAY -> true;
       default -> false;
     };

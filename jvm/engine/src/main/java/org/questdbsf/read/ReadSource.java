@@ -1,14 +1,15 @@
 package org.questdbsf.read;
 
 import java.io.Serializable;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
@@ -42,6 +43,10 @@ public record ReadSource(String name, String from, List<String> tables) implemen
 
   /** The row after it, for the only use that is known to be right: the lookup of one value. */
   private static final Pattern ONE_VALUE = Pattern.compile(" *+filter: [^'=]++='[^']*+'");
+
+  private static final String BY_NAME =
+      "SELECT view_name, view_sql FROM views() WHERE lower(view_name) IN %1$s UNION ALL SELECT"
+          + " name, null FROM wal_tables() WHERE writerTxn < sequencerTxn AND lower(name) IN %1$s";
 
   /**
    * A table or a view.
@@ -104,14 +109,8 @@ public record ReadSource(String name, String from, List<String> tables) implemen
    * @throws SfException TABLE_SUSPENDED
    */
   public void awaitApplied(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    SqlResult behind =
-        sql.query(host, "SELECT name FROM wal_tables() WHERE writerTxn < sequencerTxn");
-    Set<String> read = behind.rows().isEmpty() ? Set.of() : throughViews(sql, host);
-    for (List<Object> row : behind.rows()) {
-      String table = (String) row.get(0);
-      if (read.contains(Names.fold(table))) {
-        ServerTables.awaitApplied(sql, host, table, ServerTables.TIMEOUT_MILLIS);
-      }
+    for (String table : resolve(sql, host).lagging()) {
+      ServerTables.awaitApplied(sql, host, table, ServerTables.TIMEOUT_MILLIS);
     }
   }
 
@@ -122,7 +121,7 @@ public record ReadSource(String name, String from, List<String> tables) implemen
    * @throws SfException QUERY_FAILED
    */
   public void check(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
-    Map<String, String> behind = behind(sql, host);
+    Map<String, String> behind = resolve(sql, host).queries();
     warnIfInvalid(sql, host, behind.keySet());
     if (WITH.matcher(from + " " + String.join(" ", behind.values())).find()) {
       checkPlan(sql, host);
@@ -131,21 +130,23 @@ public record ReadSource(String name, String from, List<String> tables) implemen
 
   private static void warnIfInvalid(SqlOverHttp sql, Endpoint host, Set<String> names)
       throws InterruptedException {
+    if (names.isEmpty()) {
+      return;
+    }
     String invalid =
         "SELECT view_name, invalidation_reason FROM materialized_views() WHERE view_status ="
-            + " 'invalid'";
+            + " 'invalid' AND lower(view_name) IN "
+            + listOf(names);
     try {
       for (List<Object> row : sql.query(host, invalid).rows()) {
         String view = (String) row.get(0);
-        if (names.contains(Names.fold(view))) {
-          LOG.warn(
-              "The materialized view '{}' on {} is invalid ({}), so this read may get stale rows."
-                  + " Run REFRESH MATERIALIZED VIEW {} FULL.",
-              view,
-              host,
-              row.get(1),
-              Sql.identifier(view));
-        }
+        LOG.warn(
+            "The materialized view '{}' on {} is invalid ({}), so this read may get stale rows."
+                + " Run REFRESH MATERIALIZED VIEW {} FULL.",
+            view,
+            host,
+            row.get(1),
+            Sql.identifier(view));
       }
     } catch (SqlFailure e) {
       LOG.info("Cannot tell whether a materialized view is invalid: {}", e.describe());
@@ -178,26 +179,40 @@ public record ReadSource(String name, String from, List<String> tables) implemen
   /** The {@link #tables}, and those of every view among them. */
   public Set<String> throughViews(SqlOverHttp sql, Endpoint host)
       throws SqlFailure, InterruptedException {
-    return behind(sql, host).keySet();
+    return resolve(sql, host).queries().keySet();
   }
 
-  /** The names of {@link #throughViews}, each with the query of its view or an empty text. */
-  private Map<String, String> behind(SqlOverHttp sql, Endpoint host)
-      throws SqlFailure, InterruptedException {
-    Map<String, String> views = new HashMap<>();
-    for (List<Object> row : sql.query(host, "SELECT view_name, view_sql FROM views()").rows()) {
-      views.put(Names.fold((String) row.get(0)), (String) row.get(1));
-    }
-    Map<String, String> all = new HashMap<>();
-    Deque<String> open = new ArrayDeque<>(tables);
+  /**
+   * What is behind a source.
+   *
+   * @param queries the names of {@link #throughViews}, each with its view's query or an empty text
+   * @param lagging those tables whose log is not applied, as the server spells them
+   */
+  private record Resolved(Map<String, String> queries, List<String> lagging) {}
+
+  /** Asks by name, once for each level of views, so that other tables add nothing to the answer. */
+  private Resolved resolve(SqlOverHttp sql, Endpoint host) throws SqlFailure, InterruptedException {
+    Resolved all = new Resolved(new HashMap<>(), new ArrayList<>());
+    Set<String> open = new TreeSet<>(tables);
     while (!open.isEmpty()) {
-      String table = open.pop();
-      String query = views.get(table);
-      if (all.putIfAbsent(table, query == null ? "" : query) == null && query != null) {
-        open.addAll(QueryText.of(query).tables());
+      String query = BY_NAME.formatted(listOf(open));
+      open.forEach(table -> all.queries().put(table, ""));
+      for (List<Object> row : sql.query(host, query).rows()) {
+        String found = (String) row.get(0);
+        if (row.get(1) instanceof String view) {
+          all.queries().put(Names.fold(found), view);
+          open.addAll(QueryText.of(view).tables());
+        } else {
+          all.lagging().add(found);
+        }
       }
+      open.removeAll(all.queries().keySet());
     }
     return all;
+  }
+
+  private static String listOf(Set<String> names) {
+    return names.stream().map(Sql::literal).collect(Collectors.joining(", ", "(", ")"));
   }
 
   /** For messages. */

@@ -33,6 +33,9 @@ public record Select(
     implements Serializable {
   static final String NO_COVERING = "/*+ no_covering */";
 
+  /** Takes the newest row from {@link #times}. */
+  static final String LAST = "ORDER BY 1 DESC LIMIT 1";
+
   /** The alias of {@code from}. */
   private static final String SOURCE = "q";
 
@@ -123,6 +126,25 @@ public record Select(
         grouping);
   }
 
+  /** The statement for aggregates of these columns, over the rows within the limit. */
+  public String ofLimited(List<String> functions) {
+    return verb() + String.join(", ", functions) + " FROM (" + withDesignated().sql() + ")";
+  }
+
+  /** The first and the last of these rows, which a server finds without reading the others. */
+  public Select ends() {
+    String both = "(SELECT * FROM (%s) UNION ALL SELECT * FROM (%s))";
+    String name = Sql.identifier(designated);
+    String ends = both.formatted(times(name, "LIMIT 1"), times(name, LAST));
+    return new Select(table, columns, ends, null, designated, null, null, descending, limit);
+  }
+
+  /** The statement for the designated times of the rows, under an alias and with a last clause. */
+  String times(String alias, String clause) {
+    return "SELECT %s %s FROM %s%s %s"
+        .formatted(Sql.identifier(designated), alias, from, conditions(), clause);
+  }
+
   /** Those of the rows for which a further condition holds. */
   public Select and(String condition) {
     String both = where == null ? condition : where + " AND " + condition;
@@ -137,6 +159,16 @@ public record Select(
   /** The same columns without any row. */
   public Select none() {
     return new Select(table, columns, from, "false", null, null, null, false, -1);
+  }
+
+  /** The same select with other bounds. */
+  Select between(Long first, Long end) {
+    return new Select(table, columns, from, where, designated, first, end, descending, limit);
+  }
+
+  /** Whether both times lie within the bounds. */
+  boolean spans(long first, long last) {
+    return (lower == null || lower <= first) && (upper == null || last < upper);
   }
 
   private String conditions() {

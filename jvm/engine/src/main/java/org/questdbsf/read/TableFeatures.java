@@ -2,6 +2,8 @@ package org.questdbsf.read;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.questdbsf.net.sql.SqlResult;
 
 /**
@@ -29,42 +31,40 @@ public record TableFeatures(boolean parquet, boolean unknown) {
 
   private static final Set<String> OF_PARTITIONS =
       Set.of(
-          ("index partitionBy name minTimestamp maxTimestamp numRows diskSize diskSizeHuman"
-                  + " readOnly active attached detached attachable hasParquetGenerated isParquet"
-                  + " parquetFileSize")
-              .split(" "));
+          "readOnly active attached detached attachable hasParquetGenerated isParquet".split(" "));
 
-  /** Reads the results of {@code table_columns()} and {@code table_partitions()}. */
-  static TableFeatures of(SqlResult columns, SqlResult partitions) {
-    boolean unknown =
-        hasUnknown(columns, OF_COLUMNS, false) || hasUnknown(partitions, OF_PARTITIONS, true);
+  /** Reads the result of {@code table_columns()}. */
+  static TableFeatures ofColumns(SqlResult columns) {
+    boolean unknown = !OF_COLUMNS.containsAll(inUse(columns, TableFeatures::isSet));
     for (int row = 0; row < columns.rows().size(); row++) {
       unknown |=
           isSet(columns, row, "indexType") && !INDEXES.contains(columns.value(row, "indexType"));
     }
-    boolean parquet = false;
-    for (int row = 0; row < partitions.rows().size(); row++) {
-      parquet |= isSet(partitions, row, "isParquet");
-    }
-    return new TableFeatures(parquet, unknown);
+    return new TableFeatures(false, unknown);
   }
 
   /**
-   * Whether a field that this version does not know is in use.
-   *
-   * @param flagsOnly whether only a flag counts, because new counters and times say nothing about
-   *     how rows are stored
+   * Reads fields of {@code table_partitions()}. Only a flag counts, because new counters and times
+   * say nothing about how rows are stored.
    */
-  private static boolean hasUnknown(SqlResult result, Set<String> known, boolean flagsOnly) {
-    for (List<Object> row : result.rows()) {
-      for (int i = 0; i < row.size(); i++) {
-        boolean counts = flagsOnly ? Boolean.TRUE.equals(row.get(i)) : isSet(row.get(i));
-        if (counts && !known.contains(result.columns().get(i))) {
-          return true;
-        }
-      }
-    }
-    return false;
+  static TableFeatures ofPartitions(SqlResult partitions) {
+    return ofFlags(inUse(partitions, Boolean.TRUE::equals));
+  }
+
+  /** The features of a partition that has these flags set. */
+  static TableFeatures ofFlags(List<String> flags) {
+    return new TableFeatures(flags.contains("isParquet"), !OF_PARTITIONS.containsAll(flags));
+  }
+
+  TableFeatures or(TableFeatures other) {
+    return new TableFeatures(parquet || other.parquet, unknown || other.unknown);
+  }
+
+  private static List<String> inUse(SqlResult result, Predicate<Object> counts) {
+    return IntStream.range(0, result.columns().size())
+        .filter(i -> result.rows().stream().anyMatch(row -> counts.test(row.get(i))))
+        .mapToObj(result.columns()::get)
+        .toList();
   }
 
   private static boolean isSet(SqlResult result, int row, String field) {

@@ -3,6 +3,7 @@ package org.questdbsf.read;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
@@ -10,25 +11,28 @@ import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.net.sql.SqlResult;
 
 /**
- * What planning needs to know about a table's storage, from one request.
+ * What planning first asks about a table, in one request that touches no partition. {@link
+ * StoredRows} asks for the rest.
  *
- * @param partitions of each one with rows: oldest and newest time, rows and bytes; oldest first
+ * @param features those of the columns
+ * @param flags the boolean fields that the server has for a partition, if the table was examined
  * @param symbols the number of values of each SYMBOL column, if the table was examined
  */
 public record TableLayout(
-    TableFeatures features,
-    List<List<Object>> partitions,
+    long rows,
     TableVersion version,
+    TableFeatures features,
+    List<String> flags,
     Map<String, Long> symbols) {
   /** The fields of newer servers are not known, so joins that match nothing replace a union. */
   private static final String QUERY =
-      "SELECT * FROM (SELECT 1 part1, cast(minTimestamp AS long) oldest, cast(maxTimestamp AS long)"
-          + " newest, CASE WHEN attached THEN numRows END stored, diskSize bytes%s FROM"
-          + " table_partitions(%s)) p FULL JOIN (SELECT 2 part2, version FROM (%s)) v ON part1 ="
-          + " part2%s ORDER BY oldest";
+      "SELECT * FROM (SELECT 1 part1, stored FROM (SELECT count() stored FROM %s)) r FULL JOIN"
+          + " (SELECT 2 part2, version FROM (%s)) v ON part1 = part2";
 
-  private static final String COLUMNS =
-      " FULL JOIN (SELECT 3 part3, * FROM table_columns(%s)) c ON part1 = part3";
+  /** With a condition that is always false, a server does not even open the table's directory. */
+  private static final String FIELDS =
+      " FULL JOIN (SELECT 3 part3, * FROM table_columns(%1$s)) c ON part1 = part3 FULL JOIN (SELECT"
+          + " 4 part4, * FROM table_partitions(%1$s) WHERE false) p ON part1 = part4";
 
   /**
    * Asks a server about a table.
@@ -37,16 +41,29 @@ public record TableLayout(
    */
   public static TableLayout of(SqlOverHttp sql, Endpoint host, String table, boolean examine)
       throws SqlFailure, InterruptedException {
-    String name = Sql.literal(table);
-    String columns = examine ? COLUMNS.formatted(name) : "";
-    String query = QUERY.formatted(examine ? ", *" : "", name, TableVersion.query(table), columns);
-    SqlResult all = sql.query(host, query);
-    SqlResult partitions = part(all, 1);
+    String query = QUERY.formatted(Sql.identifier(table), TableVersion.query(table));
+    SqlResult all =
+        sql.queryAside(host, examine ? query + FIELDS.formatted(Sql.literal(table)) : query);
+    long rows = (Long) part(all, 1).rows().get(0).get(0);
+    TableVersion version = TableVersion.of(part(all, 2));
+    if (!examine) {
+      return new TableLayout(rows, version, TableFeatures.UNKNOWN, List.of(), Map.of());
+    }
+    SqlResult columns = part(all, 3);
     return new TableLayout(
-        examine ? TableFeatures.of(part(all, 3), partitions) : TableFeatures.UNKNOWN,
-        partitions.rows().stream().filter(row -> row.get(2) instanceof Long n && n > 0).toList(),
-        TableVersion.of(part(all, 2)),
-        examine ? symbolsOf(part(all, 3)) : Map.of());
+        rows, version, TableFeatures.ofColumns(columns), flagsOf(part(all, 4)), symbolsOf(columns));
+  }
+
+  /** The features that a partition of this server can have. */
+  public TableFeatures atWorst() {
+    return TableFeatures.ofFlags(flags);
+  }
+
+  private static List<String> flagsOf(SqlResult partitions) {
+    return IntStream.range(0, partitions.columns().size())
+        .filter(i -> partitions.types().get(i).equals("BOOLEAN"))
+        .mapToObj(partitions.columns()::get)
+        .toList();
   }
 
   private static Map<String, Long> symbolsOf(SqlResult columns) {

@@ -8,8 +8,6 @@ import org.questdbsf.net.sql.SqlResult;
 
 /** What a later server may report must stop pushdown. */
 class TableFeaturesTest {
-  private static final SqlResult NOTHING = one("name", "x");
-
   private static SqlResult one(String field, Object value) {
     return new SqlResult(List.of(field), List.of("any"), List.of(List.of(value)));
   }
@@ -17,14 +15,15 @@ class TableFeaturesTest {
   @Test
   void onlyWhatIsInUseAndUnknownCounts() {
     var plain = new TableFeatures(false, false);
-    assertEquals(plain, TableFeatures.of(one("indexType", "POSTING EF"), NOTHING));
-    assertEquals(plain, TableFeatures.of(one("encoding", ""), one("remote", false)));
-    assertEquals(plain, TableFeatures.of(one("column", "a"), one("seqTxn", 7L)));
-    assertEquals(TableFeatures.UNKNOWN, TableFeatures.of(one("indexType", "TRIGRAM"), NOTHING));
-    assertEquals(TableFeatures.UNKNOWN, TableFeatures.of(one("encoding", "fsst"), NOTHING));
-    assertEquals(TableFeatures.UNKNOWN, TableFeatures.of(one("column", "a"), one("remote", true)));
+    assertEquals(plain, TableFeatures.ofColumns(one("indexType", "POSTING EF")));
+    assertEquals(plain, TableFeatures.ofColumns(one("encoding", "")));
+    assertEquals(plain, TableFeatures.ofColumns(one("column", "a")));
+    assertEquals(plain, TableFeatures.ofPartitions(one("remote", false)));
+    assertEquals(plain, TableFeatures.ofPartitions(one("seqTxn", 7L)));
+    assertEquals(TableFeatures.UNKNOWN, TableFeatures.ofColumns(one("indexType", "TRIGRAM")));
+    assertEquals(TableFeatures.UNKNOWN, TableFeatures.ofColumns(one("encoding", "fsst")));
+    assertEquals(TableFeatures.UNKNOWN, TableFeatures.ofPartitions(one("remote", true)));
     assertEquals(
-        new TableFeatures(true, false),
-        TableFeatures.of(one("column", "a"), one("isParquet", true)));
+        new TableFeatures(true, false), TableFeatures.ofPartitions(one("isParquet", true)));
   }
 }

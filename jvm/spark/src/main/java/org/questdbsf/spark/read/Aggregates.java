@@ -254,6 +254,16 @@ record Aggregates(List<Aggregates.Part> parts, int keys) {
               .mapToObj(position -> Integer.toString(position + 1));
       clauses = " GROUP BY " + numbers.collect(Collectors.joining(", "));
     }
-    return rows.aggregated(groups.selectList(), clauses);
+    Select read = rows.where() == null && isRangeOfTime(rows.designated()) ? rows.ends() : rows;
+    return read.aggregated(groups.selectList(), clauses);
+  }
+
+  /** A server finds the first or the last time at once, but reads all rows for both together. */
+  private boolean isRangeOfTime(String designated) {
+    if (designated == null) {
+      return false;
+    }
+    String time = "(" + Sql.identifier(designated) + ")";
+    return Set.copyOf(ofGroups().selectList()).equals(Set.of("min" + time, "max" + time));
   }
 }

@@ -251,7 +251,8 @@ class Conditions {
       }
       Translation hull = within(new Span(spans.get(0).first, spans.get(spans.size() - 1).last));
       if (canList(spans)) {
-        return new Translation(list(literals(spans)), true, hull.lower(), hull.upper());
+        String list = list(literals(spans));
+        return new Translation(list, true, hull.lower(), hull.upper(), designated ? list : null);
       }
       return spans.size() > MAX_COMPARED ? hull.widened() : anyOf(spans, this::within);
     }

@@ -3,12 +3,11 @@ package org.questdbsf.spark.read;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.Select;
-import org.questdbsf.read.TableLayout;
+import org.questdbsf.read.StoredRows;
 
 /**
  * Bounds the memory that a server needs for a grouping. A server keeps all groups in memory, and
@@ -18,7 +17,7 @@ import org.questdbsf.read.TableLayout;
  * layout often proves that these are few. Otherwise the server measures the keys, with functions
  * that need a fixed amount of memory. It has no such function for the number of distinct texts.
  */
-record GroupMemory(Aggregates grouping, TableLayout layout, Translation filter) {
+record GroupMemory(Aggregates grouping, StoredRows stored, Select range) {
   static final long MAX_BYTES = 32 << 20;
 
   /** For each value of a group and for its entry, with the slack of a map that has just doubled. */
@@ -31,7 +30,10 @@ record GroupMemory(Aggregates grouping, TableLayout layout, Translation filter) 
 
   /** Whether the groups of these rows are known to fit into {@link #MAX_BYTES}. */
   boolean isBounded(Select rows, ServerTables server) {
-    double combinations = 1;
+    if (grouping.keys() == 0) {
+      return true;
+    }
+    List<ReadColumn> uncounted = new ArrayList<>();
     List<String> counts = new ArrayList<>();
     List<String> lengths = new ArrayList<>();
     for (Aggregates.Part part : grouping.parts().subList(0, grouping.keys())) {
@@ -42,11 +44,14 @@ record GroupMemory(Aggregates grouping, TableLayout layout, Translation filter) 
       if (isCountable(key)) {
         counts.add("approx_count_distinct(cast(" + part.ofGroup() + " AS LONG))");
       } else {
-        combinations *= valuesOf(key);
+        uncounted.add(key);
       }
     }
-    double stored = partitions().mapToDouble(partition -> (Long) partition.get(2)).sum();
-    if (lengths.isEmpty() && fits(counts.isEmpty() ? Math.min(stored, combinations) : stored, 0)) {
+    if (lengths.isEmpty() && fits((double) stored.rowsUnlisted(range), 0)) {
+      return true;
+    }
+    double combinations = uncounted.stream().mapToDouble(this::valuesOf).reduce(1, (a, b) -> a * b);
+    if (lengths.isEmpty() && counts.isEmpty() && fits(combinations, 0)) {
       return true;
     }
     List<String> asked =
@@ -79,9 +84,11 @@ record GroupMemory(Aggregates grouping, TableLayout layout, Translation filter) 
     if (key.dateTrunc() != null) {
       double bucket =
           key.dateTrunc().bucketSeconds() * 1e9 / TimeType.unit(key.requireReadable().type());
-      return partitions().mapToDouble(partition -> spanOf(partition) / bucket + 2).sum();
+      return stored.pieces(range, 1).stream()
+          .mapToDouble(piece -> (piece.last() - piece.first()) / bucket + 2)
+          .sum();
     }
-    Long symbols = layout.symbols().get(key.name());
+    Long symbols = stored.layout().symbols().get(key.name());
     return switch (key.requireReadable().type()) {
       case BOOLEAN -> 2;
       case BYTE -> 1 << Byte.SIZE;
@@ -89,19 +96,5 @@ record GroupMemory(Aggregates grouping, TableLayout layout, Translation filter) 
       case SYMBOL -> symbols == null ? UNKNOWN : symbols + 1.0;
       default -> UNKNOWN;
     };
-  }
-
-  /** The partitions in the filter's range of time. */
-  private Stream<List<Object>> partitions() {
-    return layout.partitions().stream().filter(partition -> spanOf(partition) >= 0);
-  }
-
-  /** The time that a partition shares with the filter. A table without partitions lists none. */
-  private double spanOf(List<Object> partition) {
-    if (!(partition.get(0) instanceof Long oldest && partition.get(1) instanceof Long newest)) {
-      return UNKNOWN;
-    }
-    double last = (double) Math.min(newest, Objects.requireNonNullElse(filter.upper(), newest));
-    return last - (double) Math.max(oldest, Objects.requireNonNullElse(filter.lower(), oldest));
   }
 }

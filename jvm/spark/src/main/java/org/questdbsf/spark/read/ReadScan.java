@@ -8,7 +8,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -31,11 +30,13 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.read.BatchSize;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ScanRuns;
 import org.questdbsf.read.Select;
+import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.read.TableVersion;
 import org.questdbsf.spark.internals.Accumulators;
@@ -57,8 +58,11 @@ public final class ReadScan
   /** A server groups on all its cores, so this many of its rows weigh as one that a task reads. */
   private static final long GROUPED_ROWS = 25;
 
-  /** The outcome of planning; {@code seen} is null if it did not ask. */
-  private record Planned(Look look, ReadPlan plan, TableVersion seen) {}
+  /** More rows than this are worth a request for their width, by which batches are sized. */
+  private static final long SIZED_ROWS = 10_000;
+
+  /** What the scan has seen; {@code stored} is null if it has one task whatever the table holds. */
+  private record Planned(Look look, StoredRows stored) {}
 
   /**
    * What was pushed.
@@ -85,6 +89,7 @@ public final class ReadScan
   private final Aggregates aggregates;
   private final Function<Predicate, Optional<Translation>> translator;
   private final SparkContext spark = SparkSession.active().sparkContext();
+  private final int cores = spark.defaultParallelism();
   private final ScanRuns runs = new ScanRuns(this::cachesKeepRows, this::currentIdentity);
 
   /**
@@ -95,7 +100,9 @@ public final class ReadScan
 
   private final boolean jarIsLate = Sessions.isJarLate();
   private volatile boolean takesFilters;
+  private volatile Translation lastRuntimeFilter = Translation.ALL; // only sizes the batches
   private Planned planned;
+  private long mostTasks; // 0 until it is asked for
   private Statistics estimate;
 
   /**
@@ -134,7 +141,7 @@ public final class ReadScan
 
   @Override
   public long filterableRows() {
-    return translator == null ? 0 : planned().plan().rows().orElse(0);
+    return translator == null ? 0 : table.raised(() -> rows(filter)).orElse(0);
   }
 
   @Override
@@ -177,8 +184,10 @@ public final class ReadScan
   public InputPartition[] planInputPartitions() {
     Translation runtime =
         Objects.requireNonNullElse(runtimeFilters.remove(Thread.currentThread()), Translation.ALL);
+    lastRuntimeFilter = runtime;
+    ReadPlan plan = table.raised(() -> cut(runtime));
     List<ReadPartition> tasks =
-        planned().plan().selects(runtime.keepsAll() ? select : select.and(runtime.sql())).stream()
+        plan.selects(runtime.keepsAll() ? select : select.and(runtime.sql())).stream()
             .filter(range -> runtime.reaches(range.lower(), range.upper()))
             .map(this::task)
             .toList();
@@ -211,10 +220,10 @@ public final class ReadScan
     Planned made = planned();
     CursorSettings settings =
         new CursorSettings(
-            made.plan().cuts().isEmpty() ? null : made.look().shape().identity(),
-            made.seen(),
+            isCut() ? made.look().shape().identity() : null,
+            seen(),
             false,
-            made.plan().rowBytes(),
+            table.raised(this::rowBytes),
             options.maxBatchRows(),
             options.compressionLevel());
     boolean waits = options.on(ReadOption.WAIT_FOR_WAL);
@@ -262,18 +271,32 @@ public final class ReadScan
   }
 
   private Statistics estimate() {
-    OptionalLong stored = table.shape().isOnDisk() ? planned().plan().rows() : OptionalLong.empty();
+    OptionalLong stored = table.shape().isOnDisk() ? rows(filter) : OptionalLong.empty();
     OptionalLong rows = isOneRow() ? OptionalLong.of(1) : stored;
     if (select.limit() >= 0) {
       rows = OptionalLong.of(Math.min(select.limit(), rows.orElse(Long.MAX_VALUE)));
     }
     ServerTables server = serverOf(planned().look()).tables();
-    return SizeEstimate.of(projection.output(), rows, timeRange(), stored, server);
+    return SizeEstimate.of(projection.output(), rows, this::measurable, server);
+  }
+
+  /** Rows that include those of the scan, if the server can read them at little cost. */
+  private Optional<Select> measurable() {
+    StoredRows stored = planned().stored();
+    if (stored == null || !table.shape().isOnDisk()) {
+      return Optional.empty();
+    }
+    Select range = filter.rangeOf(select);
+    boolean few = stored.rowsUnlisted(range) <= SizeEstimate.MAX_MEASURED_ROWS;
+    if (select.limit() >= 0 && select.limit() <= StoredRows.NARROW) {
+      return few || filter.keepsAll() ? Optional.of(select) : Optional.empty();
+    }
+    return few && stored.isNarrow(range) ? Optional.of(range) : Optional.empty();
   }
 
   @Override
   public boolean isOneTaskOfGroups() {
-    return aggregates != null && planned().plan().cuts().isEmpty();
+    return aggregates != null && !isCut();
   }
 
   ReadTable table() {
@@ -282,7 +305,7 @@ public final class ReadScan
 
   /** The table's version when the scan was planned; null if it was not asked for. */
   synchronized TableVersion seen() {
-    return planned == null ? null : planned.seen();
+    return planned == null || planned.stored() == null ? null : planned.stored().layout().version();
   }
 
   private boolean isOneRow() {
@@ -310,25 +333,77 @@ public final class ReadScan
     if (now.kind() != TableDescription.Kind.TABLE) {
       table.source().check(sql, host);
     }
-    if (now.name() == null || (isOneRow() && !aggregates.hasDoubts())) {
-      return new Planned(look, ReadPlan.UNCUT, null);
+    if (now.name() == null || (isOneRow() && !aggregates.hasDoubts()) || filter.keepsNone()) {
+      return new Planned(look, null);
     }
-    if (filter.keepsNone()) {
-      return new Planned(look, new ReadPlan(List.of(), OptionalLong.of(0), 0), null);
+    if (look.stored() != null) {
+      return new Planned(look, look.stored());
     }
-    boolean few = select.limit() >= 0 && select.limit() <= SMALL_LIMIT;
-    int cores = spark.defaultParallelism();
-    long share = aggregates != null ? GROUPED_ROWS : 1;
-    ServerTables server = serverOf(look).tables();
-    LongUnaryOperator tasks =
-        rows ->
-            few || options.tasks(rows / share, cores, Long.MAX_VALUE) == 1
-                ? 1
-                : options.tasks(rows / share, cores, server.run(this::mostTasks));
-    TableLayout layout =
-        look.layout() == null ? TableLayout.of(sql, host, now.name(), false) : look.layout();
-    return new Planned(
-        look, ReadPlan.of(server::queryAside, layout, timeRange(), tasks), layout.version());
+    TableLayout layout = TableLayout.of(sql, host, now.name(), false);
+    return new Planned(look, ReadTable.storedRows(options, host, now, layout));
+  }
+
+  private boolean hasSmallLimit() {
+    return select.limit() >= 0 && select.limit() <= SMALL_LIMIT;
+  }
+
+  /** An upper bound for the rows that the server has to find; empty if they are computed. */
+  private OptionalLong rows(Translation wanted) {
+    StoredRows stored = planned().stored();
+    if (stored == null || wanted.keepsNone()) {
+      return wanted.keepsNone() ? OptionalLong.of(0) : OptionalLong.empty();
+    }
+    Select range = wanted.rangeOf(select);
+    return OptionalLong.of(
+        hasSmallLimit()
+            ? Math.min(select.limit(), stored.rowsUnlisted(range))
+            : stored.rows(range));
+  }
+
+  /** Whether the scan has several tasks, unless a runtime filter leaves fewer. */
+  private boolean isCut() {
+    return table.raised(() -> tasks(filter)) > 1;
+  }
+
+  /** Only here may a read of a whole table need a listing, which a runtime filter can spare it. */
+  private ReadPlan cut(Translation runtime) {
+    Translation both = filter.and(runtime);
+    return isCut() && !both.keepsNone()
+        ? ReadPlan.of(planned().stored(), both.rangeOf(select), tasks(both))
+        : ReadPlan.UNCUT;
+  }
+
+  private long tasks(Translation wanted) {
+    StoredRows stored = planned().stored();
+    if (stored == null || select.designated() == null || hasSmallLimit()) {
+      return 1;
+    }
+    long rows = stored.rows(wanted.rangeOf(select));
+    long weight = aggregates != null ? rows / GROUPED_ROWS : rows;
+    if (rows <= 1 || options.tasks(weight, cores, Long.MAX_VALUE) == 1) {
+      return 1;
+    }
+    return options.tasks(weight, cores, mostTasks());
+  }
+
+  /** Asked once, because the tasks and their readers must agree on whether the scan is cut. */
+  private synchronized long mostTasks() {
+    if (mostTasks == 0) {
+      mostTasks = serverOf(planned().look()).tables().run(this::mostTasks);
+    }
+    return mostTasks;
+  }
+
+  /** Rows without an order cannot be continued in batches of another size, so they always ask. */
+  private long rowBytes() {
+    StoredRows stored = planned().stored();
+    boolean asks =
+        stored != null
+            && ofRows().types().stream().anyMatch(type -> BatchSize.varies(type.type()))
+            && (select.designated() == null
+                || ((select.limit() < 0 || select.limit() > SIZED_ROWS)
+                    && rows(filter.and(lastRuntimeFilter)).orElse(0) > SIZED_ROWS));
+    return asks ? stored.rowBytes() : 0;
   }
 
   /**
@@ -343,20 +418,6 @@ public final class ReadScan
     int atOnce = Math.max(1, (budget - 1) / 3);
     boolean mayGrow = spark.conf().getBoolean("spark.dynamicAllocation.enabled", false);
     return spark.defaultParallelism() > atOnce || mayGrow ? atOnce : Long.MAX_VALUE;
-  }
-
-  /** All rows in the filter's range of time. */
-  private Select timeRange() {
-    return new Select(
-        select.table(),
-        List.of(),
-        select.from(),
-        null,
-        select.designated(),
-        filter.lower(),
-        filter.upper(),
-        false,
-        -1);
   }
 
   /**

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.connector.expressions.Expression;
-import org.apache.spark.sql.connector.expressions.NamedReference;
 import org.apache.spark.sql.connector.expressions.SortDirection;
 import org.apache.spark.sql.connector.expressions.SortOrder;
 import org.apache.spark.sql.connector.expressions.aggregate.Aggregation;
@@ -28,7 +27,9 @@ import org.apache.spark.sql.types.StructType;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.read.Select;
+import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableFeatures;
+import org.questdbsf.read.TableLayout;
 import org.questdbsf.spark.internals.PushdownRule;
 import org.questdbsf.spark.options.ReadOption;
 import org.questdbsf.spark.options.ReadOptions;
@@ -55,6 +56,7 @@ final class ReadScanBuilder
   private final List<Translation> conditions = new ArrayList<>();
   private final Set<ReadColumn> used = new LinkedHashSet<>();
   private ReadTable.Look look; // taken when the features first matter
+  private Translation times = Translation.ALL; // has the bounds of all predicates
   private List<ReadColumn> output;
   private Aggregates aggregates; // null unless they are pushed
   private Aggregation written; // as the query has it, before Spark splits its averages
@@ -73,37 +75,68 @@ final class ReadScanBuilder
     return options.on(ReadOption.PUSHDOWN) && table.shape().name() != null;
   }
 
-  private boolean pushesAll() {
-    return pushesToTable() && !features().unknown();
-  }
-
-  /**
-   * A DataFrame may be older than its table's indexes and Parquet partitions, so each scan asks.
-   */
-  private TableFeatures features() {
+  /** A DataFrame may be older than its table's indexes, so each scan asks. Null for a live view. */
+  private StoredRows stored() {
     if (look == null && table.shape().isOnDisk()) {
       look = table.raised(() -> table.look(options, true));
     }
-    return look == null || look.layout() == null ? TableFeatures.UNKNOWN : look.layout().features();
+    return look == null ? null : look.stored();
+  }
+
+  /**
+   * The features that matter to these expressions. Those of the partitions take a listing, so they
+   * are asked for only where they could change the answer. They cannot for the designated timestamp
+   * alone: every read relies on its order and its ranges, however the rows are stored.
+   */
+  private TableFeatures features(Stream<? extends Expression> about) {
+    StoredRows stored = stored();
+    if (stored == null) {
+      return TableFeatures.UNKNOWN;
+    }
+    TableLayout layout = stored.layout();
+    boolean matter =
+        !layout.features().unknown()
+            && about
+                .flatMap(this::columnsOf)
+                .filter(column -> !column.name().equals(designated))
+                .anyMatch(column -> layout.atWorst().unknown() || isHarmedByParquet(column));
+    return matter ? table.raised(() -> stored.features(range())) : layout.features();
+  }
+
+  private Select range() {
+    return times.rangeOf(select(List.of()));
+  }
+
+  /** Parquet's statistics omit the zeros of rows that are older than such a column. */
+  private static boolean isHarmedByParquet(ReadColumn column) {
+    return column.is(QwpType.BYTE) || column.is(QwpType.SHORT);
   }
 
   /** The columns that the server compares as Spark does. */
-  private Map<String, ReadColumn> comparable() {
+  private Map<String, ReadColumn> comparable(boolean parquet) {
     Map<String, ReadColumn> proven = new HashMap<>(columns);
     proven.values().removeIf(ReadColumn::isConvertedNumber);
     proven.values().removeIf(ReadColumn::isCollated);
-    if (features().parquet()) { // their statistics omit the zeros of rows older than the column
-      proven.values().removeIf(column -> column.is(QwpType.BYTE) || column.is(QwpType.SHORT));
-    }
+    proven.values().removeIf(column -> parquet && isHarmedByParquet(column));
     return proven;
   }
 
+  /** What a predicate would become on a table without any feature. */
+  private Optional<Translation> atBest(Predicate predicate) {
+    return pushesToTable()
+        ? PredicateSql.translate(predicate, comparable(false), designated)
+        : Optional.empty();
+  }
+
   private Optional<Translation> translate(Predicate predicate) {
-    if (!pushesToTable()) {
-      return Optional.empty();
+    Optional<Translation> best = atBest(predicate);
+    if (best.isEmpty()) {
+      return best;
     }
-    Optional<Translation> whole = PredicateSql.translate(predicate, comparable(), designated);
-    return pushesAll() ? whole : whole.flatMap(made -> made.timeRange(designated));
+    TableFeatures features = features(best.get().keepsAll() ? Stream.of() : Stream.of(predicate));
+    Optional<Translation> whole =
+        PredicateSql.translate(predicate, comparable(features.parquet()), designated);
+    return features.unknown() ? whole.flatMap(made -> made.timeRange(designated)) : whole;
   }
 
   @Override
@@ -115,6 +148,9 @@ final class ReadScanBuilder
 
   @Override
   public Predicate[] pushPredicates(Predicate[] predicates) {
+    times =
+        Translation.allOf(
+            Stream.of(predicates).map(this::atBest).flatMap(Optional::stream).toList());
     List<Predicate> left = new ArrayList<>();
     for (Predicate predicate : predicates) {
       Optional<Translation> translation = translate(predicate);
@@ -139,7 +175,7 @@ final class ReadScanBuilder
   public boolean pushLimit(int rows) {
     if (!options.on(ReadOption.PUSHDOWN)
         || aggregates != null
-        || (pushesToTable() && !pushesAll())) {
+        || (pushesToTable() && features(Stream.empty()).unknown())) {
       return false;
     }
     limit = rows;
@@ -200,29 +236,39 @@ final class ReadScanBuilder
 
   private boolean fitsServer(Aggregates grouping) {
     ServerTables server = ReadTable.serversOf(options.connection()).only(look.host()).tables();
-    GroupMemory memory = new GroupMemory(grouping, look.layout(), Translation.allOf(conditions));
+    GroupMemory memory = new GroupMemory(grouping, stored(), range());
     return table.raised(() -> memory.isBounded(select(List.of()), server));
   }
 
   @Override
   public boolean pushAggregation(Aggregation aggregation) {
-    if (limit >= 0 || changesInParts(written == null ? aggregation : written) || !pushesAll()) {
+    if (limit >= 0 || changesInParts(written == null ? aggregation : written) || !pushesToTable()) {
+      return false;
+    }
+    List<Expression> parts = new ArrayList<>(List.of(aggregation.groupByExpressions()));
+    parts.addAll(List.of(aggregation.aggregateExpressions()));
+    TableFeatures features = features(parts.stream());
+    if (features.unknown()) {
       return false;
     }
     aggregates =
-        Aggregates.of(aggregation, comparable(), designated).filter(this::fitsServer).orElse(null);
+        Aggregates.of(aggregation, comparable(features.parquet()), designated)
+            .filter(this::fitsServer)
+            .orElse(null);
     if (aggregates != null) {
-      Stream.of(aggregation.groupByExpressions()).forEach(this::use);
-      Stream.of(aggregation.aggregateExpressions()).forEach(this::use);
+      parts.forEach(this::use);
       output = List.of();
     }
     return aggregates != null;
   }
 
   private void use(Expression expression) {
-    for (NamedReference reference : expression.references()) {
-      Aggregates.column(reference, columns).ifPresent(column -> used.add(column));
-    }
+    columnsOf(expression).forEach(used::add);
+  }
+
+  private Stream<ReadColumn> columnsOf(Expression expression) {
+    return Stream.of(expression.references())
+        .flatMap(reference -> Aggregates.column(reference, columns).stream());
   }
 
   @Override

@@ -33,6 +33,7 @@ import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadServers;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.ServerChoice;
+import org.questdbsf.read.StoredRows;
 import org.questdbsf.read.TableLayout;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.spark.options.OptionRules;
@@ -48,10 +49,10 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
   /**
    * What a scan has seen of its source.
    *
-   * @param layout null unless it was asked for
+   * @param stored null unless it was asked for
    * @param execution the id of the SQL execution that waited for the WAL; null outside of one
    */
-  record Look(Endpoint host, TableDescription shape, TableLayout layout, String execution) {}
+  record Look(Endpoint host, TableDescription shape, StoredRows stored, String execution) {}
 
   private final Function<SfException, RuntimeException> forSpark;
   private final ReadOptions options;
@@ -201,10 +202,18 @@ public final class ReadTable implements SupportsRead, OwnReads.Reader {
         .run(
             (sql, host) -> {
               TableDescription now = shapeOf(source.current(sql, host, waits).table());
-              TableLayout layout =
-                  examine && now.isOnDisk() ? TableLayout.of(sql, host, now.name(), true) : null;
-              return new Look(host, now, layout, execution);
+              StoredRows stored =
+                  examine && now.isOnDisk()
+                      ? storedRows(ofScan, host, now, TableLayout.of(sql, host, now.name(), true))
+                      : null;
+              return new Look(host, now, stored, execution);
             });
+  }
+
+  static StoredRows storedRows(
+      ReadOptions ofScan, Endpoint host, TableDescription table, TableLayout layout) {
+    return new StoredRows(
+        serversOf(ofScan.connection()).only(host).tables()::queryAside, table, layout);
   }
 
   /** The table or view as it was loaded. */

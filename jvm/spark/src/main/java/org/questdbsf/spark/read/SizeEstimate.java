@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 import org.apache.spark.sql.connector.read.Statistics;
 import org.apache.spark.sql.types.NumericType;
 import org.apache.spark.sql.types.StringType;
@@ -27,35 +28,35 @@ record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements S
   private static final int OVERHEAD_BYTES = 8;
 
   /** More rows than this are too many to broadcast by default, so their texts are not measured. */
-  private static final long MAX_MEASURED_ROWS = 2_000_000;
+  static final long MAX_MEASURED_ROWS = 2_000_000;
 
   /**
    * Estimates a scan, and asks the server for the length of its texts, binaries and arrays.
    *
    * @param rows an upper bound for the rows of the scan
-   * @param range a part of the table that holds these rows
-   * @param rangeRows the number of rows in that part; empty if they are computed
+   * @param measurable a part of the table that holds these rows; empty if it is too costly to read
    */
   static SizeEstimate of(
       List<ReadColumn> columns,
       OptionalLong rows,
-      Select range,
-      OptionalLong rangeRows,
+      Supplier<Optional<Select>> measurable,
       ServerTables server) {
     long width = OVERHEAD_BYTES;
     List<String> sums = new ArrayList<>();
+    List<String> varying = new ArrayList<>();
     for (ReadColumn column : columns) {
       Optional<String> length = length(column);
       length.ifPresent(bytes -> sums.add("sum(" + bytes + ")"));
+      length.ifPresent(bytes -> varying.add(Sql.identifier(column.name())));
       width += length.isPresent() ? OVERHEAD_BYTES : fixedWidth(column);
     }
-    boolean measurable = rangeRows.orElse(Long.MAX_VALUE) <= MAX_MEASURED_ROWS;
-    if (rows.isEmpty() || (!sums.isEmpty() && rows.getAsLong() > 0 && !measurable)) {
+    if (rows.isEmpty()) {
       return new SizeEstimate(OptionalLong.empty(), rows);
     }
     long bytes = rows.getAsLong() * width;
     if (!sums.isEmpty() && rows.getAsLong() > 0) {
-      long[] measured = measure(range, sums, server).orElse(null);
+      long[] measured =
+          measurable.get().flatMap(part -> measure(part.with(varying), sums, server)).orElse(null);
       if (measured == null) {
         return new SizeEstimate(OptionalLong.empty(), rows);
       }
@@ -69,7 +70,8 @@ record SizeEstimate(OptionalLong sizeInBytes, OptionalLong numRows) implements S
    * them.
    */
   static Optional<long[]> measure(Select rows, List<String> functions, ServerTables server) {
-    String query = rows.aggregated(functions, "").sql();
+    String query =
+        rows.limit() < 0 ? rows.aggregated(functions, "").sql() : rows.ofLimited(functions);
     return server.run(
         (sql, host) -> {
           try {

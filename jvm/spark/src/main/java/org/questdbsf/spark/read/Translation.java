@@ -8,6 +8,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.questdbsf.metadata.Sql;
+import org.questdbsf.read.Select;
 
 /**
  * A predicate in QuestDB's SQL. It keeps every row that Spark's predicate keeps.
@@ -16,13 +17,18 @@ import org.questdbsf.metadata.Sql;
  * @param exact whether it keeps no other row; if not, Spark must filter again
  * @param lower no row has an earlier designated time, in the column's unit; null for no bound
  * @param upper all rows have an earlier designated time; null for no bound
+ * @param times a list of designated times outside which it keeps no row, as SQL; null for none
  */
-public record Translation(String sql, boolean exact, Long lower, Long upper) {
+public record Translation(String sql, boolean exact, Long lower, Long upper, String times) {
   static final Translation ALL = exactly("true");
   static final Translation NONE = exactly("false");
 
   /** The translation of a predicate that is left to Spark. It keeps all rows. */
   static final Translation DECLINED = ALL.widened();
+
+  Translation(String sql, boolean exact, Long lower, Long upper) {
+    this(sql, exact, lower, upper, null);
+  }
 
   static Translation exactly(String sql) {
     return new Translation(sql, true, null, null);
@@ -30,7 +36,7 @@ public record Translation(String sql, boolean exact, Long lower, Long upper) {
 
   /** The same condition, for a predicate that may keep fewer rows. */
   Translation widened() {
-    return new Translation(sql, false, lower, upper);
+    return new Translation(sql, false, lower, upper, times);
   }
 
   /** Whether the condition keeps every row, so that a statement need not have it. */
@@ -65,6 +71,12 @@ public record Translation(String sql, boolean exact, Long lower, Long upper) {
     return bounds.isEmpty() ? Optional.empty() : Optional.of(allOf(bounds));
   }
 
+  /** All rows of a table at the times that this condition may keep. */
+  Select rangeOf(Select rows) {
+    return new Select(
+        rows.table(), List.of(), rows.from(), times, rows.designated(), lower, upper, false, -1);
+  }
+
   Translation and(Translation other) {
     return allOf(List.of(this, other));
   }
@@ -82,7 +94,9 @@ public record Translation(String sql, boolean exact, Long lower, Long upper) {
     }
     List<Translation> filters = parts.stream().filter(part -> !part.keepsAll()).toList();
     String sql = filters.isEmpty() ? ALL.sql : join(filters, " AND ");
-    return new Translation(sql, parts.stream().allMatch(Translation::exact), lower, upper);
+    String times =
+        parts.stream().map(Translation::times).filter(Objects::nonNull).findFirst().orElse(null);
+    return new Translation(sql, parts.stream().allMatch(Translation::exact), lower, upper, times);
   }
 
   static Translation anyOf(List<Translation> parts) {
