@@ -46,6 +46,7 @@ public final class SqlOverHttp {
   private final ConnectSettings settings;
   private final EngineContext context;
   private final Retry retry;
+  private final Server server;
 
   /** Uses the TLS, credentials and time-outs of these settings, and the network of this process. */
   public SqlOverHttp(ConnectSettings settings) {
@@ -61,6 +62,7 @@ public final class SqlOverHttp {
     this.retry = retry;
     this.settings = Objects.requireNonNull(settings, "settings");
     this.context = Objects.requireNonNull(context, "context");
+    this.server = Server.of(settings, context);
   }
 
   /** Returns a client whose time-outs are at most this long. */
@@ -242,7 +244,7 @@ public final class SqlOverHttp {
 
   /** What the context knows of this client's server. */
   public Server server() {
-    return Server.of(settings, context);
+    return server;
   }
 
   private String authorization(Endpoint endpoint) throws SqlFailure {
