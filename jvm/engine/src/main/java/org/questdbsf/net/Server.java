@@ -1,13 +1,14 @@
 package org.questdbsf.net;
 
+import java.lang.ref.WeakReference;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -23,12 +24,10 @@ import org.questdbsf.runtime.PerContext;
  * the limits, and the driver's watch. Thread-safe.
  */
 public final class Server {
-  /** A job that gets a new token for each write must not fill the heap. */
-  private static final int MOST_KEPT = 256;
+  /** So many of the latest are kept although nobody holds them. */
+  static final int MOST_KEPT = 16;
 
-  /** In the order of their last use. */
-  private static final PerContext<Map<Key, Server>> ALL =
-      PerContext.of(() -> new LinkedHashMap<>(16, 0.75f, true));
+  private static final PerContext<Known> KNOWN = PerContext.of(Known::new);
 
   /** The login names its secret as the user did, so it outlasts a rotation. Never display it. */
   private record Key(Set<Endpoint> hosts, List<Object> login) {}
@@ -55,23 +54,42 @@ public final class Server {
             tls.roots(),
             tls.client(),
             settings.route());
-    Key key = new Key(Set.copyOf(settings.endpoints()), login);
-    Map<Key, Server> all = ALL.in(context);
-    synchronized (all) {
-      if (!all.containsKey(key)) {
-        Optional<Key> other =
-            all.keySet().stream().filter(k -> k.hosts.equals(key.hosts)).findAny();
-        Clock clock = context.clock();
-        all.put(
-            key,
-            new Server(
-                clock,
-                other.isEmpty() ? new ConnectionPermits(clock) : all.get(other.get()).permits));
-        if (all.size() > MOST_KEPT) {
-          all.remove(all.keySet().iterator().next());
-        }
+    return KNOWN.in(context).get(new Key(Set.copyOf(settings.endpoints()), login), context.clock());
+  }
+
+  /**
+   * A context's servers. One lives while a client or a connection holds it, or it is among the
+   * latest. So a job that gets a new token for each write does not fill the heap, and no sender
+   * loses its server to that job.
+   */
+  private static final class Known {
+    private final Map<Key, WeakReference<Server>> all = new HashMap<>();
+    private final Set<Server> latest = new LinkedHashSet<>(); // the least recently used first
+
+    synchronized Server get(Key key, Clock clock) {
+      WeakReference<Server> known = all.get(key);
+      Server server = known == null ? null : known.get();
+      if (server == null) {
+        all.values().removeIf(other -> other.refersTo(null));
+        server = new Server(clock, permits(key.hosts(), clock));
+        all.put(key, new WeakReference<>(server));
       }
-      return all.get(key);
+      latest.remove(server);
+      latest.add(server);
+      if (latest.size() > MOST_KEPT) {
+        latest.remove(latest.iterator().next());
+      }
+      return server;
+    }
+
+    private ConnectionPermits permits(Set<Endpoint> hosts, Clock clock) {
+      return all.entrySet().stream()
+          .filter(other -> other.getKey().hosts().equals(hosts))
+          .map(other -> other.getValue().get())
+          .filter(Objects::nonNull)
+          .map(Server::permits)
+          .findAny()
+          .orElseGet(() -> new ConnectionPermits(clock));
     }
   }
 

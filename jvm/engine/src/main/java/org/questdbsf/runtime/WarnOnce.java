@@ -1,22 +1,31 @@
 package org.questdbsf.runtime;
 
+import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
 /** Suppresses repeated warnings, so many senders with the same problem log it once. Thread-safe. */
 public final class WarnOnce {
+  /** Subjects such as tables keep coming, so only those of the latest calls are remembered. */
+  static final int MOST_KEPT = 4096;
+
   private record Warning(Class<?> source, Object subject) {}
 
-  private final Set<Warning> logged = ConcurrentHashMap.newKeySet();
+  private final Set<Warning> logged = new LinkedHashSet<>(); // the least recently met first
 
   WarnOnce() {}
 
   /**
    * Records a warning and returns whether the class is issuing it for the first time.
    *
-   * @param subject the warning's subject; compared with {@code equals} and retained forever
+   * @param subject the warning's subject; compared with {@code equals}
    */
-  public boolean isFirst(Class<?> source, Object subject) {
-    return logged.add(new Warning(source, subject));
+  public synchronized boolean isFirst(Class<?> source, Object subject) {
+    Warning warning = new Warning(source, subject);
+    boolean first = !logged.remove(warning);
+    logged.add(warning);
+    if (logged.size() > MOST_KEPT) {
+      logged.remove(logged.iterator().next());
+    }
+    return first;
   }
 }

@@ -23,6 +23,7 @@ public final class OutageNote implements AutoCloseable {
   private static final Logger LOG = EscapingLogger.of(OutageNote.class);
 
   private Path file; // null if there is no note
+  private Thread atExit; // not deleteOnExit, which keeps each name until then
 
   /** Returns the entries that describe a wait. */
   public static Map<String, String> entries(SenderState state, Instant waitingSince, Instant now) {
@@ -58,8 +59,10 @@ public final class OutageNote implements AutoCloseable {
         if (directory.isEmpty() && !Files.isDirectory(parent)) {
           parent = Path.of(System.getProperty("java.io.tmpdir")); // on Windows, TMP or TEMP
         }
-        file = Files.createTempFile(parent, "questdb-sf-", ".outage");
-        file.toFile().deleteOnExit();
+        Path created = Files.createTempFile(parent, "questdb-sf-", ".outage");
+        file = created;
+        atExit = new Thread(() -> delete(created), "questdb-sf-note-at-exit");
+        Runtime.getRuntime().addShutdownHook(atExit);
       }
       Files.writeString(
           file, text, StandardOpenOption.TRUNCATE_EXISTING, LinkOption.NOFOLLOW_LINKS);
@@ -72,13 +75,23 @@ public final class OutageNote implements AutoCloseable {
   /** Deletes the note, if there is one. A later {@link #write} makes another. */
   @Override
   public void close() {
+    if (file == null) {
+      return;
+    }
+    delete(file);
+    file = null;
     try {
-      if (file != null) {
-        Files.deleteIfExists(file);
-      }
+      Runtime.getRuntime().removeShutdownHook(atExit);
+    } catch (IllegalStateException e) {
+      LOG.debug("the JVM is exiting", e);
+    }
+  }
+
+  private static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
     } catch (IOException e) {
       LOG.debug("cannot delete {}", file, e);
     }
-    file = null;
   }
 }

@@ -6,12 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.questdbsf.config.SenderConfig;
+import org.questdbsf.fixture.Garbage;
 import org.questdbsf.fixture.ManualClock;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
 
@@ -47,6 +50,20 @@ class ServerTest {
     assertSame(server("token=one;"), server("token=one;auth_timeout_ms=5;"));
     assertNotSame(server("token=one;"), server("token=other;"));
     assertSame(queue, server("token=other;").permits());
+  }
+
+  @Test
+  void rotatedTokensAreForgottenButNotTheLoginOfAClient() {
+    var settings = SenderConfig.parse("ws::addr=a:1,b:1;token=held;").connectSettings();
+    SqlOverHttp client = new SqlOverHttp(settings, context);
+    var held = new WeakReference<>(client.server());
+    List<WeakReference<Server>> rotated =
+        IntStream.range(0, 300)
+            .mapToObj(n -> new WeakReference<>(server("token=t" + n + ";")))
+            .toList();
+    assertEquals(Server.MOST_KEPT, Garbage.alive(rotated));
+    assertSame(held.get(), server("token=held;"));
+    assertSame(queue, client.server().permits());
   }
 
   @Test

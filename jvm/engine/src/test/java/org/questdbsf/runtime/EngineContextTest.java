@@ -83,4 +83,15 @@ class EngineContextTest {
     assertTrue(warnings.isFirst(Integer.class, List.of("host")));
     assertTrue(context().warnOnce().isFirst(String.class, List.of("host")));
   }
+
+  @Test
+  void aWarningThatNoLongerComesUpIsForgotten() {
+    WarnOnce warnings = context().warnOnce();
+    warnings.isFirst(String.class, "lasting");
+    for (int table = 0; table < WarnOnce.MOST_KEPT; table++) {
+      warnings.isFirst(String.class, table);
+      assertFalse(warnings.isFirst(String.class, "lasting"));
+    }
+    assertTrue(warnings.isFirst(String.class, 0));
+  }
 }
