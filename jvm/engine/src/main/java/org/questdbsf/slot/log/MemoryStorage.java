@@ -17,6 +17,11 @@ final class MemoryStorage implements SegmentStorage {
     this.segmentBytes = segmentBytes;
   }
 
+  /** Lets go of the array for the next spare. */
+  void clear() {
+    recycled = null;
+  }
+
   @Override
   public Segment create() {
     byte[] array = recycled != null ? recycled : new byte[segmentBytes];

@@ -78,6 +78,11 @@ final class RingReader {
     state.ackedFsn = acked;
   }
 
+  /** Lets go of the segment under the cursor. */
+  void leave() {
+    segment = null;
+  }
+
   private void seek(long wanted) {
     if (wanted <= state.ackedFsn && !readsAcked) {
       throw new IllegalArgumentException(

@@ -5,7 +5,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.questdbsf.runtime.Clock;
@@ -80,7 +82,14 @@ public final class SegmentKeeper implements AutoCloseable {
   /** Creates a separate keeper for tests and tools. Other code uses {@link #of}. */
   public SegmentKeeper(EngineContext context) {
     this.context = context;
-    slotThreads = Executors.newCachedThreadPool(r -> daemon(r, "questdb-sf-slots"));
+    slotThreads =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE, // one for each slot that is being opened, changed or closed
+            1,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            r -> daemon(r, "questdb-sf-slots"));
     thread = daemon(this::run, "questdb-sf-keeper");
     thread.start();
   }

@@ -53,7 +53,7 @@ public final class SegmentRing implements AutoCloseable {
   private final byte[] header = new byte[SegmentFormat.FRAME_HEADER_BYTES];
   private final ByteBuffer headerView = ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN);
   private final int maxFrameBytes;
-  private Segment active;
+  private Segment active; // close() clears it from any thread, so a method reads it once
   private int position;
   private int unfenced;
   private long nextFsn;
@@ -186,8 +186,9 @@ public final class SegmentRing implements AutoCloseable {
       awaitDeferred(len, deadlineMillis, stallDetail);
     }
     final int bytes = SegmentFormat.FRAME_HEADER_BYTES + len;
-    if (active == null || bytes > active.capacity() - position) {
-      rotate(len, deadlineMillis, stallDetail);
+    Segment segment = active;
+    if (segment == null || bytes > segment.capacity() - position) {
+      segment = rotate(len, deadlineMillis, stallDetail);
     }
     try {
       headerView.putInt(4, len);
@@ -195,7 +196,7 @@ public final class SegmentRing implements AutoCloseable {
       crc.update(header, 4, 4);
       crc.update(frame, off, len);
       headerView.putInt(0, (int) crc.getValue());
-      active.write(position, header, frame, off, len);
+      segment.write(position, header, frame, off, len);
       unfenced += bytes;
       if (unfenced >= FENCE_INTERVAL_BYTES) {
         fence();
@@ -229,7 +230,7 @@ public final class SegmentRing implements AutoCloseable {
             .formatted(state.slot, len, SegmentFormat.OVERHEAD_BYTES, maxFrameBytes));
   }
 
-  private void rotate(int len, long deadlineMillis, Supplier<String> stallDetail)
+  private Segment rotate(int len, long deadlineMillis, Supplier<String> stallDetail)
       throws InterruptedException {
     Segment next = state.spare.getAndSet(null);
     if (next == null) {
@@ -247,14 +248,16 @@ public final class SegmentRing implements AutoCloseable {
     } catch (InternalError e) {
       throw state.failMap(e, active);
     }
-    if (active == null) {
+    Segment last = active;
+    if (last == null) {
       state.head = next;
     } else {
-      active.link(next);
+      last.link(next);
     }
     active = next;
     position = SegmentFormat.HEADER_BYTES;
     registration.wake();
+    return next;
   }
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the producer counts stalls
@@ -570,6 +573,13 @@ public final class SegmentRing implements AutoCloseable {
   public void close() {
     if (detach()) {
       state.share.close();
+    }
+    if (state.storage instanceof MemoryStorage memory) { // a program may keep a closed sender
+      active = null;
+      state.head = null;
+      state.spare.set(null);
+      reader.leave();
+      memory.clear();
     }
   }
 

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -12,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Frames;
+import org.questdbsf.fixture.Garbage;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.log.RingSettings.Durability;
 
@@ -47,6 +51,20 @@ class MemoryRingTest {
       assertTrue(budget.usedBytes() <= 4 * SEGMENT);
     }
     assertEquals(0, budget.usedBytes());
+  }
+
+  @Test
+  void aClosedRingThatIsKeptHoldsNoSegment() throws Exception {
+    SegmentRing ring = ring(new SegmentBudget(4 * SEGMENT));
+    List<WeakReference<byte[]>> arrays = new ArrayList<>();
+    for (int fsn = 0; fsn < 3; fsn++) {
+      ring.append(new byte[3000], 0, 3000, -1, () -> "");
+      ring.frameLength(fsn);
+    }
+    ring.end().all().forEach(segment -> arrays.add(new WeakReference<>(segment.bytes().array())));
+    ring.close();
+    assertEquals(0, Garbage.alive(arrays));
+    assertEquals(2, ring.publishedFsn());
   }
 
   @Test
