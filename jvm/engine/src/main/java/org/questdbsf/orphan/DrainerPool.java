@@ -96,6 +96,7 @@ public final class DrainerPool implements AutoCloseable {
   private volatile long failed;
   private volatile int failedSlots;
   private volatile int strandedSlots;
+  private volatile int awaitedSlots;
   private volatile long ends;
 
   // Guarded by this. The lock is never held during disk or network I/O.
@@ -106,6 +107,7 @@ public final class DrainerPool implements AutoCloseable {
   private long turns;
   private boolean turning;
   private long nextScan;
+  private long scannedEnds = -1; // the value of ends when the last complete scan began
   private boolean closed;
 
   DrainerPool(DrainerPoolBuilder builder) {
@@ -187,9 +189,31 @@ public final class DrainerPool implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
+  /** Whether the last scan saw frames that this pool may have to send, now or later. */
+  public boolean seesFrames() {
+    return awaitedSlots > 0;
+  }
+
+  /** Whether no slot is being drained, and no scan has been asked for since the last one began. */
+  public synchronized boolean isAtRest() {
+    return scannedEnds == ends && !isBusy();
+  }
+
+  /** Waits until the pool {@linkplain #isAtRest is at rest} or closed. */
+  public synchronized void awaitRest() throws InterruptedException {
+    while (!closed && !isAtRest()) {
+      wait();
+    }
+  }
+
   /** Scans at once and forgets all back-off, because the cause of a failure may be fixed. */
   public synchronized void retryNow() {
     retries.forgetAll();
+    scanNow();
+  }
+
+  /** Scans at once. */
+  public synchronized void scanNow() {
     scanSoon();
     if (!turning) {
       nextTurn.cancel(false);
@@ -201,6 +225,7 @@ public final class DrainerPool implements AutoCloseable {
   synchronized void scheduleTurn(long millis) {
     if (!closed) {
       turning = false;
+      notifyAll();
       long turn = ++turns;
       nextTurn = threads.schedule(() -> beginTurn(turn), millis);
     }
@@ -230,7 +255,9 @@ public final class DrainerPool implements AutoCloseable {
     } catch (RuntimeException | Error e) { // rethrowing would stop adoption permanently
       logFailure(e);
     }
-    scheduleTurn(untilNextTurn());
+    synchronized (this) { // or a request for a scan between these two calls would wait
+      scheduleTurn(untilNextTurn());
+    }
   }
 
   private void logFailure(Throwable e) {
@@ -239,8 +266,11 @@ public final class DrainerPool implements AutoCloseable {
 
   private synchronized long untilNextTurn() {
     long untilScan = TimeUnit.NANOSECONDS.toMillis(nextScan - clock.nanoTime());
-    boolean busy = !active.isEmpty() || !starting.isEmpty() || !ending.isEmpty();
-    return busy ? POLL_MILLIS : Math.max(1, untilScan);
+    return isBusy() ? POLL_MILLIS : Math.max(1, untilScan);
+  }
+
+  private synchronized boolean isBusy() {
+    return !active.isEmpty() || !starting.isEmpty() || !ending.isEmpty();
   }
 
   /** Whether a scan is due. Also schedules the next, so a failed scan is not retried at once. */
@@ -357,11 +387,15 @@ public final class DrainerPool implements AutoCloseable {
         failedSlots = found.failed();
       }
       strandedSlots = found.stranded();
+      awaitedSlots = found.awaited();
     }
     found.candidates().stream()
         .filter(orphan -> claim(orphan.name(), endsBefore))
         .forEach(this::adopt);
     listener.foundEmpty(found.empty(), beganMillis);
+    synchronized (this) {
+      scannedEnds = endsBefore;
+    }
   }
 
   /** Claims a slot, unless any drainer ended during the scan: the slot may now be marked failed. */
@@ -462,6 +496,7 @@ public final class DrainerPool implements AutoCloseable {
   public void close() {
     synchronized (this) {
       closed = true;
+      notifyAll();
       keepAlive.cancel(false);
       nextTurn.cancel(false);
       opening.forEach(Thread::interrupt);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.questdbsf.config.Behavior;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.EscapingLogger;
@@ -37,8 +38,9 @@ public final class OrphanScanner {
    * @param stranded slots for another target
    * @param failed slots that need an operator, including unreadable ones
    * @param empty the names of slots that have neither an owner nor frames
+   * @param awaited slots with segments that this process does not hold and may have to drain
    */
-  record Scan(List<Orphan> candidates, int stranded, int failed, List<String> empty) {}
+  record Scan(List<Orphan> candidates, int stranded, int failed, List<String> empty, int awaited) {}
 
   /**
    * A slot to drain.
@@ -101,7 +103,10 @@ public final class OrphanScanner {
     List<String> empty = new ArrayList<>();
     int stranded = 0;
     int failed = 0;
-    for (SlotInfo slot : SlotDirectory.list(sfDir, io)) {
+    int heldElsewhere = 0;
+    List<SlotInfo> slots = SlotDirectory.list(sfDir, io);
+    warned.retainAll(slots.stream().map(SlotInfo::name).collect(Collectors.toSet()));
+    for (SlotInfo slot : slots) {
       boolean inScope = !slot.name().equals(ownSlot) && scope.test(slot);
       if (inScope && slot.problem().isPresent()) {
         failed++;
@@ -119,6 +124,7 @@ public final class OrphanScanner {
         continue;
       }
       if (slot.locked()) {
+        heldElsewhere += slot.holderPid().orElse(-1) == ProcessHandle.current().pid() ? 0 : 1;
         continue;
       }
       Orphan orphan = Orphan.of(slot, own);
@@ -130,7 +136,8 @@ public final class OrphanScanner {
         warnOnce(slot, orphan.mismatch(), DRAIN_ADVICE + slot.directory());
       }
     }
-    return new Scan(candidates, stranded, failed, empty);
+    return new Scan(
+        candidates, stranded, failed, empty, candidates.size() + failed + heldElsewhere);
   }
 
   private void warnOnce(SlotInfo slot, String why, String advice) {
