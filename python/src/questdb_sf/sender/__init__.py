@@ -19,13 +19,16 @@ import logging
 import math
 import os
 import threading
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from questdb_sf.errors import ConfigError, DataError, ErrorCode, QuestDBSfError, UseError
-from questdb_sf.sender._jvm import Jvm, jvm
+from questdb_sf.sender._handler import ErrorHandler, Handler
+from questdb_sf.sender._jvm import Jvm, check_not_exiting, jvm
 from questdb_sf.sender._packer import RowPacker
 from questdb_sf.sender._rows import (
     SERVER_TIMESTAMP,
@@ -35,15 +38,7 @@ from questdb_sf.sender._rows import (
     Time,
     check_table,
 )
-from questdb_sf.sender._status import (
-    Counters,
-    ErrorEvent,
-    State,
-    StateKind,
-    counters_of,
-    event_of,
-    state_of,
-)
+from questdb_sf.sender._status import Counters, ErrorEvent, State, StateKind, Status
 from questdb_sf.sender._tables import ColumnNames, NewTable, TableOptions
 
 if TYPE_CHECKING:
@@ -64,9 +59,9 @@ __all__ = [
 
 LOG = logging.getLogger(__name__)
 
-ErrorHandler = Callable[[ErrorEvent], None]
-
 _CONF_VARIABLE = "QDB_CLIENT_CONF"
+# The engine keeps the definitions. These only spare write() from declaring a table again.
+_MOST_REQUESTED = 1024
 
 
 class Sender:
@@ -74,6 +69,9 @@ class Sender:
 
     All methods are thread-safe; calls that write wait for each other. Ctrl-C interrupts a call that waits, except
     :meth:`row`, which waits for a full ring for at most ``sf_append_deadline_millis``.
+
+    A sender that the program drops delivers its rows in the background and then closes. One that is open at exit is
+    closed then. The errors of both go to the log.
 
     :param connect_string: ``ws::`` or ``wss::``, followed by the engine's settings as ``key=value;``
     :param on_error: called with an :class:`ErrorEvent` for each refusal, one at a time, on its own thread. It may be
@@ -86,19 +84,21 @@ class Sender:
     :raises ~questdb_sf.errors.DeliveryError: if the settings require a first connection, and it fails
     """
 
+    _closed = True  # until it has opened
+
     def __init__(self, connect_string: str, *, on_error: ErrorHandler | None = None) -> None:
         self._jvm: Jvm = jvm()
         self._lock = threading.RLock()
-        self._closed = False
         self._rows_buffered = False
-        self._handler_failures = 0
+        self._handler = None if on_error is None else Handler(on_error)
         self._writer: Any = None
-        self._requested: dict[str, NewTable] = {}
+        self._requested: dict[str, NewTable] = {}  # the least recently used first
         config = self._jvm.translated(lambda: self._jvm.sender_config.parse(connect_string))
         self._names = ColumnNames(self._jvm, int(config.maxNameLen()))
-        self._sender: Any = self._jvm.call(lambda: self._open(config, on_error))
-        self._packer = RowPacker(self._jvm, self._sender)
-        self._jvm.close_at_exit(self)
+        self._slot = _slot_of(config)
+        self._jvm.unclosed.make_room(self._slot)
+        self._jvm.call(lambda: self._open(config))
+        check_not_exiting()
 
     @classmethod
     def from_conf(cls, conf: str, *, on_error: ErrorHandler | None = None) -> Sender:
@@ -121,23 +121,16 @@ class Sender:
             )
         return cls(conf, on_error=on_error)
 
-    def _open(self, config: Any, on_error: ErrorHandler | None) -> Any:
+    def _open(self, config: Any) -> None:
+        """Runs as one call, so that Ctrl-C leaves no engine without a sender that closes it."""
         builder = self._jvm.sender.builder(config)
-        if on_error is not None:
-            builder.errorHandler(self._java_handler(on_error))
-        return builder.build()
-
-    def _java_handler(self, handler: ErrorHandler) -> Any:
-        def on_error(error: Any) -> None:
-            try:
-                handler(event_of(error))
-            except Exception:
-                self._handler_failures += 1
-                LOG.exception("the error handler raised an exception; error: %s", error.describe())
-
-        return self._jvm.jpype.JProxy(
-            "org.questdbsf.status.SenderErrorHandler", dict={"onError": on_error}
-        )
+        if self._handler is not None:
+            builder.errorHandler(self._handler.proxy(self._jvm.jpype))
+        self._sender: Any = builder.build()
+        self._status = Status(self._sender)
+        self._packer: Any = RowPacker(self._jvm, self._sender)
+        self._closed = False
+        self._jvm.unclosed.opened(self)
 
     # Writing.
 
@@ -176,8 +169,14 @@ class Sender:
 
     def _create(self, request: NewTable) -> bool:
         exists = self._jvm.call(lambda: self._sender.createTable(request.builder(self._jvm)))
-        self._requested[request.table] = request
+        self._remember(request)
         return bool(exists)
+
+    def _remember(self, request: NewTable) -> None:
+        self._requested.pop(request.table, None)
+        self._requested[request.table] = request
+        if len(self._requested) > _MOST_REQUESTED:
+            del self._requested[next(iter(self._requested))]
 
     def row(
         self,
@@ -202,7 +201,7 @@ class Sender:
         :raises ~questdb_sf.errors.UseError: if the sender is closed
         """
         # As _writing() and translated(), which would cost as much as packing the row.
-        self._jvm.check_process()
+        self._jvm.enter()
         with self._lock:
             if self._closed:
                 raise _closed()
@@ -287,7 +286,9 @@ class Sender:
                 self._writer = self._jvm.arrow_writer(self._sender)
             if create_table:
                 request = NewTable(table, tuple(plan.types.items()), choices.timestamp, options)
-                if self._requested.get(table) != request:
+                if self._requested.get(table) == request:
+                    self._remember(request)
+                else:
                     self._try_types(plan, arrow_table, table)
                     self._create(request)
             written = 0
@@ -362,28 +363,30 @@ class Sender:
         :param timeout: longest wait, in seconds
         :raises ~questdb_sf.errors.QuestDBSfError: if the sender has failed or is closed
         """
+        sender = self._sender  # another thread may close this one during the wait
         newest = self.flush()
         millis = max(0, math.ceil(timeout * 1_000))
-        return bool(self._jvm.call(lambda: self._sender.awaitAcked(newest, millis)))
+        return bool(self._jvm.call(lambda: sender.awaitAcked(newest, millis)))
 
     # Status.
 
     def counters(self) -> Counters:
         """Returns a snapshot of the counters."""
-        self._jvm.check_process()
-        return counters_of(self._sender, self._handler_failures)
+        self._jvm.enter()
+        failures = 0 if self._handler is None else self._handler.failures
+        return replace(self._status.counters(), handler_failures=failures)
 
     @property
     def state(self) -> State:
         """The sender's current health."""
-        self._jvm.check_process()
-        return state_of(self._sender.state())
+        self._jvm.enter()
+        return self._status.state()
 
     @property
     def name(self) -> str:
         """Name of the slot."""
-        self._jvm.check_process()
-        return str(self._sender.name())
+        self._jvm.enter()
+        return self._status.name
 
     # Closing.
 
@@ -402,7 +405,40 @@ class Sender:
             if self._closed:
                 return
             self._closed = True
-            self._jvm.call(self._sender.close)
+            self._jvm.call(self._close)
+
+    def _close(self) -> None:
+        """Also lets go of the engine and its buffers, since the program may keep a closed sender."""
+        try:
+            self._sender.close()
+        finally:
+            self._sender = self._packer = self._writer = _Gone()
+            self._requested = {}
+            self._jvm.unclosed.closed(self)
+            more_errors = self._status.freeze()
+            if self._handler is not None and more_errors:
+                self._handler.keep()
+            elif self._handler is not None:
+                self._handler.release()
+
+    def __del__(self) -> None:
+        if not self._closed and not self._jvm.in_forked_child:
+            if self._handler is not None:
+                self._handler.keep()
+            self._jvm.unclosed.dropped(self, self._slot, self._deliver)
+
+    def _deliver(self) -> None:
+        """Waits for all rows of a dropped sender, and for the slots that it has adopted."""
+        sender = self._sender
+        try:
+            self.flush()
+        except QuestDBSfError as error:
+            if error.code != ErrorCode.BACKPRESSURE_TIMEOUT:
+                raise
+            self._jvm.call(lambda: sender.awaitAcked(sender.publishedFsn()))
+        self._jvm.call(lambda: sender.awaitAcked(self.flush()))
+        if sender.drainers().isPresent():
+            self._jvm.call(sender.drainers().get().awaitRest)
 
     def __enter__(self) -> Sender:
         return self
@@ -419,11 +455,25 @@ class Sender:
     @contextmanager
     def _writing(self) -> Iterator[None]:
         # Check before locking: in a forked child, a lock that another thread held is never released.
-        self._jvm.check_process()
+        self._jvm.enter()
         with self._lock:
             if self._closed:
                 raise _closed()
             yield
+
+
+class _Gone:
+    """Stands for the engine after close(), which a signal handler may call in the middle of another call."""
+
+    def __getattr__(self, name: str) -> Any:
+        raise _closed()
+
+
+def _slot_of(config: Any) -> str | None:
+    directory = config.sfDir().orElse(None)
+    if directory is None:
+        return None
+    return str(Path(str(directory.toAbsolutePath())).resolve() / str(config.senderId()))
 
 
 def _closed() -> UseError:

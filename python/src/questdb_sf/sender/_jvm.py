@@ -12,25 +12,25 @@ import gc
 import logging
 import mmap
 import os
-import queue
 import sys
 import threading
-import weakref
 from collections.abc import Callable
-from contextlib import suppress
-from typing import Any, Protocol, TypeVar
+from contextlib import nullcontext, suppress
+from functools import partial
+from typing import Any, TypeVar
 
 from questdb_sf import __version__
 from questdb_sf._engine import locales
 from questdb_sf._engine.jar import MIN_JAVA, jar_path, mismatch
 from questdb_sf.errors import (
     ErrorCode,
-    QuestDBSfError,
     SetupError,
     UseError,
     ValueMismatchError,
     error_of,
 )
+from questdb_sf.sender._threads import Attachments, Worker, on_main_thread
+from questdb_sf.sender._unclosed import Unclosed
 
 T = TypeVar("T")
 
@@ -42,13 +42,6 @@ _ADVICE = (
 )
 _MADV_WIPEONFORK = 18
 _OPENS = ("java.nio", "sun.nio.ch", "jdk.internal.misc")
-
-
-class Closeable(Protocol):
-    """What is closed when the interpreter ends."""
-
-    def close(self) -> None:
-        """Closes it."""
 
 
 def missing(package: str) -> SetupError:
@@ -73,7 +66,6 @@ class Jvm:
         self.jpype = jpype
         self._pid = os.getpid()
         self._not_forked = _byte_that_fork_clears()
-        self._open: weakref.WeakSet[Closeable] = weakref.WeakSet()
         _start(jpype)
         try:
             self.system = jpype.JClass("java.lang.System")
@@ -102,9 +94,12 @@ class Jvm:
                 ErrorCode.JAR_MISSING,
                 f"the JVM cannot load the engine's classes from {jar_path()}: {error}",
             ) from error
-        self._worker = _Worker(self)
-        # Registered after JPype's hook, so it runs first, while the JVM is still up.
-        atexit.register(self._close_all)
+        self._attachments = Attachments(self.thread)
+        self._worker = Worker(self.thread)
+        self.unclosed = Unclosed(jpype)
+        if jpype.config.onexit:
+            # The application started the JVM, and JPype's hook stops it. This hook is newer, so it runs first.
+            atexit.register(self.close_senders)
         if hasattr(os, "register_at_fork"):  # Windows has no fork
             self._mark_stopped = _stopped_marker()
             os.register_at_fork(after_in_child=self._detach_after_fork)
@@ -123,27 +118,20 @@ class Jvm:
         """Whether this process is a fork of the one that started the JVM."""
         return os.getpid() != self._pid
 
-    def check_process(self) -> None:
-        """Raises in a forked child, which has none of the JVM's threads."""
+    def enter(self) -> None:
+        """Precedes each use of the JVM. Raises in a forked child, which has none of the JVM's threads."""
         if not self._not_forked[0] and self.in_forked_child:
             raise UseError(
                 ErrorCode.SENDER_CLOSED,
                 "the JVM does not survive fork(); use the 'spawn' start method and open the sender in the child "
                 "process",
             )
+        _ = self._attachments.own
 
-    def close_at_exit(self, sender: Closeable) -> None:
-        """Closes the sender when the interpreter exits."""
-        self._open.add(sender)
-
-    def _close_all(self) -> None:
-        if self.in_forked_child:
-            return
-        for sender in list(self._open):
-            try:
-                sender.close()
-            except QuestDBSfError as error:
-                LOG.warning("failed to close a sender at interpreter exit: %s", error)
+    def close_senders(self) -> None:
+        """Closes the senders that the program has left open."""
+        if not self.in_forked_child:
+            self.unclosed.close_all()
 
     def direct(self, buffer: Any) -> Any:
         """The memory of an object with the buffer protocol as a direct ByteBuffer; not copied, not kept alive."""
@@ -153,9 +141,9 @@ class Jvm:
 
     def call(self, job: Callable[[], T]) -> T:
         """Runs a call that may wait. Ctrl-C ends it, and is raised here when it has ended."""
-        self.check_process()
-        if threading.current_thread() is threading.main_thread():
-            return self._worker.run(job)
+        self.enter()
+        if on_main_thread():
+            return self._worker.run(partial(self.translated, job))
         return self.translated(job)
 
     def translated(self, job: Callable[[], T]) -> T:
@@ -190,6 +178,9 @@ def _start(jpype: Any) -> None:
         *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in _OPENS),
         *os.environ.get("QUESTDB_SF_JVM_OPTIONS", "").split(),
     ]
+    if jpype.config.onexit:
+        # JPype's own hook would stop the JVM before the exit hooks that the program has registered so far.
+        jpype.config.onexit, _Holder.stopped_by = False, os.getpid()
     try:
         with locales.for_jvm():
             jpype.startJVM(*options, classpath=[str(jar)], convertStrings=False)
@@ -198,6 +189,9 @@ def _start(jpype: Any) -> None:
             ErrorCode.JAVA_MISSING,
             f"cannot start the JVM ({error}); install Java {MIN_JAVA} or newer and set JAVA_HOME to it",
         ) from error
+    if not on_main_thread():
+        # The JVM's shutdown waits for the thread that started it. Its next call attaches it again, as a daemon.
+        jpype.JClass("java.lang.Thread").detach()
 
 
 def _check_version(version: str) -> None:
@@ -208,67 +202,49 @@ def _check_version(version: str) -> None:
         )
 
 
-class _Job:
-    """A call queued for the worker."""
-
-    def __init__(self, call: Callable[[], Any]) -> None:
-        self.call = call
-        self.done = threading.Event()
-        self.result: Any = None
-        self.error: BaseException | None = None
-
-
-class _Worker:
-    """A thread for the main thread's calls: Python delivers signals only outside native code."""
-
-    def __init__(self, owner: Jvm) -> None:
-        self._jvm = owner
-        self._jobs: queue.SimpleQueue[_Job] = queue.SimpleQueue()
-        self._java_thread: Any = None
-        threading.Thread(target=self._work, name="questdb-sf-calls", daemon=True).start()
-
-    def _work(self) -> None:
-        self._java_thread = self._jvm.thread.currentThread()
-        while True:
-            job = self._jobs.get()
-            # Clear an interrupt that was meant for the previous job.
-            self._jvm.thread.interrupted()
-            try:
-                job.result = self._jvm.translated(job.call)
-            except BaseException as error:
-                job.error = error
-            job.done.set()
-            del job
-
-    def run(self, call: Callable[[], T]) -> T:
-        job = _Job(call)
-        self._jobs.put(job)
-        try:
-            job.done.wait()
-        except BaseException:
-            self._java_thread.interrupt()
-            job.done.wait()
-            raise
-        if job.error is not None:
-            raise job.error
-        result: T = job.result
-        return result
-
-
 class _Holder:
     """Holds the process's only JVM."""
 
     lock = threading.Lock()
     instance: Jvm | None = None
+    stopped_by: int | None = None  # the pid that must shut the JVM down
+    exiting = False
 
 
 def jvm() -> Jvm:
     """Returns the JVM, starting it if needed. Raises :class:`~questdb_sf.errors.SetupError` if it cannot start."""
     with _Holder.lock:
+        check_not_exiting()
         if _Holder.instance is None:
             _Holder.instance = Jvm()
-        _Holder.instance.check_process()
+        _Holder.instance.enter()
         return _Holder.instance
+
+
+def check_not_exiting() -> None:
+    """Refuses a sender that would open too late to be closed."""
+    if _Holder.exiting:
+        raise UseError(
+            ErrorCode.SENDER_CLOSED,
+            "the interpreter is exiting, and its senders are closed; write from a thread that is no daemon, or "
+            "register the exit hook after importing Sender",
+        )
+
+
+@atexit.register
+def _exit() -> None:
+    """Closes the senders, then the JVM. It is registered on import, so the program's own hooks can still write."""
+    _Holder.exiting = True
+    stops = _Holder.stopped_by == os.getpid()
+    try:
+        # A daemon thread may be starting the JVM.
+        with _Holder.lock if stops else nullcontext():
+            running = _Holder.instance
+        if running is not None:
+            running.close_senders()
+    finally:
+        if stops and sys.modules["jpype"].isJVMStarted():
+            sys.modules["jpype"].shutdownJVM()
 
 
 def _byte_that_fork_clears() -> mmap.mmap | bytearray:

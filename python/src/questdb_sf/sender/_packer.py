@@ -10,6 +10,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Callable, Mapping
 from datetime import datetime, timezone
+from time import monotonic
 from typing import Any, NamedTuple
 from zoneinfo import ZoneInfo
 
@@ -22,6 +23,7 @@ from questdb_sf.sender._rows import Micros, Nanos, check_columns, check_table
 ROWS_PER_TEMPLATE = 200
 """A shape gets a template, or a more general one, after so many rows went cell by cell."""
 _MAX_NAMES = 1 << 16
+_GENERATION_SECONDS = 10
 
 Values = Mapping[str, Any]
 Template = Callable[[str, Values, Values, Any], bool]
@@ -116,7 +118,9 @@ class RowPacker:
         self._jvm = jvm
         self._engine = jvm.packed_rows(sender)
         self._shapes: dict[tuple[str, ...], _Shape] = {}
+        self._older: dict[tuple[str, ...], _Shape] = {}
         self._names = 0
+        self._began = monotonic()
         self.like_last: Template = _decline
         """The template that took the last row. Try it before :meth:`add`."""
 
@@ -128,14 +132,7 @@ class RowPacker:
         # Copies, so that no other thread can shift the values against their names.
         symbols, columns = dict(symbols), dict(columns)
         names = (table, *symbols, *columns)
-        shape = self._shapes.get(names)
-        if shape is None:
-            check_table(table)
-            check_columns(table, symbols, columns)
-            if self._names > _MAX_NAMES:
-                self._shapes, self._names = {}, 0
-            self._names += len(names)
-            shape = self._shapes[names] = _Shape(names)
+        shape = self._shapes.get(names) or self._enter(names, symbols, columns)
         if shape.template(table, symbols, columns, at):
             self.like_last = shape.template
             return
@@ -144,6 +141,20 @@ class RowPacker:
         shape.slow_rows += 1
         if shape.slow_rows % ROWS_PER_TEMPLATE == 0:
             self._learn(shape, symbols, columns, at)
+
+    def _enter(self, names: tuple[str, ...], symbols: Values, columns: Values) -> _Shape:
+        """Adds a shape to this generation. Those that no row had for a whole generation are forgotten."""
+        shape = self._older.pop(names, None)
+        if shape is None:
+            check_table(names[0])
+            check_columns(names[0], symbols, columns)
+            shape = _Shape(names)
+            if self._names > _MAX_NAMES or monotonic() - self._began > _GENERATION_SECONDS:
+                self._older, self._shapes, self._names = self._shapes, {}, 0
+                self._began = monotonic()
+        self._names += len(names)
+        self._shapes[names] = shape
+        return shape
 
     def _add_by_cell(self, shape: _Shape, symbols: Values, columns: Values, at: Any) -> None:
         parts = [shape.packed]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from enum import Enum
 from typing import Any
@@ -134,18 +134,53 @@ class ErrorEvent:
     """Where the dropped frame was kept."""
 
 
-def counters_of(sender: Any, handler_failures: int) -> Counters:
+class Status:
+    """Reads a Java sender, and after :meth:`freeze` answers without it. Thread-safe."""
+
+    def __init__(self, sender: Any) -> None:
+        self.name = str(sender.name())
+        self._sender = sender
+        self._last: tuple[Counters, State]
+        self._late: Any = None
+
+    def freeze(self) -> bool:
+        """Lets go of a sender that is closed. Returns whether its handler may still get errors."""
+        sender = self._sender
+        busy = sender.counters().errorNotificationsPending() > 0
+        self._late = sender.counters() if busy else None
+        self._last = (counters_of(sender), state_of(sender.state()))
+        self._sender = None
+        # The inboxes of adopted slots have counters of their own.
+        return bool(busy or sender.drainers().isPresent())
+
+    def counters(self) -> Counters:
+        """The counters, but for ``handler_failures``."""
+        sender = self._sender
+        if sender is not None:
+            return counters_of(sender)
+        return (
+            self._last[0] if self._late is None else replace(self._last[0], **_counts(self._late))
+        )
+
+    def state(self) -> State:
+        """The health."""
+        sender = self._sender
+        return self._last[1] if sender is None else state_of(sender.state())
+
+
+def _counts(counters: Any) -> dict[str, int]:
+    return {str(one.getKey()): int(one.getValue()) for one in counters.snapshot().entrySet()}
+
+
+def counters_of(sender: Any) -> Counters:
     """Reads the counters of a Java sender."""
-    snapshot = sender.counters().snapshot()
-    counts = {str(entry.getKey()): int(entry.getValue()) for entry in snapshot.entrySet()}
     return Counters(
-        **counts,
+        **_counts(sender.counters()),
         backpressure_stalls=int(sender.backpressureStalls()),
         bytes_used=int(sender.bytesUsed()),
         oldest_unacked_millis=int(sender.oldestUnackedMillis()),
         published_fsn=int(sender.publishedFsn()),
         acked_fsn=int(sender.ackedFsn()),
-        handler_failures=handler_failures,
     )
 
 

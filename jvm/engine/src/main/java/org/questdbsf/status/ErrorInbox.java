@@ -80,6 +80,7 @@ public final class ErrorInbox {
 
   /** Queues an error. Any thread; never blocks. */
   public void offer(SenderError error) {
+    counters.errorNotificationsOffered.increment();
     synchronized (waiting) {
       if (waiting.size() == capacity) {
         waiting.removeFirst();

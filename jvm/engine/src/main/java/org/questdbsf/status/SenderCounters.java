@@ -30,6 +30,7 @@ public final class SenderCounters {
   public final LongAdder bytesSettled = new LongAdder();
   public final LongAdder serverErrors = new LongAdder();
   public final LongAdder connectionWaitMillis = new LongAdder();
+  final LongAdder errorNotificationsOffered = new LongAdder();
   final LongAdder errorNotificationsDropped = new LongAdder();
   final LongAdder errorNotificationsDelivered = new LongAdder();
 
@@ -139,6 +140,12 @@ public final class SenderCounters {
   /** Errors given to the handler. */
   public long errorNotificationsDelivered() {
     return errorNotificationsDelivered.sum();
+  }
+
+  /** Errors that wait for the handler, or that it is handling. Unlike the others, it also falls. */
+  public long errorNotificationsPending() {
+    long done = errorNotificationsDelivered() + errorNotificationsDropped(); // read first
+    return errorNotificationsOffered.sum() - done;
   }
 
   /** The median time from publication to acknowledgement, in milliseconds; 0 before any ack. */

@@ -1,0 +1,133 @@
+"""A program ends, and its rows arrive, whichever thread opened its senders and whether or not it closed them."""
+
+from __future__ import annotations
+
+import signal
+import textwrap
+
+import pytest
+
+from tests.harness.ports import free_port
+from tests.harness.sending import ran, script
+from tests.harness.server import ServerProcess
+
+pytest.importorskip("jpype")
+
+PRELUDE = """
+import asyncio, atexit, multiprocessing, signal, sys, threading
+from concurrent.futures import ThreadPoolExecutor
+from questdb_sf import Micros, Sender, UseError
+
+conf, table = sys.argv[1:]
+
+def write(sender=None):
+    sender = sender or Sender(conf)
+    sender.row(table, columns={"x": 1}, at=Micros(1))
+    return sender
+"""
+
+# Each program, its exit status and the rows that it writes.
+PROGRAMS = {
+    "asyncio": (
+        """
+        async def main():
+            shared = await asyncio.to_thread(write)
+            await asyncio.get_running_loop().run_in_executor(None, write, shared)
+            write(shared).flush()
+            write()
+        asyncio.run(main())
+        sys.exit(3)
+        """,
+        3,
+        4,
+    ),
+    "daemon threads": (
+        """
+        def stay():
+            sender = write()
+            written.set()
+            try:
+                while True:
+                    sender.drain(1), sender.counters()
+            except UseError:
+                threading.Event().wait()
+        written = threading.Event()
+        threading.Thread(target=stay, daemon=True).start()
+        written.wait()
+        kept = ThreadPoolExecutor().submit(write)
+        kept.result()
+        raise KeyboardInterrupt
+        """,
+        -signal.SIGINT,
+        2,
+    ),
+    "exit hook": (
+        """
+        atexit.register(lambda: write(sender) and write())
+        sender = write()
+        raise ValueError
+        """,
+        1,
+        3,
+    ),
+    "forked worker": (
+        """
+        def work():
+            global sender
+            sender = write()
+            threading.Thread(target=lambda: threading.main_thread().join() or write(sender)).start()
+        multiprocessing.get_context("fork").Process(target=work).start()
+        """,
+        0,
+        2,
+    ),
+}
+
+
+@pytest.fixture(autouse=True)
+def default_jvm(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Exits must work with the collector and compilers that users get."""
+    monkeypatch.delenv("QUESTDB_SF_JVM_OPTIONS")
+
+
+@pytest.mark.parametrize("name", PROGRAMS)
+def test_rows_arrive_and_the_program_ends(server: ServerProcess, table: str, name: str) -> None:
+    source, status, rows = PROGRAMS[name]
+    conf = f"ws::addr={server.addr};close_flush_timeout_millis=60000;"
+    process = script(PRELUDE + textwrap.dedent(source), conf, table)
+    try:
+        _, err = process.communicate(timeout=120)
+    finally:
+        process.kill()
+    assert process.returncode == status, err
+    assert "questdb_sf" not in err
+    server.assert_count(table, rows)
+
+
+def test_each_loss_at_exit_is_logged() -> None:
+    out = ran(
+        PRELUDE + "import logging; logging.basicConfig(stream=sys.stdout); kept = write(); write()",
+        f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=200;",
+        "never",
+    )
+    assert out.count("at exit: ROWS_ABANDONED") == out.count("with 1 row in memory") == 2
+
+
+def test_senders_wait_together_at_exit_until_ctrl_c() -> None:
+    source = """
+        def interrupt():
+            while not all(sender.counters().rows_written for sender in senders):
+                pass
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+        import logging
+        logging.basicConfig(stream=sys.stdout)
+        signal.signal(signal.SIGINT, signal.default_int_handler)  # background jobs ignore it
+        senders = [write() for _ in range(3)]
+        threading.Thread(target=interrupt, daemon=True).start()
+        """
+    out = ran(
+        PRELUDE + textwrap.dedent(source),
+        f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;close_flush_timeout_millis=600000;",
+        "never",
+    )
+    assert out.count("with 1 row in memory") == 3
