@@ -2,6 +2,7 @@ package org.questdbsf.slot.dir;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -70,8 +71,8 @@ public final class Slot implements AutoCloseable {
     name = request.name();
     io = request.io();
     keeper = request.keeper();
-    directory = SlotDirectory.prepare(request.sfDir(), name, io, keeper.context().warnOnce());
-    lock = SlotLock.acquire(directory.getParent(), name, io);
+    directory = request.sfDir().toAbsolutePath().normalize().resolve(name);
+    lock = lock(request.sfDir());
     List<SegmentFile> segments = List.of();
     try {
       recovery = SlotRecovery.inspect(directory, name, request.settings().format(), io, abandoned);
@@ -89,6 +90,20 @@ public final class Slot implements AutoCloseable {
       lock.close();
       throw e;
     }
+  }
+
+  /** Tries again if the directory is gone: an empty slot may be removed until it is locked. */
+  private SlotLock lock(Path sfDir) throws IOException {
+    try {
+      return createAndLock(sfDir);
+    } catch (NoSuchFileException e) {
+      return createAndLock(sfDir);
+    }
+  }
+
+  private SlotLock createAndLock(Path sfDir) throws IOException {
+    SlotDirectory.prepare(sfDir, name, io, keeper.context().warnOnce());
+    return SlotLock.acquire(directory.getParent(), name, io);
   }
 
   /**

@@ -153,7 +153,7 @@ public final class SlotDirectory {
 
   private static SlotInfo read(Path sfDir, String name, DiskIo io) throws IOException {
     Path directory = sfDir.resolve(name);
-    List<String> files = io.exists(directory) ? io.list(directory) : List.of();
+    List<String> files = files(directory, io);
     LockHolder holder = SlotLock.holder(sfDir, name, io);
     return new SlotInfo(
         name,
@@ -165,6 +165,34 @@ public final class SlotDirectory {
         holder.pid(),
         Optional.empty(),
         hasOwnTarget(directory, files, io) ? MetadataFile.readTarget(directory, io) : Map.of());
+  }
+
+  private static List<String> files(Path directory, DiskIo io) throws IOException {
+    try {
+      return io.exists(directory) ? io.list(directory) : List.of();
+    } catch (NoSuchFileException e) {
+      return List.of(); // it was empty, and has just been removed
+    }
+  }
+
+  /**
+   * Removes a slot that has no owner and nothing but its lock files, and leaves any other alone.
+   * Never throws, since an empty slot does no harm. Do not call from a thread that may be
+   * interrupted.
+   */
+  public static void removeIfEmpty(Path sfDir, String name, DiskIo io) {
+    Path directory = sfDir.resolve(name);
+    try {
+      if (isName(name) && SlotLock.areLockFiles(files(directory, io))) {
+        try (SlotLock lock = SlotLock.acquire(sfDir, name, io)) {
+          if (SlotLock.areLockFiles(files(directory, io))) {
+            lock.removeSlot();
+          }
+        }
+      }
+    } catch (IOException | SfException e) {
+      LOG.debug("the empty slot {} stays", directory, e);
+    }
   }
 
   /**
@@ -269,7 +297,7 @@ public final class SlotDirectory {
     Path directory = sfDir.toAbsolutePath().normalize().resolve(name);
     if (!io.exists(directory)) {
       create(directory, io);
-    } else if (!io.isDirectory(directory)) {
+    } else if (!io.isDirectory(directory) && io.exists(directory)) { // or it was just removed
       throw new IOException(directory + " is not a directory");
     }
     return directory;

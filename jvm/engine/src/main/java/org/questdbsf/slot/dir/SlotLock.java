@@ -10,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -155,6 +156,22 @@ public final class SlotLock implements AutoCloseable {
         ("slot '%s': %s is held by %s; two senders cannot share a slot. Use another sender_id, or"
                 + " stop that process")
             .formatted(slot, file, owner));
+  }
+
+  /** Whether a slot's directory has its lock file, and no other file than that of the pid. */
+  static boolean areLockFiles(List<String> files) {
+    return files.contains(FILE)
+        && List.of(FILE, pidFile(Path.of(FILE)).toString()).containsAll(files);
+  }
+
+  /** Deletes an empty slot. The outer lock's file goes last, and keeps others out until then. */
+  void removeSlot() throws IOException {
+    created.clear();
+    for (Path path :
+        List.of(
+            pidFile(innerFile), innerFile, innerFile.getParent(), pidFile(outerFile), outerFile)) {
+      io.delete(path);
+    }
   }
 
   /** Returns the holder of a slot without trying its locks. */

@@ -22,6 +22,7 @@ import org.questdbsf.fixture.FaultyDiskIo;
 import org.questdbsf.fixture.SlotFixture;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.slot.io.DiskIo;
+import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.SegmentBudget;
 
 class SlotLifeTest {
@@ -53,6 +54,55 @@ class SlotLifeTest {
     assertTrue(Files.exists(note), "why the owner before could not send");
     fix.open("s", DiskIo.PRODUCTION).close();
     assertFalse(Files.exists(note));
+  }
+
+  @Test
+  void onlyASlotWithoutOwnerAndContentIsRemoved() throws Exception {
+    fix.open("empty", DiskIo.PRODUCTION).close();
+    fix.open("marked", DiskIo.PRODUCTION).close();
+    Files.writeString(fix.slot("marked").resolve(".failed"), "");
+    try (Slot full = fix.open("full", DiskIo.PRODUCTION)) {
+      append(full, 3000);
+    }
+    try (Slot held =
+        Slot.openReadOnly(
+            fix.sfDir,
+            "held",
+            SlotFixture.settings(SlotFixture.SEGMENT, Durability.MEMORY),
+            fix.budget.open(SlotFixture.SEGMENT),
+            fix.keeper,
+            DiskIo.PRODUCTION)) {
+      for (String name : List.of("empty", "marked", "full", held.name(), "missing")) {
+        SlotDirectory.removeIfEmpty(fix.sfDir, name, DiskIo.PRODUCTION);
+      }
+      assertEquals(
+          List.of("full", "held", "marked"),
+          SlotDirectory.list(fix.sfDir, DiskIo.PRODUCTION).stream().map(SlotInfo::name).toList());
+    }
+    assertFalse(fix.files(".slot-locks").stream().anyMatch(name -> name.startsWith("empty")));
+  }
+
+  @Test
+  void aSlotOpensAlthoughItIsRemovedJustBeforeItIsLocked() throws Exception {
+    fix.open("s", DiskIo.PRODUCTION).close();
+    DiskIo racing =
+        new FaultyDiskIo() {
+          private boolean raced;
+
+          @Override
+          public Lock lock(Path file) throws IOException {
+            if (!raced) {
+              raced = true;
+              SlotDirectory.removeIfEmpty(fix.sfDir, "s", DiskIo.PRODUCTION);
+              assertFalse(Files.exists(fix.slot("s")));
+            }
+            return super.lock(file);
+          }
+        };
+    try (Slot slot = fix.open("s", racing)) {
+      append(slot, 3000);
+      assertTrue(slot.info().locked());
+    }
   }
 
   @Test
