@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -48,6 +49,9 @@ public final class DriverLedger {
           SfMetric.RECONNECTS_SUCCEEDED,
           SfMetric.DRAINERS_SUCCEEDED);
 
+  /** An executor begins a series whenever it has forgotten a query. Only the latest still grow. */
+  private static final int MOST_SERIES = 16;
+
   /** Identifies a series of snapshots. */
   private record SeriesKey(ExecutorId executor, long series) {}
 
@@ -56,8 +60,9 @@ public final class DriverLedger {
 
   /** The last known state of one executor. */
   private final class ExecutorState {
-    final MetricValues output = new MetricValues();
-    final Map<SeriesKey, Series> series = new HashMap<>();
+    final MetricValues output = new MetricValues(); // and the counters of ended series
+    final NavigableMap<SeriesKey, Series> series =
+        new TreeMap<>(Comparator.comparingLong(SeriesKey::series));
     Health health = healthAtStart;
     long newestNumber;
     Health newestHealth; // may be an "ok" that is not believed yet
@@ -260,6 +265,9 @@ public final class DriverLedger {
     SeriesKey key = new SeriesKey(snapshot.executor(), snapshot.series());
     MetricValues now = snapshot.metrics();
     Series known = state.series.get(key);
+    if (known == null && state.series.size() == MOST_SERIES && !endOldest(state, key)) {
+      return;
+    }
     if (known == null) {
       MetricValues before =
           snapshot.run().equals(run) ? new MetricValues() : countedEarlier.getOrDefault(key, now);
@@ -267,6 +275,16 @@ public final class DriverLedger {
     } else if (snapshot.number() > known.number()) {
       state.series.put(key, new Series(known.before(), now, snapshot.number()));
     }
+  }
+
+  /** Makes room for a series. Returns false for one that is older than all, and so has ended. */
+  private static boolean endOldest(ExecutorState state, SeriesKey next) {
+    if (state.series.lowerKey(next) == null) {
+      return false;
+    }
+    Series oldest = state.series.pollFirstEntry().getValue();
+    state.output.add(oldest.newest()).subtract(oldest.before());
+    return true;
   }
 
   private static void noteOutage(ExecutorState state, Snapshot snapshot) {

@@ -66,6 +66,8 @@ final class Adopter implements DrainListener, AutoCloseable {
   /** The newest run that has used this adopter. */
   private volatile LaneSettings newest;
 
+  private volatile long lastUse;
+
   /**
    * Starts draining immediately.
    *
@@ -186,6 +188,25 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.active() > 0;
   }
 
+  /** See {@link DrainerPool#isAtRest}. */
+  boolean isAtRest() {
+    return drainers.isAtRest();
+  }
+
+  /** See {@link DrainerPool#seesFrames}. */
+  boolean seesFrames() {
+    return drainers.seesFrames();
+  }
+
+  void scanNow() {
+    drainers.scanNow();
+  }
+
+  /** A number that is higher for an adopter whose pools were used later. */
+  long lastUse() {
+    return lastUse;
+  }
+
   /** Lets a new run's options apply to the slots, and retries those that have halted. */
   void usedBy(LaneSettings run) {
     LaneSettings before = newest;
@@ -214,6 +235,7 @@ final class Adopter implements DrainListener, AutoCloseable {
 
   void assignTo(Object pool) {
     owner = pool;
+    lastUse = Lane.nextIncarnation(engine);
   }
 
   /** Hands the counts since the last call to the owner; any other pool gets none. */

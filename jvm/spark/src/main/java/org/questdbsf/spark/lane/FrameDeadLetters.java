@@ -2,16 +2,17 @@ package org.questdbsf.spark.lane;
 
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.DeadLetterSink;
 import org.questdbsf.reject.LocalDeadLetters;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.spark.deadletter.DeadLetterDir;
 import org.questdbsf.spark.deadletter.DeadLetterFile;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
@@ -25,17 +26,30 @@ final class FrameDeadLetters {
   /** Stands for the table of a run with {@code table_column}. */
   private static final String ANY_TABLE = "";
 
+  /** For a table beyond the latest so many, the run that opened the lane or adopter decides. */
+  private static final int MOST_TABLES = 1024;
+
+  /** What is needed of a run; {@code letters} may be null. */
+  private record Run(long number, String queryId, DeadLetterDir letters) {
+    Run(LaneSettings settings) {
+      this(settings.run(), settings.queryId(), settings.letters());
+    }
+  }
+
   private final Clock clock;
-  private final Map<List<String>, LaneSettings> newest = new ConcurrentHashMap<>();
+  private final Map<List<String>, Run> newest = new LinkedHashMap<>(16, 0.75f, true);
 
   FrameDeadLetters(Clock clock) {
     this.clock = clock;
   }
 
   /** Lets a run's {@code dead_letter_dir} apply to the frames in its slots. */
-  void usedBy(LaneSettings run) {
+  synchronized void usedBy(LaneSettings run) {
     if (run.options().isSet(SfOption.SF_DIR)) {
-      newest.merge(key(run, run.plan().table()), run, BinaryOperator.maxBy(byRun()));
+      newest.merge(key(run, run.plan().table()), new Run(run), BinaryOperator.maxBy(byRun()));
+      if (newest.size() > MOST_TABLES) {
+        newest.remove(newest.keySet().iterator().next());
+      }
     }
   }
 
@@ -56,7 +70,7 @@ final class FrameDeadLetters {
     DeadLetterSink besideSlots =
         stored ? new LocalDeadLetters(Path.of(own.options().get(SfOption.SF_DIR))) : null;
     return (slot, fsn, frame, error) -> {
-      LaneSettings run = stored ? newest(own, error.table()) : own;
+      Run run = stored ? newest(own, error.table()) : new Run(own);
       if (run.letters() == null) {
         return besideSlots.store(slot, fsn, frame, error);
       }
@@ -72,15 +86,15 @@ final class FrameDeadLetters {
     };
   }
 
-  private LaneSettings newest(LaneSettings own, String table) {
+  private synchronized Run newest(LaneSettings own, String table) {
     return Stream.of(newest.get(key(own, table)), newest.get(key(own, null)))
         .filter(Objects::nonNull)
         .max(byRun())
-        .orElse(own);
+        .orElseGet(() -> new Run(own));
   }
 
-  private static Comparator<LaneSettings> byRun() {
-    return Comparator.comparingLong(LaneSettings::run);
+  private static Comparator<Run> byRun() {
+    return Comparator.comparingLong(Run::number);
   }
 
   private static List<String> key(LaneSettings run, String table) {

@@ -48,11 +48,16 @@ public final class HaltedSlots {
     return health;
   }
 
-  /** Scans on a worker thread, unless a scan is running: a stuck disk must not take them all. */
-  void scanSoon(Housekeeper housekeeper) {
-    if (sfDir != null && !scanning.isLocked()) {
-      housekeeper.runAsync(this::scan);
+  /** Scans on one worker thread. Skips those that are being scanned, whose disk may be stuck. */
+  static void scanSoon(List<HaltedSlots> all, Housekeeper housekeeper) {
+    if (all.stream().anyMatch(HaltedSlots::mayScan)) {
+      housekeeper.runAsync(
+          () -> all.stream().filter(HaltedSlots::mayScan).forEach(HaltedSlots::scan));
     }
+  }
+
+  private boolean mayScan() {
+    return sfDir != null && !scanning.isLocked();
   }
 
   /** Scans now and returns the result. May block on the disk. */

@@ -291,20 +291,27 @@ final class LanePool {
     }
   }
 
+  /** How long ago a pool without lanes was last used; 0 while it has some. */
+  long unusedNanos() {
+    return inspect((open, leaving) -> empty() ? clock.nanoTime() - lastUsed : 0);
+  }
+
   /**
    * Closes the pool long after its last use. The delay lets the next task claim the counters that
    * the last one could not report.
    *
    * @param inUse whether something other than a task needs the pool now
+   * @param early whether to wait only as long as a lane does, unless a failure is unreported
    * @return whether the pool is closed and has no lanes
    */
-  boolean closeIfUnused(boolean inUse) {
+  boolean closeIfUnused(boolean inUse, boolean early) {
     lock.lock();
     try {
       if (inUse) {
         lastUsed = clock.nanoTime();
       }
-      closed = closed || empty() && clock.nanoTime() - lastUsed > UNUSED_NANOS;
+      long limit = early && unreportedFailures.isEmpty() ? IDLE_NANOS : UNUSED_NANOS;
+      closed = closed || unusedNanos() > limit;
       return closed && empty();
     } finally {
       lock.unlock();

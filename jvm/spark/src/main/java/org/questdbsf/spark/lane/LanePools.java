@@ -1,6 +1,10 @@
 package org.questdbsf.spark.lane;
 
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,14 +43,23 @@ public final class LanePools implements AutoCloseable {
   private static final long PUBLISH_MILLIS = 3000;
   private static final long DRAIN_STEP_MILLIS = 20;
 
+  /** So many pools without lanes wait for their next task. Older ones close if they are quiet. */
+  static final int MOST_RESTING = 8;
+
+  /** Beyond so many, the others close too. */
+  private static final int MOST_RESTING_WITH_NEWS = 256;
+
+  /** A pool, and how long it has been unused; 0 if it has lanes. */
+  private record Resting(String key, MeteredPool pool, long nanos) {}
+
   private final EngineContext engine;
   private final Reporter reporter;
   private final FrameDeadLetters deadLetters;
   private final ConnectionBudgets connections = new ConnectionBudgets();
   private final Housekeeper housekeeper = new Housekeeper();
   private final Map<String, MeteredPool> pools = new ConcurrentHashMap<>();
-  private final Map<String, SegmentBudget> budgets = new ConcurrentHashMap<>();
-  private final Map<String, Adopter> adopters = new ConcurrentHashMap<>();
+  private final Map<String, WeakReference<SegmentBudget>> budgets = new HashMap<>();
+  private final Adopters adopters = new Adopters();
   private final AtomicBoolean started = new AtomicBoolean();
   private final Thread atExit = new Thread(this::drainAtExit, "questdb-sf-drain-at-exit");
 
@@ -126,7 +139,9 @@ public final class LanePools implements AutoCloseable {
   }
 
   private void forget(String key, MeteredPool closed) {
-    pools.remove(key, closed);
+    if (pools.remove(key, closed)) {
+      adopters.release(closed.adopter());
+    }
     reporter.remove(closed);
   }
 
@@ -140,11 +155,10 @@ public final class LanePools implements AutoCloseable {
     SfOptions options = settings.options();
     int lanes = TaskSlots.lanes(options);
     SenderConfig config = settings.senderConfig(lanes);
-    // Shared by all pools with the same sf_dir, servers and size limit.
-    SegmentBudget budget =
-        budgets.computeIfAbsent(
-            config.sfDir() + "|" + config.endpoints() + "|" + config.totalBytes(),
-            key -> new SegmentBudget(config.totalBytes()));
+    SegmentBudget budget = budget(config);
+    config
+        .sfDir()
+        .ifPresent(dir -> housekeeper.runAsync(() -> EmptySlots.removeStale(dir, engine)));
     Adopter adopter = options.isSet(SfOption.SF_DIR) ? adopter(settings, lanes) : null;
     LOG.info("At most {} lanes to {}: {}", lanes, options.target(), config);
     var shared =
@@ -155,16 +169,29 @@ public final class LanePools implements AutoCloseable {
     return pool;
   }
 
-  /** Started once for each configuration. It outlives its pools. */
+  /** Shared by all pools with the same sf_dir, servers and size limit, and gone with the last. */
+  private SegmentBudget budget(SenderConfig config) {
+    String key = config.sfDir() + "|" + config.endpoints() + "|" + config.totalBytes();
+    synchronized (budgets) {
+      budgets.values().removeIf(budget -> budget.refersTo(null));
+      SegmentBudget budget = budgets.containsKey(key) ? budgets.get(key).get() : null;
+      if (budget == null) {
+        budget = new SegmentBudget(config.totalBytes());
+        budgets.put(key, new WeakReference<>(budget));
+      }
+      return budget;
+    }
+  }
+
   private Adopter adopter(LaneSettings settings, int lanes) {
     if (settings.options().is(SfOption.DRAIN_ORPHANS, "off")) {
       return null;
     }
     SenderConfig config = SenderSettings.ofAdopter(settings, lanes);
     Runnable publish = () -> housekeeper.soon(reporter::publishAll);
-    return adopters.computeIfAbsent(
-        config.asMap().toString(),
-        key ->
+    return adopters.acquire(
+        config,
+        () ->
             new Adopter(
                 engine,
                 settings,
@@ -185,18 +212,45 @@ public final class LanePools implements AutoCloseable {
 
   /** Lets go of what has been idle for long enough. Never waits. */
   void evict() {
+    List<Resting> resting = new ArrayList<>();
     pools.forEach(
         (key, pool) -> {
           pool.lanes().evict();
-          pool.halted().scanSoon(housekeeper);
           if (pool.history().failedSlots() > 0) {
             housekeeper.runAsync(pool.history()::checkMarks);
           }
-          if (pool.closeIfUnused()) {
-            forget(key, pool);
-          }
+          resting.add(new Resting(key, pool, pool.lanes().unusedNanos()));
         });
+    HaltedSlots.scanSoon(resting.stream().map(one -> one.pool().halted()).toList(), housekeeper);
+    resting.sort(Comparator.comparingLong(Resting::nanos));
+    closeUnused(resting);
+    List<Adopter> unneeded = adopters.takeUnneeded();
+    if (!unneeded.isEmpty()) {
+      housekeeper.runAsync(() -> unneeded.forEach(Adopter::close));
+    }
     reporter.evict();
+  }
+
+  private void closeUnused(List<Resting> newestFirst) {
+    boolean canPublish = reporter.isConnected();
+    List<Path> slots = new ArrayList<>();
+    int rank = 0;
+    for (Resting one : newestFirst) {
+      MeteredPool pool = one.pool();
+      rank += one.nanos() > 0 ? 1 : 0;
+      int most = pool.isQuiet(canPublish) ? MOST_RESTING : MOST_RESTING_WITH_NEWS;
+      if (pool.closeIfUnused(rank > most)) {
+        reporter.publish(pool.user(), pool);
+        forget(one.key(), pool);
+        if (canPublish && pool.options().commitOn().onDisk()) {
+          pool.progress().forEach(lane -> slots.add(Path.of(lane.slot())));
+        }
+      }
+    }
+    if (!slots.isEmpty()) {
+      housekeeper.runAsync(
+          () -> slots.stream().distinct().forEach(slot -> EmptySlots.remove(slot, engine)));
+    }
   }
 
   /** Waits for the lanes that are not lent. Unsent frames stay in their slots. */
@@ -225,7 +279,7 @@ public final class LanePools implements AutoCloseable {
    */
   public synchronized void closeLanes() {
     // Adopters first, or they would take over the slots of the lanes.
-    List.copyOf(adopters.keySet()).forEach(key -> adopters.remove(key).close());
+    adopters.takeAll().forEach(Adopter::close);
     Map<String, MeteredPool> open = Map.copyOf(pools);
     // Begin closing all pools before waiting for any, because a lane that is being opened may need
     // another pool's budget.

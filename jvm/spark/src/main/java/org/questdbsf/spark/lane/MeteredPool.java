@@ -77,7 +77,7 @@ final class MeteredPool {
     this.opener = new LaneOpener(shared, settings, config, budget, errors, suspended);
     int maxLanes = TaskSlots.lanes(settings.options());
     this.halted = new HaltedSlots(shared.engine(), settings.options(), settings.senderId());
-    halted.scanSoon(shared.housekeeper());
+    HaltedSlots.scanSoon(List.of(halted), shared.housekeeper());
     this.lanes = new LanePool(shared, opener, history, halted, maxLanes, onDisk(), adopter != null);
     SlotTarget target = LaneOpener.target(config, List.of());
     this.guard = new UpdateModeGuard(settings, target, shared.housekeeper(), shared.engine());
@@ -240,8 +240,25 @@ final class MeteredPool {
     return adopter == null ? List.of() : adopter.drained();
   }
 
+  /** Null if the pool has none. */
+  Adopter adopter() {
+    return adopter;
+  }
+
+  /**
+   * Whether the driver would miss nothing if this pool closed while it has no lanes.
+   *
+   * @param canPublish whether its last report can be sent without a task
+   */
+  boolean isQuiet(boolean canPublish) {
+    return (canPublish || !onDisk() && adopter == null)
+        && halted.health().isOk()
+        && history.failedSlots() == 0
+        && (adopter == null || !adopter.seesFrames());
+  }
+
   /** Closes an unused pool, unless its adopter is at work, which only a pool can report. */
-  boolean closeIfUnused() {
-    return lanes.closeIfUnused(adopter != null && adopter.isDraining());
+  boolean closeIfUnused(boolean early) {
+    return lanes.closeIfUnused(adopter != null && adopter.isDraining(), early);
   }
 }

@@ -5,9 +5,10 @@
  * {@link org.questdbsf.spark.lane.TaskRows} (writes its rows to a lane) with {@code FrameRows}
  * (which rows are in which frame); {@link org.questdbsf.spark.lane.LanePools} (all state of an
  * executor), {@code LanePool}, {@link org.questdbsf.spark.lane.Lane}; {@code LaneOpener} with
- * {@code ConnectionBudgets}; {@code UpdateModeGuard}; {@code Adopter} (orphaned slots) and {@code
- * DiskId}. Reporting: {@code MeteredPool} with {@code PoolHistory}, {@code EventQueue} and {@code
- * CounterDeltas}; {@link org.questdbsf.spark.lane.Reporter} for the driver and {@link
+ * {@code ConnectionBudgets}; {@code UpdateModeGuard}; {@code Adopter} (orphaned slots), {@code
+ * Adopters}, {@code EmptySlots} and {@code DiskId}. Reporting: {@code MeteredPool} with {@code
+ * PoolHistory}, {@code EventQueue} and {@code CounterDeltas}; {@link
+ * org.questdbsf.spark.lane.Reporter} for the driver and {@link
  * org.questdbsf.spark.lane.TaskMetrics} for the SQL tab. Dead letters: {@link
  * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
  *

@@ -60,6 +60,15 @@ class DriverLedgerTest {
     assertEquals(329, ledger.value(SENT));
   }
 
+  @Test
+  void endedSeriesStillCountButAreNotFollowedAnyMore() {
+    IntStream.range(1, 101).forEach(n -> new Reports("1").at(n, n).with(SENT, 2).to(ledger));
+    new Reports("1").at(1, 101).with(SENT, 5).to(ledger);
+    assertEquals(200, ledger.value(SENT));
+    new Reports("1").at(99, 102).with(SENT, 5).to(ledger);
+    assertEquals(203, ledger.value(SENT));
+  }
+
   /** The executor that adopts a slot may be older than the one that filled it. */
   @Test
   void rowsOfAnAdoptedSlotAreDeliveredWhicheverExecutorAdoptedIt() {

@@ -1,0 +1,83 @@
+package org.questdbsf.spark.lane;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.questdbsf.config.ConnectKey;
+import org.questdbsf.config.SenderConfig;
+
+/**
+ * An executor's adopters, one for each configuration. Thread-safe.
+ *
+ * <p>An adopter outlives its pools, because another executor may leave a slot at any time. Once it
+ * has no pool and no work, it ends in two cases. One is that a later adopter differs from it only
+ * in its secrets, and so finds the same slots. The other is that many have been used since, and no
+ * frames wait in its slots.
+ */
+final class Adopters {
+  static final int MOST_KEPT = 64;
+
+  private static final class Entry {
+    final Adopter adopter;
+    final Map<ConnectKey, String> withoutSecrets;
+    int pools;
+
+    Entry(Adopter adopter, SenderConfig config) {
+      this.adopter = adopter;
+      this.withoutSecrets = new HashMap<>(config.asMap());
+      withoutSecrets.keySet().removeIf(ConnectKey::isSecret);
+    }
+  }
+
+  private final Map<Map<ConnectKey, String>, Entry> all = new HashMap<>();
+
+  /** Returns the adopter of a new pool, until {@link #release}. */
+  synchronized Adopter acquire(SenderConfig config, Supplier<Adopter> start) {
+    Entry entry = all.computeIfAbsent(config.asMap(), key -> new Entry(start.get(), config));
+    entry.pools++;
+    return entry.adopter;
+  }
+
+  /** Learns that a pool has closed. Its lanes may have left frames since the last scan. */
+  synchronized void release(Adopter adopter) {
+    for (Entry entry : all.values()) {
+      if (entry.adopter == adopter && --entry.pools == 0) {
+        adopter.scanNow();
+      }
+    }
+  }
+
+  /** Removes the adopters that are no longer needed. The caller closes them. */
+  synchronized List<Adopter> takeUnneeded() {
+    record Use(Entry entry, long at) {}
+    List<Use> newestFirst =
+        all.values().stream()
+            .map(entry -> new Use(entry, entry.adopter.lastUse()))
+            .sorted(Comparator.comparingLong(Use::at).reversed())
+            .toList();
+    List<Adopter> unneeded = new ArrayList<>();
+    Set<Map<ConnectKey, String>> kinds = new HashSet<>();
+    for (Use use : newestFirst) {
+      Entry entry = use.entry();
+      boolean replaced = !kinds.add(entry.withoutSecrets);
+      boolean spare = replaced || kinds.size() > MOST_KEPT && !entry.adopter.seesFrames();
+      if (spare && entry.pools == 0 && entry.adopter.isAtRest()) {
+        all.values().remove(entry);
+        unneeded.add(entry.adopter);
+      }
+    }
+    return unneeded;
+  }
+
+  /** Removes all adopters. The caller closes them. */
+  synchronized List<Adopter> takeAll() {
+    List<Adopter> taken = all.values().stream().map(entry -> entry.adopter).toList();
+    all.clear();
+    return taken;
+  }
+}
