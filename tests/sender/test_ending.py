@@ -189,6 +189,20 @@ def test_senders_are_not_opened_faster_than_dropped_ones_close(
         assert status.counters().acked_fsn == 0
 
 
+def test_dropped_senders_in_cycles_do_not_pile_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(jvm().unclosed, "_open", {})
+    conf = f"ws::addr=127.0.0.1:{free_port()};{OFFLINE}"
+    thresholds = gc.get_threshold()
+    gc.set_threshold(0)  # as in a program that allocates little
+    try:
+        first = weakref.ref(Service(conf))
+        for _ in range(_unclosed._MOST_DROPPED):
+            Service(conf)
+        assert first() is None
+    finally:
+        gc.set_threshold(*thresholds)
+
+
 def test_the_loss_of_a_dropped_senders_rows_is_logged(caplog: pytest.LogCaptureFixture) -> None:
     conf = f"ws::addr=127.0.0.1:{free_port()};initial_connect_retry=async;reconnect_max_duration_millis=300;"
     add(Sender(conf), "never", 1, 2)

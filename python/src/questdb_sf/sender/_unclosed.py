@@ -6,6 +6,7 @@ within its own limits. At exit all senders close at the same time, so each waits
 
 from __future__ import annotations
 
+import gc
 import logging
 import multiprocessing
 import multiprocessing.util
@@ -55,6 +56,7 @@ class Unclosed:
         self._jpype = jpype
         self._open: dict[int, weakref.ref[Closeable]] = {}
         self._dropped: dict[int, _Dropped] = {}
+        self._collect_at = _MOST_DROPPED
         self._new: queue.SimpleQueue[_Dropped] = queue.SimpleQueue()
         threading.Thread(target=self._dispatch, name="questdb-sf-dropped", daemon=True).start()
         forked = multiprocessing.get_start_method(allow_none=True) != "spawn"
@@ -80,6 +82,7 @@ class Unclosed:
 
     def make_room(self, slot: str | None) -> None:
         """Prepares for a new sender. It takes over the slot of a dropped one, with the frames that are left."""
+        self._collect_if_many()
         waiting = [*self._dropped.copy().values()]
         for dropped in waiting:
             if slot is not None and dropped.slot == slot:
@@ -87,6 +90,17 @@ class Unclosed:
         if len(waiting) >= _MOST_DROPPED:
             oldest = waiting[-_MOST_DROPPED]
             oldest.closed.wait(oldest.at + _PACE_SECONDS - time.monotonic())
+
+    def _collect_if_many(self) -> None:
+        """Looks for senders in cycles when the open ones have doubled. The collector does not see their memory."""
+        due = self._held() >= self._collect_at
+        if due and gc.isenabled():
+            gc.collect()
+        doubled = max(_MOST_DROPPED, 2 * self._held())
+        self._collect_at = doubled if due else min(self._collect_at, doubled)
+
+    def _held(self) -> int:
+        return len(self._open) - len(self._dropped)
 
     def _dispatch(self) -> None:
         while True:
