@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.fixture.Garbage;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.testserver.NackRule;
 import org.questdbsf.testserver.TestServer;
@@ -69,6 +72,25 @@ class SinkTest {
     for (SfMetric metric : SfMetric.values()) {
       assertTrue(metrics.containsKey(metric.key()), metric.key());
     }
+  }
+
+  /** Spark itself keeps the last query that has ended. */
+  @Test
+  void theDriverDoesNotKeepEndedQueries() throws Exception {
+    TestSpark.create(table, "");
+    List<WeakReference<StreamingQuery>> executions = new ArrayList<>();
+    for (int n = 0; n < 3; n++) {
+      executions.add(runToItsEnd());
+    }
+    Await.until("one is freed", () -> Garbage.alive(executions) < 3);
+  }
+
+  private WeakReference<StreamingQuery> runToItsEnd() throws Exception {
+    StreamingQuery query = TestSpark.sink(TestSpark.stream(1, 1, 1), SERVER.port(), table).start();
+    // Behind the wrapper that start() returns.
+    var execution = (StreamingQuery) query.getClass().getMethod("streamingQuery").invoke(query);
+    assertTrue(query.awaitTermination(Await.MILLIS));
+    return new WeakReference<>(execution);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.internals;
 
+import java.lang.ref.WeakReference;
 import java.util.LinkedHashMap;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
@@ -11,24 +12,32 @@ import org.apache.spark.sql.streaming.StreamingQueryProgress;
  */
 public final class QueryStatus {
 
-  private final StreamingQuery execution; // null if it was not found
+  /** Null if it was not found. Weak, since the driver remembers runs long after their end. */
+  private final WeakReference<StreamingQuery> found;
+
   private String replaced; // Spark's message; null while it is shown
 
   /** Looks in all sessions, because {@code foreachBatch} runs in a copy of the query's. */
   public QueryStatus(SparkSession session, String queryId) {
-    this.execution = Streams.find(session, queryId).orElse(null);
+    this.found = Streams.find(session, queryId).map(WeakReference::new).orElse(null);
   }
 
   /** Whether the query is known to have been stopped. */
   public boolean stopped() {
-    return execution != null && !execution.isActive();
+    return found != null && running() == null;
+  }
+
+  private StreamingQuery running() {
+    StreamingQuery execution = found == null ? null : found.get();
+    return execution != null && execution.isActive() ? execution : null;
   }
 
   /** Replaces Spark's message. Only while the query's thread waits, or Spark would race with it. */
   public synchronized void show(String message) {
-    if (execution != null && !stopped()) {
+    StreamingQuery execution = running();
+    if (execution != null) {
       replaced = replaced == null ? execution.status().message() : replaced;
-      set(message);
+      set(execution, message);
     }
   }
 
@@ -37,7 +46,8 @@ public final class QueryStatus {
    * report while a batch waits, so the last one would say "ok" throughout an outage.
    */
   public void showInLastProgress(String health) {
-    StreamingQueryProgress last = execution == null || stopped() ? null : execution.lastProgress();
+    StreamingQuery execution = running();
+    StreamingQueryProgress last = execution == null ? null : execution.lastProgress();
     if (last != null && last.sink().metrics() instanceof LinkedHashMap<String, String> metrics) {
       metrics.replace("health", health);
     }
@@ -45,13 +55,14 @@ public final class QueryStatus {
 
   /** Puts Spark's message back. */
   public synchronized void restore() {
-    if (replaced != null && !stopped()) {
-      set(replaced);
+    StreamingQuery execution = running();
+    if (replaced != null && execution != null) {
+      set(execution, replaced);
     }
     replaced = null;
   }
 
-  private void set(String message) {
+  private static void set(StreamingQuery execution, String message) {
     Hook.DISPLAY.attempt(
         () -> {
           Object owner;

@@ -198,7 +198,9 @@ final class Adopter implements DrainListener, AutoCloseable {
     return drainers.seesFrames();
   }
 
-  void scanNow() {
+  /** Lets go of the last pool, and looks for frames that its lanes have left. */
+  void leftAlone() {
+    owner = null;
     drainers.scanNow();
   }
 

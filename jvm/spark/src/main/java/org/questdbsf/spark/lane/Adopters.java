@@ -43,11 +43,11 @@ final class Adopters {
     return entry.adopter;
   }
 
-  /** Learns that a pool has closed. Its lanes may have left frames since the last scan. */
+  /** Learns that a pool has closed. */
   synchronized void release(Adopter adopter) {
     for (Entry entry : all.values()) {
       if (entry.adopter == adopter && --entry.pools == 0) {
-        adopter.scanNow();
+        adopter.leftAlone();
       }
     }
   }

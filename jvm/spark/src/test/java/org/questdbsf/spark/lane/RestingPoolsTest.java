@@ -72,13 +72,15 @@ class RestingPoolsTest {
     assertFalse(isOpen(adopting("job", "token11")));
     assertTrue(isOpen(adopting("job", "token12")));
     awaitAlive(LanePools.MOST_RESTING, adopters);
+    var lastPool = new WeakReference<>(executor.pools.of(adopting("job", "token19")));
     executor.pass(HOURS);
     awaitAlive(1, adopters);
+    awaitAlive(0, List.of(lastPool));
 
     neighbour.borrow(adopting("job", "other")).publishRow();
     neighbour.pools.closeLanes();
     Adopter last = adopters.get(19).get();
-    last.scanNow(); // its timer does not follow this clock
+    last.leftAlone(); // scans at once; its timer does not follow this clock
     Await.until("the orphan is adopted", last::isDraining);
   }
 
