@@ -126,10 +126,10 @@ def test_a_dropped_sender_outlasts_an_outage_with_its_handler_and_is_then_freed(
         add(service.sender, table, 1, 300)
         service.sender.flush()
         add(service.sender, table, 2)
-        status, engine_is_free = service.sender._status, watch(service.sender._sender)
+        counters, engine_is_free = service.sender._sender.counters(), watch(service.sender._sender)
         del service
         gc.collect()
-        eventually("the buffered row is flushed", lambda: status.counters().rows_written == 3)
+        eventually("the buffered row is flushed", lambda: counters.rowsWritten() == 3)
         relay.open()
         server.assert_rows(table, "x", [[1], [2]])
         eventually("the handler is told", lambda: events)

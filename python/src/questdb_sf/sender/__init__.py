@@ -129,8 +129,9 @@ class Sender:
         self._sender: Any = builder.build()
         self._status = Status(self._sender)
         self._packer: Any = RowPacker(self._jvm, self._sender)
+        self._engine = [self._sender, self._packer]
         self._closed = False
-        self._jvm.unclosed.opened(self)
+        self._jvm.unclosed.opened(self, self._engine)
 
     # Writing.
 
@@ -284,6 +285,7 @@ class Sender:
                 self.flush()
             if self._writer is None:
                 self._writer = self._jvm.arrow_writer(self._sender)
+                self._engine.append(self._writer)
             if create_table:
                 request = NewTable(table, tuple(plan.types.items()), choices.timestamp, options)
                 if self._requested.get(table) == request:
@@ -413,7 +415,7 @@ class Sender:
             self._sender.close()
         finally:
             self._sender = self._packer = self._writer = _Gone()
-            self._requested = {}
+            self._engine, self._requested = [], {}
             self._jvm.unclosed.closed(self)
             more_errors = self._status.freeze()
             if self._handler is not None and more_errors:

@@ -54,7 +54,7 @@ class Unclosed:
 
     def __init__(self, jpype: Any) -> None:
         self._jpype = jpype
-        self._open: dict[int, weakref.ref[Closeable]] = {}
+        self._open: dict[int, tuple[weakref.ref[Closeable], list[Any]]] = {}
         self._dropped: dict[int, _Dropped] = {}
         self._collect_at = _MOST_DROPPED
         self._new: queue.SimpleQueue[_Dropped] = queue.SimpleQueue()
@@ -64,9 +64,13 @@ class Unclosed:
             # Such a process ends without running the hooks of atexit.
             multiprocessing.util.Finalize(None, self._close_after_threads, exitpriority=-100)
 
-    def opened(self, sender: Closeable) -> None:
-        """Keeps track of a sender, without keeping it alive."""
-        self._open[id(sender)] = weakref.ref(sender)
+    def opened(self, sender: Closeable, engine: list[Any]) -> None:
+        """Keeps track of a sender, without keeping it alive.
+
+        :param engine: its Java objects, which are kept alive. JPype empties those that the collector finds in a
+            cycle, even if a finalizer saves the cycle.
+        """
+        self._open[id(sender)] = (weakref.ref(sender), engine)
 
     def closed(self, sender: Closeable) -> None:
         """Forgets a sender."""
@@ -119,7 +123,7 @@ class Unclosed:
         if not self._jpype.isJVMStarted():
             return
         # The open ones are read first, so that one which is dropped meanwhile is not missed.
-        senders = {key: ref() for key, ref in self._open.copy().items()}
+        senders = {key: ref() for key, (ref, _) in self._open.copy().items()}
         senders.update({key: one.sender for key, one in self._dropped.copy().items()})
         tasks = [
             Task(self._jpype, "questdb-sf-close", partial(_report, "at exit", sender.close))
