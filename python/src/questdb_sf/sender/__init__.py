@@ -19,6 +19,7 @@ import logging
 import math
 import os
 import threading
+import time
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
@@ -62,6 +63,7 @@ LOG = logging.getLogger(__name__)
 _CONF_VARIABLE = "QDB_CLIENT_CONF"
 # The engine keeps the definitions. These only spare write() from declaring a table again.
 _MOST_REQUESTED = 1024
+_FULL_RING_SECONDS = 0.05
 
 
 class Sender:
@@ -432,13 +434,15 @@ class Sender:
     def _deliver(self) -> None:
         """Waits for all rows of a dropped sender, and for the slots that it has adopted."""
         sender = self._sender
-        try:
-            self.flush()
-        except QuestDBSfError as error:
-            if error.code != ErrorCode.BACKPRESSURE_TIMEOUT:
-                raise
-            self._jvm.call(lambda: sender.awaitAcked(sender.publishedFsn()))
-        self._jvm.call(lambda: sender.awaitAcked(self.flush()))
+        while True:
+            try:
+                newest = self.flush()
+                break
+            except QuestDBSfError as error:
+                if error.code != ErrorCode.BACKPRESSURE_TIMEOUT:
+                    raise
+            time.sleep(_FULL_RING_SECONDS)  # the deadline may be 0
+        self._jvm.call(lambda: sender.awaitAcked(newest))
         if sender.drainers().isPresent():
             self._jvm.call(sender.drainers().get().awaitRest)
 
