@@ -70,7 +70,19 @@ groups:
           summary: "{{ $value }} tables that {{ $labels.instance }} writes to are suspended."
           description: >-
             QuestDB acknowledges their rows and shows none of them until ALTER TABLE ... RESUME WAL. The sink looks only
-            while rows flow, so this alert goes 10 minutes after the last look that found one.
+            while it is connected, so this alert goes 10 minutes after the last look that found one.
+          runbook: docs/monitoring.md#alerts
+
+      - alert: QuestdbSfInvisibleRows
+        expr: metrics_spark_driver_plugin_org_questdbsf_spark_SfPlugin_invisible_rows_Value > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} rows of {{ $labels.instance }} are acknowledged but not visible."
+          description: >-
+            QuestDB has been behind with a table's write-ahead log for five minutes. No row is lost, but queries miss the
+            newest ones. wal_tables() shows the table.
           runbook: docs/monitoring.md#alerts
 
       - alert: QuestdbSfBackpressure

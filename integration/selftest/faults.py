@@ -129,8 +129,8 @@ FAULTS = (
     Fault(
         "an acknowledgement counts for one frame too many",
         f"{ENGINE}/deliver/AckTracker.java",
-        "long fsn = context.plan().boundary(inFlight.fsnOf(sequence));\n      if",
-        "long fsn = context.plan().boundary(inFlight.fsnOf(sequence)) + 1;\n      if",
+        "acknowledge(context.plan().boundary(inFlight.fsnOf(sequence)));",
+        "acknowledge(context.plan().boundary(inFlight.fsnOf(sequence)) + 1);",
         (JUnit(("org.questdbsf.deliver.RandomScriptTest",)),),
     ),
     Fault(
@@ -227,8 +227,8 @@ FAULTS = (
     Fault(
         "a replaced table is written to through the old connection",
         f"{ENGINE}/deliver/UndecidedOks.java",
-        "case REPLACED -> replaced();",
-        "case REPLACED -> unchanged(lookup);",
+        "leaving |= lookup.result() == LookupResult.REPLACED;",
+        "",
         (JUnit(("org.questdbsf.table.TableReplacedTest",)),),
     ),
     Fault(

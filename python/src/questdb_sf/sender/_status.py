@@ -95,6 +95,8 @@ class Counters:
     """The highest number acknowledged, −1 when there is none."""
     handler_failures: int = 0
     """How often the error handler raised an exception."""
+    invisible_rows: int = 0
+    """Rows that the server has acknowledged but does not show yet, once it is a second behind."""
 
     @property
     def unacked_frames(self) -> int:
@@ -181,6 +183,7 @@ def counters_of(sender: Any) -> Counters:
         oldest_unacked_millis=int(sender.oldestUnackedMillis()),
         published_fsn=int(sender.publishedFsn()),
         acked_fsn=int(sender.ackedFsn()),
+        invisible_rows=int(sender.invisibleRows()),
     )
 
 

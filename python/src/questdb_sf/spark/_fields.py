@@ -561,7 +561,12 @@ class MetricFields:
 
     suspended_tables: int = 0
     """Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME
-    WAL. Checked only while rows are being sent. (tables)
+    WAL. Checked while rows are being sent, and until they are visible. (tables)
+    """
+
+    invisible_rows: int = 0
+    """Rows that the server has acknowledged but does not show yet, once it is a second behind
+    with their table's log. (rows)
     """
 
     drainers_active: int = 0

@@ -99,6 +99,7 @@ public final class LookupBench {
     TableCheck check = new TableCheck(new SqlOverHttp(config.connectSettings()));
     for (int i = 0; i < TABLES; i++) {
       check.require(TableSpec.builder(table(i)).designated("ts", QwpType.TIMESTAMP).build());
+      check.expect(table(i), 0, Long.MAX_VALUE);
     }
     return check.admit(endpoint);
   }
@@ -136,9 +137,10 @@ public final class LookupBench {
   private void lookUp(TableWatch watch, Load load) throws Exception {
     long now = System.nanoTime();
     boolean quiet = load == Load.QUIET;
-    OptionalLong since = load == Load.OPEN ? OptionalLong.of(now) : watch.dueSince(quiet, now);
+    OptionalLong since =
+        load == Load.OPEN ? OptionalLong.of(now) : watch.dueSince(null, quiet, now);
     if (since.isPresent()) {
-      watch.lookUp(new TableWatch.Query(since.getAsLong(), true, Set.of(), null));
+      watch.lookUp(new TableWatch.Query(since.getAsLong(), true, Set.of()));
     }
   }
 

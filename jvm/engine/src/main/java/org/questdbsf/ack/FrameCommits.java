@@ -18,7 +18,7 @@ final class FrameCommits {
   /** Called for a table that a message commits rows to. */
   @FunctionalInterface
   interface Visitor {
-    void commits(int table, int sentMillis);
+    void commits(int table, int rows, int sentMillis);
   }
 
   /** Sentinel table number: the message commits nothing. */
@@ -36,6 +36,7 @@ final class FrameCommits {
   private final FramePeek peek = new FramePeek();
   private final IntQueue commits = new IntQueue();
   private final IntQueue sentMillis = new IntQueue();
+  private final IntQueue rows = new IntQueue(); // of each commit, in their order
   private final ArrayDeque<int[]> several = new ArrayDeque<>();
   private final Set<Integer> group = new TreeSet<>();
   private TableNumbers tables = new TableNumbers();
@@ -51,6 +52,7 @@ final class FrameCommits {
   void begin() {
     commits.clear();
     sentMillis.clear();
+    rows.clear();
     several.clear();
     group.clear();
     Arrays.fill(groupRows, 0);
@@ -129,6 +131,9 @@ final class FrameCommits {
     if (table != SEVERAL) {
       commits.add(table);
       addCommit(table, 1);
+      if (table >= 0) {
+        rows.add(peek.rows());
+      }
       return;
     }
     allSimple = false;
@@ -165,13 +170,13 @@ final class FrameCommits {
     }
   }
 
-  private void gather(int table, int rows) {
+  private void gather(int table, int count) {
     if (table >= groupRows.length) {
       groupRows = Arrays.copyOf(groupRows, Math.max(table + 1, 2 * groupRows.length));
     }
-    if (rows > 0) {
+    if (count > 0) {
       group.add(table);
-      groupRows[table] += rows;
+      groupRows[table] += count;
     }
   }
 
@@ -181,6 +186,7 @@ final class FrameCommits {
             .mapToInt(Integer::intValue)
             .filter(table -> groupRows[table] < ROWS_COMMITTED_EARLY)
             .toArray();
+    Arrays.stream(committed).forEach(table -> rows.add((int) groupRows[table]));
     group.clear();
     Arrays.fill(groupRows, 0);
     if (committed.length == 0) {
@@ -200,11 +206,11 @@ final class FrameCommits {
     int millis = sentMillis.removeFirst();
     if (entry >= 0) {
       addCommit(entry, -1);
-      visitor.commits(entry, millis);
+      visitor.commits(entry, rows.removeFirst(), millis);
     } else if (entry == SEVERAL) {
       for (int table : several.removeFirst()) {
         addCommit(table, -1);
-        visitor.commits(table, millis);
+        visitor.commits(table, rows.removeFirst(), millis);
       }
     }
   }

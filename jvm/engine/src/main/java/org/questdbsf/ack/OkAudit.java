@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
 import org.questdbsf.qwp.Names;
@@ -46,6 +47,13 @@ public final class OkAudit {
     UNPROVEN
   }
 
+  /** Hears of each table that an OK accounts for. */
+  @FunctionalInterface
+  public interface Commits {
+    /** Receives the table's transaction, and the rows that it has got since the last OK. */
+    void committed(String table, long transaction, long rows, long now);
+  }
+
   /** Upper bound for one table, across all its writers. */
   private static final long MAX_TRANSACTIONS_PER_MILLI = 10;
 
@@ -72,6 +80,7 @@ public final class OkAudit {
 
     // State for the current OK.
     int commits;
+    long rows;
     int newestSent;
     long reported;
 
@@ -86,9 +95,13 @@ public final class OkAudit {
   private final List<Table> tables = new ArrayList<>();
   private final List<Table> touched = new ArrayList<>();
   private final Set<String> suspects = new HashSet<>();
+  private final Set<String> fallenShort = new HashSet<>();
+  private final Set<Table> moved = new HashSet<>();
+  private final Set<Table> unnamed = new HashSet<>(); // an OK did not name each of their commits
+  private Commits listener = (table, transaction, rows, now) -> {};
   private UnaryOperator<String> identities;
   private Supplier<ServerRelease> release;
-  private boolean exact;
+  private boolean complete;
   private long audited;
   private long beganNanos;
   private long lastLookup;
@@ -110,7 +123,12 @@ public final class OkAudit {
     inFlight.begin();
     tables.clear();
     touched.clear();
-    suspects.clear();
+    clearSuspects();
+  }
+
+  /** Sets who hears of the commits that OKs account for. */
+  public void onCommit(Commits next) {
+    listener = next;
   }
 
   /** Records that a dictionary message was sent. */
@@ -142,6 +160,12 @@ public final class OkAudit {
       }
     }
     return false;
+  }
+
+  /** Whether the next frame's table has commits in flight, so that one OK might cover several. */
+  public boolean wouldShareOk() {
+    int number = inFlight.tableOfNext();
+    return number >= 0 && inFlight.commitsOf(number) > 0;
   }
 
   /** Records that the next frame is sent although it {@link #shouldWait}. */
@@ -215,10 +239,24 @@ public final class OkAudit {
       }
     }
     Verdict worst = Verdict.PROVEN;
-    exact = inFlight.areAllSimple();
+    complete = true;
     for (Table table : touched) {
-      exact &= namesEachCommit(table) && table.reported > 0;
+      boolean named = inFlight.areAllSimple() && namesEachCommit(table);
+      complete &=
+          table.commits == 1
+              || table.transaction > 0 && table.reported == table.transaction + table.commits;
       Verdict verdict = validate(table, millis(now));
+      if (!named && verdict != Verdict.PROVEN) {
+        unnamed.add(table);
+      }
+      if (verdict.compareTo(Verdict.UNDECIDED) <= 0) {
+        listener.committed(table.name, table.reported, table.rows, now);
+      } else {
+        complete = false;
+        fallenShort.add(Names.fold(table.name));
+        (verdict == Verdict.MOVED ? moved : unnamed).add(table);
+      }
+      table.rows = 0;
       worst = verdict.compareTo(worst) > 0 ? verdict : worst;
       table.commits = 0;
       table.reported = 0;
@@ -227,8 +265,9 @@ public final class OkAudit {
     return worst;
   }
 
-  private void count(int number, int sentMillis) {
+  private void count(int number, int rows, int sentMillis) {
     Table table = tables.get(number);
+    table.rows += rows;
     if (table.commits++ == 0) {
       touched.add(table);
     }
@@ -290,11 +329,28 @@ public final class OkAudit {
   }
 
   /**
-   * Whether the last OK names each of its commits. A server names no commit that it discards, so
-   * the rows reached some table of their name.
+   * The tables that have {@link Verdict#MOVED}, and each of whose commits an OK has named since
+   * {@link #clearSuspects}. A server names no commit that it discards, so their rows reached some
+   * table of their name. Names in lower case.
    */
-  public boolean wasExact() {
-    return exact;
+  public Set<String> movedWithoutLoss() {
+    return moved.stream()
+        .filter(table -> !unnamed.contains(table))
+        .map(table -> Names.fold(table.name))
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Whether the last OK shows its rows to be stored even without a lookup. For each table it names
+   * its only commit, or a number that has risen by exactly its commits.
+   */
+  public boolean wasComplete() {
+    return complete;
+  }
+
+  /** The tables that an OK did not account for since {@link #clearSuspects}, in lower case. */
+  public Set<String> fallenShort() {
+    return Set.copyOf(fallenShort);
   }
 
   /**
@@ -307,6 +363,9 @@ public final class OkAudit {
 
   /** Records that all OKs so far are settled. */
   public void clearSuspects() {
+    fallenShort.clear();
+    moved.clear();
+    unnamed.clear();
     suspects.clear();
   }
 

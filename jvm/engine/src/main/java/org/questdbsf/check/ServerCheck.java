@@ -6,6 +6,7 @@ import java.util.StringJoiner;
 import org.questdbsf.config.EditDistance;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerRelease;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectFailure;
@@ -143,6 +144,8 @@ public final class ServerCheck {
       String build = String.valueOf(sql.query(endpoint, "SELECT build()").rows().get(0).get(0));
       report.ok(about, build);
       report.ok(about, ServerRelease.of(build).consequences());
+      RecordedTypes.problem(sql, endpoint, ServerRelease.of(build))
+          .ifPresent(problem -> report.warning(about, problem, RecordedTypes.GRANT));
       return true;
     } catch (SqlFailure failure) {
       report.warning(

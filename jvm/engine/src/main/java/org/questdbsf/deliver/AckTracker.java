@@ -1,6 +1,8 @@
 package org.questdbsf.deliver;
 
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.questdbsf.ack.InFlight;
 import org.questdbsf.ack.OkAudit;
 import org.questdbsf.config.Policy;
@@ -11,14 +13,15 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.ws.DurableAckLedger;
 import org.questdbsf.net.ws.ServerReply;
 import org.questdbsf.net.ws.ServerReply.TableTxn;
+import org.questdbsf.qwp.Names;
 import org.questdbsf.reject.Category;
 import org.questdbsf.reject.Refusal.Retryability;
 import org.questdbsf.reject.SenderError;
 import org.questdbsf.reject.TableActivity;
+import org.questdbsf.replay.ReplayPlan;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
-import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableWatch;
 import org.questdbsf.table.TableWatch.LookupResult;
 import org.slf4j.Logger;
@@ -46,6 +49,9 @@ final class AckTracker {
   private TableWatch watch;
   private final UndecidedOks undecided;
   private final DurableAckLedger durableAcks = new DurableAckLedger();
+
+  /** Frames behind the head that a server has stored, while an earlier one must be sent again. */
+  private final NavigableSet<Long> stored = new TreeSet<>();
 
   private boolean durable;
   private AdmittedConnection admitted;
@@ -77,6 +83,7 @@ final class AckTracker {
     durable = next.connection().durableAck();
     durableAcks.reset();
     undecided.begin(next);
+    audit.onCommit(watch::committed);
     // In durable mode the audit gets no table identities. A lookup could not explain a shortfall
     // there, because SQL cannot say which transaction must become durable.
     audit.begin(
@@ -100,7 +107,8 @@ final class AckTracker {
     if (verdict == OkAudit.Verdict.UNPROVEN) {
       verdict = reassess(ok);
     }
-    if (verdict == OkAudit.Verdict.UNPROVEN) {
+    if (verdict == OkAudit.Verdict.UNPROVEN
+        && (durable || !watch.hasOthersThan(audit.fallenShort()))) {
       throw reject(ours);
     }
     if (!undecided.holds(ours, verdict, now)) {
@@ -124,15 +132,8 @@ final class AckTracker {
       accept(decision.accepted().get(i));
     }
     ServerReply.Ok unexplained = decision.unexplained();
-    AdmissionDenied denied = decision.denied();
-    if (denied != null) {
-      if (unexplained != null) {
-        context.inbox().offer(countRejection(unexplained));
-      }
-      if (denied.terminal()) {
-        throw context.admissionDenied(denied, admitted.host());
-      }
-      throw Disconnect.transport(denied.getMessage());
+    if (decision.spared() != null && !durable) {
+      spare(decision.spared());
     }
     if (unexplained != null && inFlight.fsnOf(unexplained.sequence()) > inFlight.okFsn()) {
       throw reject(unexplained);
@@ -146,6 +147,30 @@ final class AckTracker {
     return decision.tables() == LookupResult.ALTERED;
   }
 
+  private void spare(UndecidedOks.Spared spared) {
+    long last = inFlight.fsnOf(spared.sequence());
+    for (long fsn = context.head(); fsn <= last; fsn++) {
+      String table = context.peek(fsn).table();
+      ReplayPlan.Unit unit = context.plan().unitOf(fsn);
+      if (table != null
+          && unit.first() == unit.last()
+          && !spared.except().contains(Names.fold(table))) {
+        stored.add(fsn);
+      }
+    }
+    long leading = ring.ackedFsn();
+    while (stored.contains(leading + 1)) {
+      leading++;
+    }
+    inFlight.ok(leading);
+    acknowledge(leading);
+  }
+
+  /** Whether a frame's rows are in their table, although the watermark has not passed it. */
+  boolean isStored(long fsn) {
+    return !stored.isEmpty() && stored.contains(fsn);
+  }
+
   void onDurableAck(ServerReply.DurableAck ack) {
     if (durable) {
       acknowledgeSequence(durableAcks.onDurableAck(audit.known(ack.tables())));
@@ -155,14 +180,19 @@ final class AckTracker {
 
   private void acknowledgeSequence(long sequence) {
     if (sequence >= 0) {
-      long before = ring.ackedFsn();
-      long now = clock.nanoTime();
-      long fsn = context.plan().boundary(inFlight.fsnOf(sequence));
-      if (fsn > before) {
-        context.counters().framesAcked.add(fsn - before);
-        context.times().acknowledged(before + 1, fsn, now, context.counters());
-        context.counters().bytesSettled.add(inFlight.releaseBytes(fsn));
-        ring.acknowledge(fsn);
+      acknowledge(context.plan().boundary(inFlight.fsnOf(sequence)));
+    }
+  }
+
+  private void acknowledge(long fsn) {
+    long before = ring.ackedFsn();
+    if (fsn > before) {
+      context.counters().framesAcked.add(fsn - before);
+      context.times().acknowledged(before + 1, fsn, clock.nanoTime(), context.counters());
+      context.counters().bytesSettled.add(inFlight.releaseBytes(fsn));
+      ring.acknowledge(fsn);
+      if (!stored.isEmpty()) {
+        stored.headSet(fsn, true).clear();
       }
     }
   }
@@ -243,7 +273,7 @@ final class AckTracker {
     String text =
         ("the acknowledgement of frames %s to %s proves nothing for table '%s': it %s. The table"
                 + " may have been dropped, renamed or recreated, and rows discarded; or a frame"
-                + " reached the server's qwp.max.uncommitted.rows. All unacknowledged frames are"
+                + " reached the server's qwp.max.uncommitted.rows. Its unacknowledged frames are"
                 + " sent again through a new connection, which may duplicate rows")
             .formatted(first, last, table, audit.reason());
     Frames frames = new Frames(first, last, table, 0);

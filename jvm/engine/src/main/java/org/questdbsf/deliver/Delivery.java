@@ -2,6 +2,7 @@ package org.questdbsf.deliver;
 
 import java.time.Instant;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
@@ -148,6 +149,12 @@ public final class Delivery implements AutoCloseable {
   public SenderState state() {
     Optional<SfException> failure = ring.failure(); // first: the loop fails before its ring
     SenderState loopState = context.progress().state();
+    AdmissionCheck.Wait wait = context.admission().awaited();
+    if (wait != null && loopState.kind() == SenderState.Kind.OK) {
+      loopState =
+          new SenderState(
+              SenderState.Kind.UNANSWERED, wait.since(), wait.cause(), loopState.host(), 0);
+    }
     if (failure.isPresent() && loopState.kind() != SenderState.Kind.FAILED) {
       return impaired(SenderState.Kind.FAILED, 0, failure.get().getMessage(), loopState);
     }
@@ -260,7 +267,10 @@ public final class Delivery implements AutoCloseable {
       failure = closeFailure(e);
     }
     boolean stopped = stop(StopSignal.Stop.CLOSE);
-    long abandoned = unpublished.getAsInt() + (stopped ? unackedRowsInMemory() : 0);
+    long answered = Math.max(ring.ackedFsn(), context.progress().unverifiedFsn());
+    long unverified = stopped ? rowsInMemory(context.head(), answered) : 0;
+    long abandoned =
+        unpublished.getAsInt() + (stopped ? rowsInMemory(answered + 1, ring.publishedFsn()) : 0);
     SfException atRelease = release(stopped);
     warnOfDropped();
     try {
@@ -269,8 +279,8 @@ public final class Delivery implements AutoCloseable {
       failure = terminal;
     }
     failure = failure != null ? failure : atRelease;
-    if (abandoned > 0 && context.config().closeFlushTimeoutMillis() > 0) {
-      throw abandoned(abandoned, failure);
+    if (abandoned + unverified > 0 && context.config().closeFlushTimeoutMillis() > 0) {
+      throw abandoned(abandoned, unverified, failure);
     }
     if (failure != null) {
       throw failure;
@@ -278,21 +288,30 @@ public final class Delivery implements AutoCloseable {
   }
 
   /** Reads the frames, so the loop must have stopped and the ring must be open. */
-  private long unackedRowsInMemory() {
+  private long rowsInMemory(long first, long last) {
     long rows = 0;
-    for (long fsn = ring.ackedFsn() + 1; storage == ring && fsn <= ring.publishedFsn(); fsn++) {
+    for (long fsn = first; storage == ring && fsn <= last; fsn++) {
       rows += context.peek(fsn).rows();
     }
     return rows;
   }
 
   /** An error that the caller has not seen yet keeps its code, since it says what to fix. */
-  private SfException abandoned(long rows, SfException failure) {
-    String loss =
-        ("closed with %s %s in memory that no server acknowledged; write %s again. To keep rows on"
-                + " disk, set sf_dir; to wait longer, call drain() first or raise"
-                + " close_flush_timeout_millis")
-            .formatted(rows, rows == 1 ? "row" : "rows", rows == 1 ? "it" : "them");
+  private SfException abandoned(long rows, long unverified, SfException failure) {
+    StringJoiner loss = new StringJoiner(", and ", "closed with ", "");
+    if (unverified > 0) {
+      loss.add(
+          ("%s that the server acknowledged but SQL could not confirm (stored, unless a table was"
+                  + " dropped meanwhile)")
+              .formatted(unverified + (unverified == 1 ? " row" : " rows")));
+    }
+    if (rows > 0) {
+      loss.add(
+          ("%s %s in memory that no server acknowledged; write %s again. To keep rows on disk, set"
+                  + " sf_dir; to wait longer, call drain() first or raise"
+                  + " close_flush_timeout_millis")
+              .formatted(rows, rows == 1 ? "row" : "rows", rows == 1 ? "it" : "them"));
+    }
     if (failure != null) {
       String text = failure.detail().replaceFirst("\\.$", "") + ". The sender was " + loss;
       return new SfException(failure.code(), text, failure.getCause());
@@ -341,7 +360,11 @@ public final class Delivery implements AutoCloseable {
           millis,
           ring.ackedFsn() + 1,
           published,
-          storage == ring ? "they are lost" : "they stay in the slot");
+          storage != ring
+              ? "they stay in the slot"
+              : context.progress().unverifiedFsn() > ring.ackedFsn()
+                  ? "those that the server has not answered are lost"
+                  : "they are lost");
     }
   }
 

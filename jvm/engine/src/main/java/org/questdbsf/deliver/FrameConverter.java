@@ -58,14 +58,22 @@ final class FrameConverter {
     this.context = context;
   }
 
+  /** Forgets the tables of the last connection. */
+  void begin() {
+    taken.clear();
+  }
+
   /** Returns null if the frame is to be sent as it is. The bytes must outlive the result. */
   Replacement convert(long fsn, byte[] bytes, int offset, int length, AdmittedConnection admitted) {
     peek.read(bytes, offset, length);
     String table = peek.table();
     SchemaMatch match = table == null ? null : admitted.watch().match(table);
-    if (match == null
-        || peek.rows() == 0
-        || isTaken(taken.get(table), match, bytes, offset + length)) {
+    if (match == null || peek.rows() == 0) {
+      return null;
+    }
+    boolean writable =
+        Math.max(0, admitted.watch().oldestMicros(table)) >= match.readOnly().writableFrom();
+    if (writable && isTaken(taken.get(table), match, bytes, offset + length)) {
       return null;
     }
     StoredFrame frame =
@@ -73,7 +81,7 @@ final class FrameConverter {
     if (frame == null) {
       return null; // another client's frame: the server checks it
     }
-    if (match.takesAnyLike(frame) && match.takesTimes(frame)) {
+    if (match.takesAnyLike(frame) && (writable || match.takesTimes(frame))) {
       taken.put(
           table, new Taken(match, Arrays.copyOfRange(bytes, peek.schemaAt(), frame.dataAt())));
       return null;
@@ -102,7 +110,7 @@ final class FrameConverter {
   }
 
   private boolean isTaken(Taken last, SchemaMatch match, byte[] bytes, int end) {
-    if (last == null || !last.match.equals(match) || match.readOnly().writableFrom() > 0) {
+    if (last == null || !last.match.equals(match)) {
       return false;
     }
     int to = Math.min(end, peek.schemaAt() + last.schema.length);

@@ -16,6 +16,9 @@ import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
 import org.questdbsf.status.TerminalFailure;
+import org.questdbsf.table.AdmissionDenied;
+import org.questdbsf.table.TableWatch;
+import org.questdbsf.table.TableWatch.Obstacle;
 
 /**
  * Sends frames and reads replies. Each connection starts at the first unacknowledged frame. One
@@ -51,6 +54,7 @@ final class FrameTransmitter {
   private final FramePeek peek = new FramePeek();
   private final RefusalHandler refusals;
   private final OkAudit audit = new OkAudit();
+  private final LookupWait wait;
   private final UndecidedOks undecided;
   private final AckTracker acks;
   private final FrameConverter converter;
@@ -71,6 +75,8 @@ final class FrameTransmitter {
   private long okBefore;
   private long alone; // a frame that waits until all earlier ones are acknowledged
   private boolean altered; // a table has changed under this connection
+  private boolean blocked; // the next frame waits for another lookup
+  private int pongsAtPing = -1; // of a PING that was sent during a wait for lookups
 
   FrameTransmitter(
       SendLoopContext context,
@@ -90,7 +96,8 @@ final class FrameTransmitter {
     this.stopAndWait = new StopAndWait(context.plan());
     this.refusals = new RefusalHandler(context, inFlight, stopAndWait, activity);
     this.turn = turn;
-    this.undecided = new UndecidedOks(context, stopSignal, inFlight, audit);
+    this.wait = new LookupWait(context);
+    this.undecided = new UndecidedOks(context, stopSignal, inFlight, audit, wait);
     this.acks = new AckTracker(context, inFlight, audit, undecided, refusals, activity);
     this.converter = new FrameConverter(context);
     this.symbols = context.symbols();
@@ -113,7 +120,10 @@ final class FrameTransmitter {
     mayWaitForOk = true;
     waitFor = -1;
     alone = -1;
-    altered = false;
+    altered = blocked = false;
+    pongsAtPing = -1;
+    wait.connected(clock.nanoTime());
+    converter.begin();
     okBefore = inFlight.okFsn();
     long pingMillis = context.config().durableAckKeepaliveIntervalMillis();
     keepalive =
@@ -130,6 +140,9 @@ final class FrameTransmitter {
         readEvents();
       }
       finish();
+    } catch (InterruptedException stopping) {
+      apply(undecided.withoutLookup());
+      throw stopping;
     } finally {
       noteProgress(); // frames may be settled on the way to a disconnect
     }
@@ -168,7 +181,11 @@ final class FrameTransmitter {
     } else if (reply instanceof ServerReply.DurableAck durable) {
       acks.onDurableAck(durable);
     } else if (reply instanceof ServerReply.Ok ok) {
+      boolean isNews = !audit.isAnswered(ok.sequence());
       acks.onOk(ok);
+      if (isNews && undecided.areStuck()) {
+        keepalive.progressed(clock.nanoTime());
+      }
       waitFor = -1; // the next frame looks again
       mayWaitForOk |= !ok.tables().isEmpty();
     }
@@ -180,6 +197,9 @@ final class FrameTransmitter {
       okBefore = inFlight.okFsn();
       keepalive.progressed(clock.nanoTime());
       turn.progressed();
+      if (!blocked) {
+        wait.end();
+      }
     }
     if (ring.ackedFsn() != ackedBefore) {
       ackedBefore = ring.ackedFsn();
@@ -192,8 +212,8 @@ final class FrameTransmitter {
   /** A loop leaves only when all that it has sent is acknowledged, so nothing is sent twice. */
   private boolean mustLeave() {
     boolean settled = inFlight.nextFsn() <= context.head();
-
-    return !audit.isInGroup() && turn.endIfDue(!context.hasRows()) && settled;
+    boolean stuck = blocked && wait.onConnection(clock.nanoTime()) >= LookupWait.NOTICEABLE;
+    return !audit.isInGroup() && turn.endIfDue(stuck || !context.hasRows()) && settled;
   }
 
   private boolean hasWork() {
@@ -205,6 +225,7 @@ final class FrameTransmitter {
             && stopAndWait.maySend(fsn, inFlight.okFsn(), ring.ackedFsn())
             && !turn.isOver()
             && !undecided.awaitsExplanation()
+            && !(blocked && wait.untilRetry(clock.nanoTime()) > 0)
             && !waitsToBeHead(fsn)
             && !waitsForFirstOk());
   }
@@ -223,47 +244,67 @@ final class FrameTransmitter {
     return waits && fsn > ring.ackedFsn() + 1;
   }
 
-  /**
-   * A frame is not sent on a guess. If its lookup has failed, it waits for the earlier frames, and
-   * then a new connection treats the failure as any outage.
-   */
-  private boolean waitsForLookup(long fsn) throws Disconnect {
-    if (undecided.failure() == null) {
-      return false;
-    }
-    if (fsn == context.head()) {
-      throw Disconnect.transport(undecided.failure());
-    }
-    // The server acknowledges a deferred group only at its end.
-    alone = audit.isInGroup() ? alone : fsn;
-    return alone == fsn;
-  }
-
   private void sendFrames() throws Disconnect, TerminalFailure, InterruptedException {
     skipRetired();
     for (int sent = 0; sent < FRAMES_PER_PASS && hasWork(); sent++) {
       if (stopSignal.stopping()) {
         return;
       }
-
-      apply(undecided.beforeFrame());
       long fsn = inFlight.nextFsn();
-      if (waitsForLookup(fsn) || waitsToBeHead(fsn)) {
-        return;
-      }
-      if (altered && !inFlight.fresh()) {
-        throw Disconnect.of(Disconnect.Kind.PLANNED, "a column was removed or has another type");
-      }
-      altered = false;
-      if (symbols.begins(fsn)) {
-        if (!inFlight.fresh()) {
-          throw Disconnect.of(
-              Disconnect.Kind.PLANNED, "the next frames need a new symbol dictionary");
-        }
-        symbols.enter(fsn);
-      }
       send(fsn, ring.frameLength(fsn));
       skipRetired();
+    }
+  }
+
+  /**
+   * Makes the lookup that a frame needs, and says whether the frame may be sent now.
+   *
+   * @param table null if it has none or several
+   */
+  private boolean isCleared(long fsn, String table)
+      throws Disconnect, TerminalFailure, InterruptedException {
+    apply(undecided.beforeFrame(table));
+    if (undecided.awaitsExplanation() || waitsForTable(fsn, table) || waitsToBeHead(fsn)) {
+      return false;
+    }
+    if (altered && !inFlight.fresh()) {
+      throw Disconnect.of(Disconnect.Kind.PLANNED, "the server holds outdated writers of tables");
+    }
+    altered = false;
+    return true;
+  }
+
+  /**
+   * A frame is not sent on a guess: it waits on this connection until a lookup clears it. A table
+   * that can never take it ends the loop only after the earlier frames are acknowledged.
+   */
+  private boolean waitsForTable(long fsn, String table) throws TerminalFailure {
+    try {
+      Obstacle obstacle = admitted.watch().obstacle(table);
+      blocked = obstacle != null;
+      if (blocked) {
+        wait.met(obstacle, clock.nanoTime(), admitted.host());
+      } else if (!undecided.areStuck()) {
+        wait.end();
+      }
+      return blocked;
+    } catch (AdmissionDenied denied) {
+      // The server acknowledges a deferred group only at its end.
+      if (fsn == context.head() || audit.isInGroup()) {
+        throw context.admissionDenied(denied, admitted.host());
+      }
+      alone = fsn;
+      return true;
+    }
+  }
+
+  private void enterDictionary(long fsn) throws Disconnect {
+    if (symbols.begins(fsn)) {
+      if (!inFlight.fresh()) {
+        throw Disconnect.of(
+            Disconnect.Kind.PLANNED, "the next frames need a new symbol dictionary");
+      }
+      symbols.enter(fsn);
     }
   }
 
@@ -297,22 +338,29 @@ final class FrameTransmitter {
       int offset = message.arrayOffset() + message.writerIndex();
       ring.copyFrame(fsn, message.array(), offset);
       peek.read(message.array(), offset, length);
-
-      FrameConverter.Replacement replacement =
-          converter.convert(fsn, message.array(), offset, length, admitted);
-      if (replacement != null
-          && !replacement.converted().faults().isEmpty()
-          && admitted.watch().match(peek.table()).readOnly().unknownBefore() > 0) {
-        apply(undecided.beforeBackfill(peek.table())); // its rows may only be old
-        waitsForLookup(fsn);
+      final String table = peek.table();
+      final boolean isStored = acks.isStored(fsn);
+      final boolean hasRows = peek.tableCount() > 0 && !isStored;
+      if (hasRows && !isCleared(fsn, table)) {
         return;
       }
+      enterDictionary(fsn);
+      if (isStored) { // later frames still need its symbols, and its number an OK
+        catchUp();
+        sendInstead(List.of(peek.withoutTables()));
+        inFlight.sentFrame(length);
+        keepalive.sent(clock.nanoTime());
+        return;
+      }
+      FrameConverter.Replacement replacement =
+          converter.convert(fsn, message.array(), offset, length, admitted);
       if (replacement != null && replacement.goesAlone() && fsn > context.head()) {
         alone = fsn;
         return;
       }
       audit.next(message.array(), offset, length);
-      if (audit.shouldWait() && admitted.watch().release().isEmpty()) {
+      if (audit.shouldWait() && admitted.watch().release().isEmpty()
+          || undecided.needsSingleOks() && audit.wouldShareOk()) {
         if (mayWaitForOk) {
           waitFor = inFlight.lastSequence();
           waitUntil = clock.nanoTime() + ACK_WAIT_NANOS;
@@ -323,9 +371,9 @@ final class FrameTransmitter {
       if (replacement != null) {
         converter.settleRefused(replacement, admitted.host());
       }
-      if (catchUp != null && inFlight.fresh()) {
-        int known = peek.deltaStart();
-        sendDictionary(symbols.shipping(), Math.max(known, symbols.catchUp()));
+      catchUp();
+      if (hasRows) {
+        admitted.watch().sending(table);
       }
       if (replacement == null) {
         message.writerIndex(message.writerIndex() + length);
@@ -351,6 +399,14 @@ final class FrameTransmitter {
     keepalive.sent(now);
     if (audit.isInGroup()) {
       keepalive.progressed(now); // the server acknowledges a group only at its end
+    }
+  }
+
+  /** Sends a new connection the symbols that the inspected frame needs. */
+  private void catchUp() throws Disconnect {
+    if (catchUp != null && inFlight.fresh()) {
+      int known = peek.deltaStart();
+      sendDictionary(symbols.shipping(), Math.max(known, symbols.catchUp()));
     }
   }
 
@@ -402,16 +458,23 @@ final class FrameTransmitter {
     long now = clock.nanoTime();
     noProgress.check(now);
     QwpConnection connection = admitted.connection();
+    // Durable confirmations take longer, and OKs that wait for SQL say nothing against the server.
     long settled = Math.max(ring.ackedFsn(), inFlight.okFsn());
-    keepalive.unacknowledged(inFlight.sent(settled + 1), now); // durable confirmations take longer
+    boolean owesOk =
+        inFlight.sent(settled + 1) && !(undecided.areStuck() && undecided.coverAllSent());
+    keepalive.unacknowledged(owesOk || wait.isWaiting() && pongsAtPing == connection.pongs(), now);
     boolean pending = acks.confirmationsPending();
     apply(undecided.betweenFrames(pending));
+    limitWait();
     KeepaliveMonitor.Verdict verdict = keepalive.check(now, pending);
     long waited = keepalive.waited(now);
     switch (verdict) {
-      case DEAD ->
-          throw refusals.unacknowledged(admitted.host(), keepalive.lacksConfirmations(now));
+      case DEAD -> {
+        apply(undecided.withoutLookup());
+        throw refusals.unacknowledged(admitted.host(), keepalive.lacksConfirmations(now));
+      }
       case PING -> {
+        pongsAtPing = wait.isWaiting() ? connection.pongs() : -1;
         connection.ping();
         keepalive.pinged(now);
       }
@@ -422,14 +485,48 @@ final class FrameTransmitter {
     }
     long nanos = keepalive.nanosToNextCheck(now, pending);
     nanos = Math.min(nanos, undecided.untilLookup(clock.nanoTime()));
+    nanos = Math.min(nanos, untilVisibleRows());
+    if (blocked && wait.untilRetry(clock.nanoTime()) > 0) {
+      nanos = Math.min(nanos, Math.max(1, wait.untilRetry(clock.nanoTime())));
+    }
     if (!audit.isAnswered(waitFor) && mayWaitForOk) {
       nanos = Math.max(1, Math.min(nanos, waitUntil - now));
     }
     mailbox.await(nanos, () -> hasWork() || mustLeave());
   }
 
+  /** Ends a wait for lookups that is over its budget, or that another server may end sooner. */
+  private void limitWait() throws Disconnect, TerminalFailure {
+    long now = clock.nanoTime();
+    if (wait.overBudget(now, admitted.host()) != null) {
+      TerminalFailure failure = wait.overBudget(now, admitted.host());
+      apply(undecided.withoutLookup());
+      throw failure;
+    }
+    long timeout = TimeUnit.MILLISECONDS.toNanos(context.config().ackTimeoutMillis());
+    if (wait.isForSql()
+        && wait.onConnection(now) >= timeout
+        && context.config().endpoints().size() > 1
+        && inFlight.nextFsn() <= context.head()) {
+      throw Disconnect.transport(wait.cause());
+    }
+  }
+
+  /** Looks for visible rows if that is due, and returns the nanoseconds until it is next. */
+  private long untilVisibleRows() throws InterruptedException {
+    TableWatch watch = admitted.watch();
+    if (watch.untilVisibleRows(clock.nanoTime()) <= 0) {
+      stopSignal.interruptibly(
+          () -> {
+            watch.lookForVisibleRows();
+            return null;
+          });
+    }
+    return Math.max(1, watch.untilVisibleRows(clock.nanoTime()));
+  }
+
   /** Closes the connection and processes the remaining replies. */
-  private void finish() throws TerminalFailure {
+  private void finish() throws Disconnect, TerminalFailure {
     boolean graceful = stopSignal.how() == StopSignal.Stop.CLOSE;
     admitted.connection().close(graceful ? CLOSE_MILLIS : DISCARD_MILLIS);
     for (Mailbox.Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
@@ -438,9 +535,10 @@ final class FrameTransmitter {
         try {
           read(reply.reply());
         } catch (Disconnect refusal) {
-          return; // ignore all replies after a refusal
+          break; // ignore all replies after a refusal
         }
       }
     }
+    apply(undecided.withoutLookup());
   }
 }

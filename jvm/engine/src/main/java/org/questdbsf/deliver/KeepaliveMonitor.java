@@ -55,7 +55,7 @@ final class KeepaliveMonitor {
     lastPing = now;
   }
 
-  /** Records whether any sent frame is unacknowledged. */
+  /** Records whether the server owes an answer: to a frame, or to a PING while lookups fail. */
   void unacknowledged(boolean any, long now) {
     if (any && !waiting) {
       waitingSince = now;

@@ -44,7 +44,7 @@ final class NoProgressLog {
 
   /** Call this periodically, and at least after every wait. */
   void check(long now) {
-    long unencoded = context.admission().isAwaited() ? 1 : 0;
+    long unencoded = context.admission().awaited() != null ? 1 : 0;
     String line = check(now, context.ring().ackedFsn(), context.ring().publishedFsn() + unencoded);
     if (line == null) {
       return;

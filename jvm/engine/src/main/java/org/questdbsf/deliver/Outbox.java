@@ -146,6 +146,11 @@ public final class Outbox {
     }
   }
 
+  /** Announces rows of a table that go into the next frame, or into one that soon follows it. */
+  public void expect(String table, long oldestMicros) {
+    context.admission().expect(table, nextFsn(), oldestMicros);
+  }
+
   /**
    * Publishes the first {@code length} bytes as a frame of {@code rows} rows. Waits for space in
    * the ring.
@@ -229,7 +234,7 @@ public final class Outbox {
     String host = state.host() == null ? "no host yet" : "host " + state.host();
     return switch (state.kind()) {
       case OK, BACKPRESSURE -> "publishing to " + host;
-      case UNANSWERED -> "unanswered since " + state.since() + " by " + host;
+      case UNANSWERED -> "unanswered since " + state.since() + " by " + host + ": " + state.cause();
       case REJECTING -> "refused since " + state.since() + " by " + host + ": " + state.cause();
       case RECONNECTING ->
           "reconnecting since %s (UTC), %s attempts, %s, last: %s"

@@ -151,6 +151,6 @@ record SendLoopContext(
 
   /** Whether rows wait for the server, in the ring or before they are encoded. */
   boolean hasRows() {
-    return ring.publishedFsn() >= head() || admission.isAwaited();
+    return ring.publishedFsn() >= head() || admission.awaited() != null;
   }
 }

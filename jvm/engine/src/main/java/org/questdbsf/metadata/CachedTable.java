@@ -11,6 +11,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.UnionQuery.Row;
@@ -32,10 +33,19 @@ final class CachedTable {
   /** What takes a question for each table, and for how many seconds an answer serves at most. */
   enum Detail {
     COLUMNS(60),
+    /** The last change of columns in its log. */
+    CHANGE(0),
     RECORD(300),
+    /** The start of its log, which may be that of a rebase. */
+    SEEDS(Integer.MAX_VALUE),
+    /** The last recorded table that had its name. */
+    NAMESAKE(Integer.MAX_VALUE),
     NEWEST_TIME(300),
     FIRST_PARTITIONS(300),
     ALL_PARTITIONS(300);
+
+    /** Only old rows need these. */
+    static final Set<Detail> OF_OLD_ROWS = Set.of(NEWEST_TIME, FIRST_PARTITIONS, ALL_PARTITIONS);
 
     final long maxAgeNanos;
 
@@ -56,6 +66,7 @@ final class CachedTable {
   final Map<Detail, Answer> answers = new EnumMap<>(Detail.class);
   TableEntry entry; // null if it is missing, or not listed yet
   TableDescription listed; // the entry without columns
+  TableLog log;
   long listedAt;
   long columnsAt; // when their names and types were last seen
   long usedAt;
@@ -63,16 +74,23 @@ final class CachedTable {
   private String checksum;
   private TableState state = TableState.MISSING;
   private boolean changed;
+  private long horizon; // of the state
+  private final long never;
 
   CachedTable(String name, long never) {
     this.name = name;
+    this.never = never;
     listedAt = columnsAt = usedAt = never;
+    log = new TableLog(never);
   }
 
   /** Takes the table's row of a listing; null if it has none. */
   void listed(TableEntry now, long at) {
     if (!Objects.equals(entry, now)) {
       answers.clear();
+      if (entry == null || now == null || !entry.identity().equals(now.identity())) {
+        log = new TableLog(never);
+      }
       changed = true;
       entry = now;
       listed = now == null ? null : now.describe(List.of(), false);
@@ -81,19 +99,24 @@ final class CachedTable {
     listedAt = at;
   }
 
-  /** Keeps the columns if they still have this checksum. */
-  void compare(String seen, long at) {
+  /** Keeps the columns if they still have this checksum, and says whether they have. */
+  boolean compare(String seen, long at) {
     if (checksum == null && answers.containsKey(Detail.COLUMNS)) {
       checksum = Long.toString(rows(Detail.COLUMNS).stream().mapToLong(CachedTable::hash).sum());
     }
     if (seen.equals(checksum)) {
       columnsAt = at;
     }
+    return seen.equals(checksum);
   }
 
   private static long hash(Row column) {
+    return hash(column.name() + ":" + column.value());
+  }
+
+  static long hash(String of) {
     try {
-      byte[] text = (column.name() + ":" + column.value()).getBytes(StandardCharsets.UTF_8);
+      byte[] text = of.getBytes(StandardCharsets.UTF_8);
       return new BigInteger(1, MessageDigest.getInstance("SHA-256").digest(text), 0, CHECKSUM_BYTES)
           .longValue();
     } catch (NoSuchAlgorithmException e) {
@@ -113,7 +136,12 @@ final class CachedTable {
       case NEWEST_TIME ->
           "max(%s)::long::string,null,false FROM %s"
               .formatted(identifier(listed.designated().orElseThrow()), identifier(entry.name()));
+      case CHANGE -> TableLog.lastChange(listed);
       case RECORD -> entry == null ? RecordedEntries.question(name) : null;
+      case SEEDS -> RecordedRebase.seeds(listed);
+      case NAMESAKE ->
+          RecordedRebase.namesake(
+              listed, wasRefused(Detail.SEEDS) || RecordedRebase.mayBeSeeds(rows(Detail.SEEDS)));
     };
   }
 
@@ -127,12 +155,44 @@ final class CachedTable {
             Detail.RECORD, (key, record) -> record.at == answer.at ? record : null);
       }
     }
+    if (detail == Detail.CHANGE && answer != null && !stopsWrites(detail, answer.failure)) {
+      String change = answer.rows.isEmpty() ? null : answer.rows.get(0).name();
+      log.scanned(change == null ? 0 : Long.parseLong(change), answer.at);
+    }
     answers.compute(detail, (key, old) -> answer);
     changed = true;
   }
 
+  /** Forgets what the record of types has said, because it has changed. */
+  void recordChanged() {
+    put(Detail.RECORD, null);
+    if (!rows(Detail.NAMESAKE).isEmpty()) {
+      put(Detail.NAMESAKE, null);
+    }
+  }
+
+  /** Whether it has rows, and the record has none about it. A rebase would look like that. */
+  boolean mayHaveNamesake() {
+    Answer record = answers.get(Detail.RECORD);
+    return listed != null
+        && listed.walEnabled()
+        && log.logged() > 0
+        && record != null
+        && record.failure == null
+        && !RecordedEntry.hasRows(listed, record.rows);
+  }
+
+  /** Whether a rebase decides how far to search for a namesake, and the log may begin with one. */
+  boolean needsSeeds() {
+    return mayHaveNamesake() && log.logged() > 1 && RecordedRebase.hasDistantPast(listed);
+  }
+
   private List<Row> rows(Detail detail) {
     return answers.containsKey(detail) ? answers.get(detail).rows : List.of();
+  }
+
+  boolean wasRefused(Detail detail) {
+    return answers.containsKey(detail) && answers.get(detail).failure != null;
   }
 
   /** Whether a write needs this answer. A user who may not ask for another loses only its guard. */
@@ -140,17 +200,23 @@ final class CachedTable {
     return failure != null && (detail == Detail.COLUMNS || !failure.isPermanent());
   }
 
-  /** Returns the same object until something changes. */
-  TableState state(boolean besideRecord, Clock clock) {
-    if (changed) {
-      TableState now = entry == null ? TableState.MISSING : assemble(besideRecord, clock);
+  /**
+   * Returns the same object until something changes.
+   *
+   * @param mayHideRecord whether the server may have a record that it does not list
+   */
+  TableState state(boolean besideRecord, boolean mayHideRecord, Clock clock) {
+    long horizonNow = ReadOnlyPartitions.horizon(clock);
+    if (changed || horizon != horizonNow) {
+      horizon = horizonNow;
+      TableState now = entry == null ? TableState.MISSING : assemble(besideRecord, mayHideRecord);
       state = now.equals(state) ? state : now;
       changed = false;
     }
     return state;
   }
 
-  private TableState assemble(boolean besideRecord, Clock clock) {
+  private TableState assemble(boolean besideRecord, boolean mayHideRecord) {
     for (Map.Entry<Detail, Answer> answer : answers.entrySet()) {
       if (stopsWrites(answer.getKey(), answer.getValue().failure)) {
         return TableState.of(null, answer.getValue().failure);
@@ -158,40 +224,61 @@ final class CachedTable {
     }
     TableDescription table = entry.describe(rows(Detail.COLUMNS), besideRecord);
     Answer record = answers.get(Detail.RECORD);
-    boolean recorded = record == null || !record.behind && record.failure == null;
-    List<Row> entries = rows(Detail.RECORD);
-    boolean inherits =
-        table.kind() == TableDescription.Kind.MATERIALIZED_VIEW
-            ? besideRecord
-            : !RecordedEntry.earlier(table, entries).isEmpty();
+    boolean current = record == null || !record.behind && record.failure == null;
+    boolean recorded =
+        switch (table.kind()) {
+          case TABLE ->
+              besideRecord
+                  ? current && record != null && !(mayHaveNamesake() && hasNamesake())
+                  : !mayHideRecord;
+          case MATERIALIZED_VIEW -> !besideRecord && !mayHideRecord;
+          default -> true;
+        };
     long unit =
         "TIMESTAMP_NS".equals(table.columns().get(table.designated().orElse(""))) ? 1000 : 1;
     return new TableState(
         table,
-        recorded && !inherits
-            ? RecordedEntry.applying(table, RecordedEntry.own(table, entries))
+        recorded
+            ? RecordedEntry.applying(table, RecordedEntry.own(table, rows(Detail.RECORD)))
             : null,
-        readOnly(table, clock),
+        readOnly(table),
         rows(Detail.NEWEST_TIME).stream()
             .filter(row -> row.name() != null)
             .mapToLong(row -> Long.parseLong(row.name()) / unit)
             .max()
             .orElse(Long.MIN_VALUE),
-        recorded && answers.values().stream().noneMatch(Answer::behind),
+        current && answers.values().stream().noneMatch(Answer::behind),
         null);
   }
 
-  /** Rows of the current and the last hour do not wait for the list of a long history. */
-  private ReadOnlyPartitions readOnly(TableDescription table, Clock clock) {
+  /** True also while that is unknown. */
+  private boolean hasNamesake() {
+    Answer namesake = answers.get(Detail.NAMESAKE);
+    return namesake == null || namesake.failure != null || !namesake.rows.isEmpty();
+  }
+
+  /** Whether rows can be written to it. */
+  boolean takesRows() {
+    return listed != null
+        && listed.kind() == TableDescription.Kind.TABLE
+        && listed.walEnabled()
+        && listed.designated().isPresent();
+  }
+
+  private ReadOnlyPartitions readOnly(TableDescription table) {
     List<Row> first = rows(Detail.FIRST_PARTITIONS);
-    boolean whole = first.size() < FEW_PARTITIONS || answers.containsKey(Detail.ALL_PARTITIONS);
-    long lastHour = TimeUnit.HOURS.toMicros(TimeUnit.MILLISECONDS.toHours(clock.epochMillis()) - 1);
+    boolean whole =
+        !takesRows()
+            || answers.containsKey(
+                hasLongHistory() || !answers.containsKey(Detail.FIRST_PARTITIONS)
+                    ? Detail.ALL_PARTITIONS
+                    : Detail.FIRST_PARTITIONS);
     List<String> names =
         Stream.concat(first.stream(), rows(Detail.ALL_PARTITIONS).stream())
             .filter(Row::flag)
             .map(Row::name)
             .toList();
-    return ReadOnlyPartitions.of(names, table.partitionBy(), whole ? 0 : lastHour);
+    return ReadOnlyPartitions.of(names, table.partitionBy(), whole ? 0 : horizon);
   }
 
   boolean hasLongHistory() {

@@ -20,18 +20,19 @@ import org.questdbsf.qwp.Names;
  * during a request.
  */
 final class HostTables {
-  /** A table that nobody asks for in this time is no longer in use. */
-  private static final long USE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** A table that nobody asks for in this time, and that of four listings, is no longer in use. */
+  private static final long USE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /** A statement has two lists of names. Above this size, their common prefix stands for them. */
-  private static final int MAX_LIST_BYTES = 2000;
+  /** A statement has four lists of names. Above this size, their common prefix stands for them. */
+  private static final int MAX_LIST_BYTES = 1000;
 
   final LookupPacer pacer;
   final Set<CachedTable> inUse = new LinkedHashSet<>();
   volatile ServerRelease release = ServerRelease.UNKNOWN;
   volatile long validFrom;
+  volatile boolean hidesLogs; // wal_tables() is refused for good
   private final NavigableMap<String, CachedTable> all = new TreeMap<>();
   private final long never;
   private String listedPrefix;
@@ -41,7 +42,7 @@ final class HostTables {
   record Scope(Set<String> names, String prefix) {
     static Scope of(SortedSet<String> names, boolean withNeighbours) {
       Scope exact = new Scope(names, null);
-      if (!withNeighbours && UnionQuery.bytes(exact.where()) <= MAX_LIST_BYTES) {
+      if (!withNeighbours && UnionQuery.bytes(exact.where("table_name")) <= MAX_LIST_BYTES) {
         return exact;
       }
       String first = names.first();
@@ -54,18 +55,20 @@ final class HostTables {
       return new Scope(Set.of(), first.substring(0, length));
     }
 
-    /** Also selects the record of types. */
-    String where() {
-      String listed =
-          Stream.concat(names.stream(), Stream.of(RecordedEntries.TABLE))
+    /** Selects the tables by a column that has their names. */
+    String condition(String column) {
+      return prefix != null
+          ? "starts_with(lower(%s),%s)".formatted(column, Sql.literal(prefix))
+          : names.stream()
               .map(Sql::literal)
-              .collect(Collectors.joining(",", " WHERE lower(table_name) IN (", ")"));
-      if (prefix == null) {
-        return listed;
-      }
-      return prefix.isEmpty()
+              .collect(Collectors.joining(",", "lower(" + column + ") IN (", ")"));
+    }
+
+    /** Also selects the record of types. */
+    String where(String column) {
+      return "".equals(prefix)
           ? ""
-          : listed + " OR starts_with(lower(table_name)," + Sql.literal(prefix) + ")";
+          : " WHERE %s OR %s='%s'".formatted(condition(column), column, RecordedEntries.TABLE);
     }
   }
 
@@ -97,17 +100,31 @@ final class HostTables {
         .filter(table -> listedPrefix != null && table.name.startsWith(listedPrefix));
   }
 
+  boolean isInUse(CachedTable table, long now) {
+    return now - table.usedAt <= USE_NANOS + 4 * pacer.lastNanos();
+  }
+
   /** Forgets the tables that nobody asks for. */
   void prune(long now) {
-    inUse.removeIf(table -> now - table.usedAt > USE_NANOS);
+    inUse.removeIf(table -> !isInUse(table, now));
     if (all.values()
         .removeIf(table -> now - TableCache.later(table.usedAt, table.listedAt) > KEEP_NANOS)) {
       listedPrefix = null;
     }
   }
 
-  /** Takes the rows of a listing that began at this time. */
-  void listed(Scope scope, List<Row> rows, long at) {
+  /** Forgets a table unless somebody has asked for it since this time. */
+  void forget(String name, long since) {
+    CachedTable table = all.get(name);
+    if (table != null && table.usedAt - since < 0) {
+      all.remove(name);
+      inUse.remove(table);
+      listedPrefix = null;
+    }
+  }
+
+  /** Takes the rows of a listing that began at this time, and the positions of their logs. */
+  void listed(Scope scope, List<Row> rows, List<Row> logs, long at) {
     Map<String, TableEntry> found = new HashMap<>();
     Set<String> covered =
         scope.prefix == null
@@ -116,10 +133,20 @@ final class HostTables {
     covered.forEach(name -> found.put(name, null));
     found.put(RecordedEntries.TABLE, null);
     rows.forEach(row -> found.put(Names.fold(row.name()), TableEntry.of(row)));
-    if (!Objects.equals(get(RecordedEntries.TABLE).entry, found.get(RecordedEntries.TABLE))) {
-      all.values().forEach(table -> table.put(CachedTable.Detail.RECORD, null));
+    Map<String, Row> positions = new HashMap<>();
+    logs.forEach(row -> positions.put(Names.fold(row.name()), row));
+    boolean recordChanged =
+        !Objects.equals(get(RecordedEntries.TABLE).entry, found.get(RecordedEntries.TABLE));
+    for (Map.Entry<String, TableEntry> one : found.entrySet()) {
+      CachedTable table = get(one.getKey());
+      table.listed(one.getValue(), at);
+      recordChanged |=
+          table.log.listed(positions.get(table.name), !table.missing && table.entry.suspended(), at)
+              && table.name.equals(RecordedEntries.TABLE);
     }
-    found.forEach((name, entry) -> get(name).listed(entry, at));
+    if (recordChanged) {
+      all.values().forEach(CachedTable::recordChanged);
+    }
     if (scope.prefix != null) {
       listedPrefix = scope.prefix;
       prefixListedAt = at;

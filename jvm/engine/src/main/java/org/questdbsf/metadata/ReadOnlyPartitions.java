@@ -15,13 +15,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.runtime.Clock;
 
 /**
  * The times for which a table's partitions are read-only. A server acknowledges rows for them, and
  * then discards the rows. Times are microseconds since 1970.
  *
- * <p>Listing partitions makes the server read their directories. So the list of a table with a long
- * history is left incomplete until a row is old enough to need it.
+ * <p>Listing partitions makes the server read their directories. So it is not asked until a row is
+ * older than the {@link #horizon}.
  *
  * @param ends the end of each read-only partition, by its start
  * @param unknownBefore the time before which the list may lack partitions; 0 if it is complete
@@ -30,6 +31,19 @@ public record ReadOnlyPartitions(NavigableMap<Long, Long> ends, long unknownBefo
     implements Serializable {
   public static final ReadOnlyPartitions NONE =
       new ReadOnlyPartitions(Collections.emptyNavigableMap(), 0);
+
+  /**
+   * The start of the previous full hour. Only older rows make a writer ask about partitions and the
+   * TTL, which is an hour at least and removes whole partitions.
+   */
+  public static long horizon(Clock clock) {
+    return TimeUnit.HOURS.toMicros(TimeUnit.MILLISECONDS.toHours(clock.epochMillis()) - 1);
+  }
+
+  /** Returns a copy that takes what it does not know to be writable. */
+  public ReadOnlyPartitions asFarAsKnown() {
+    return new ReadOnlyPartitions(ends, 0);
+  }
 
   /** Reads names such as {@code 2026-01-05}. A split partition's name goes on after that. */
   static ReadOnlyPartitions of(List<String> names, String partitionBy, long unknownBefore) {

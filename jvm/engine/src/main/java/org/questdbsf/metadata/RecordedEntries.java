@@ -4,16 +4,17 @@ import static java.util.stream.Collectors.joining;
 import static org.questdbsf.metadata.Sql.literal;
 
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.slf4j.Logger;
 
 /**
  * The rows of the table of recorded types on one server. This is a stored format, which
@@ -22,6 +23,9 @@ import org.questdbsf.net.sql.SqlOverHttp;
  * <p>QuestDB cannot delete a row, but it can drop a partition. So each table has a partition of its
  * own: its id counts the hours of the designated timestamp. The table has a write-ahead log,
  * because only such a table takes concurrent writers and reaches replicas.
+ *
+ * <p>The server maps the files of each partition that a query touches, and ends when it has too
+ * many mappings. So every statement here limits {@code table_key}.
  */
 record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   static final String TABLE = "questdb_sf_types";
@@ -33,15 +37,15 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
           + " column_name SYMBOL, column_type SYMBOL, spark_type SYMBOL, ntz_zone SYMBOL)"
           + " TIMESTAMP(table_key) PARTITION BY HOUR WAL DEDUP UPSERT KEYS(table_key, column_name)";
 
-  /** Also selects the rows of earlier tables, whose names are in the directories of these. */
   private static final String ENTRIES =
-      RecordedEntry.COLUMNS
-          + " FROM "
-          + TABLE
-          + " WHERE spark_type IS NOT NULL AND (%s OR table_name IN (SELECT"
-          + " split_part(directoryName,'~',1) FROM tables() WHERE %s))";
+      RecordedEntry.COLUMNS + " FROM " + TABLE + " WHERE table_key";
 
-  static final String BEHIND = UnionQuery.isBehind(TABLE);
+  static final String BEHIND = UnionQuery.isBehind("name=" + literal(TABLE));
+
+  /** How many ids back a new table looks for the rows of its predecessors. */
+  private static final int PREDECESSOR_IDS = 32;
+
+  private static final Logger LOG = EscapingLogger.of(RecordedTypes.class);
 
   /** With the longest names, a statement of so many rows still fits a request's header. */
   private static final int ROWS_PER_STATEMENT = 32;
@@ -51,25 +55,31 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
 
   private static final int ATTEMPTS = 20;
   private static final long PAUSE_MILLIS = 10;
-  private static final int FORBIDDEN = 403;
 
   /** The question of a {@link UnionQuery} for the entries of the tables with these ids. */
   static String question(List<Long> ids) {
-    return ENTRIES.formatted(
-        ids.stream().map(String::valueOf).collect(joining(",", "table_id IN (", ")")),
-        "id BETWEEN %s AND %s".formatted(Collections.min(ids), Collections.max(ids)));
+    return ids.stream().map(RecordedEntries::micros).collect(joining(",", ENTRIES + " IN (", ")"));
   }
 
   /** The question for a table whose id is not known yet, by its lower-case name. */
   static String question(String name) {
-    String named = "lower(table_name)=" + literal(name);
-    return ENTRIES.formatted(
-        "table_key=(SELECT (id*3600000000L)::timestamp FROM tables() WHERE " + named + ")", named);
+    return "%s=(SELECT (id*3600000000L)::timestamp FROM tables() WHERE lower(table_name)=%s)"
+        .formatted(ENTRIES, literal(name));
+  }
+
+  /** The condition for the tables that were created before one, back to an id. */
+  static String before(TableDescription table, long firstId) {
+    return "table_key>=%s AND table_key<%s"
+        .formatted(micros(Math.max(0, firstId)), micros(table.id()));
+  }
+
+  private static String micros(long id) {
+    return Long.toString(TimeUnit.HOURS.toMicros(id));
   }
 
   /**
    * The rows about a table, with all that was stored before the call; none if there is no record,
-   * or if this user may not read it.
+   * or, with a warning, if this login may not read it.
    *
    * @param patient false to take what is visible after a short wait
    * @throws SfException TABLE_SUSPENDED, if patient
@@ -77,7 +87,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   List<Row> read(TableDescription table, boolean patient) throws SqlFailure, InterruptedException {
     String question = question(List.of(table.id()));
     try {
-      Map<String, List<Row>> answers = UnionQuery.run(sql, host, List.of(BEHIND, question));
+      Map<String, List<Row>> answers = UnionQuery.run(sql, host, List.of(BEHIND, question), false);
       if (answers.get(BEHIND).isEmpty()) {
         return answers.get(question);
       }
@@ -86,30 +96,40 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
       } else {
         awaitBriefly(TABLE, APPLY_MILLIS);
       }
-      return UnionQuery.run(sql, host, List.of(question)).get(question);
+      return UnionQuery.run(sql, host, question);
     } catch (SqlFailure e) {
-      if (e.isTableMissing() || isDenied(e)) {
-        return List.of();
+      if (!e.isTableMissing() && !e.isDenied()) {
+        throw e;
       }
-      throw e;
+      if (e.isDenied() || TableCache.of(sql, host).release().hidesTables()) {
+        warnUnreadable(table, e.isDenied() ? e : null);
+      }
+      return List.of();
+    }
+  }
+
+  /** Warns once for each table; {@code denial} is null if the record only looks absent. */
+  void warnUnreadable(TableDescription table, SqlFailure denial) {
+    if (sql.context().warnOnce().isFirst(RecordedEntries.class, host + " " + table.name())) {
+      LOG.warn(
+          "Table '{}' on {}: {}. To get the types, {}.",
+          table.name(),
+          host,
+          RecordedTypes.unreadable(denial),
+          RecordedTypes.GRANT);
     }
   }
 
   /** The rows of a query; none if there is no record, or if this user may not read it. */
   List<List<Object>> rows(String query) throws SqlFailure, InterruptedException {
     try {
-      return sql.query(host, query).rows();
+      return sql.lookUp(host, query, false).rows();
     } catch (SqlFailure e) {
-      if (e.isTableMissing() || isDenied(e)) {
+      if (e.isTableMissing() || e.isDenied()) {
         return List.of();
       }
       throw e;
     }
-  }
-
-  static boolean isDenied(SqlFailure e) {
-    return e.httpStatus() == FORBIDDEN
-        || e.isStatementError() && String.valueOf(e.serverMessage()).contains("Access denied");
   }
 
   /**
@@ -174,7 +194,7 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         return;
       } catch (SqlFailure e) {
         missing |= e.isTableMissing();
-        boolean lasts = e.isUnanswered() || e.isNoSql() || isDenied(e);
+        boolean lasts = e.isUnanswered() || e.isNoSql() || e.isDenied();
         if (lasts || e.isStatementError() && !missing || attempt == ATTEMPTS) {
           throw e;
         }
@@ -194,13 +214,14 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   /**
-   * Removes the rows of earlier tables of this name, which others have dropped. Other names are
-   * left alone, because {@code tables()} may hide what this user may not see.
+   * Removes the rows of recent tables of this name, which others have dropped. Other names are left
+   * alone, because {@code tables()} may hide what this user may not see.
    */
   private void removePredecessors(TableDescription table, String name)
       throws SqlFailure, InterruptedException {
-    String earlier = "SELECT DISTINCT table_id FROM %s WHERE table_name = %s AND table_id < %s";
-    for (List<Object> row : rows(earlier.formatted(TABLE, literal(name), table.id()))) {
+    String earlier = "SELECT DISTINCT table_id FROM %s WHERE table_name = %s AND %s";
+    String recent = before(table, table.id() - PREDECESSOR_IDS);
+    for (List<Object> row : rows(earlier.formatted(TABLE, literal(name), recent))) {
       if (isGone((Long) row.get(0))) {
         drop((Long) row.get(0));
       }
@@ -208,13 +229,18 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   boolean isGone(long id) throws SqlFailure, InterruptedException {
-    return sql.query(host, "SELECT id FROM tables() WHERE id = " + id).rows().isEmpty();
+    return sql.lookUp(host, "SELECT id FROM tables() WHERE id = " + id, false).rows().isEmpty();
   }
 
-  /** Removes the rows of an earlier table, after giving this one some of them. */
+  /**
+   * Removes the rows of an earlier table, after giving this one some of them. If it gets none, a
+   * forgotten column marks it, so that nobody searches for its name again.
+   */
   void succeed(TableDescription table, long earlier, List<RecordedEntry> kept)
       throws SqlFailure, InterruptedException {
-    put(table, kept);
+    String time = table.designated().orElseThrow();
+    RecordedEntry mark = new RecordedEntry(time, table.columns().get(time), null);
+    put(table, kept.isEmpty() ? List.of(mark) : kept);
     drop(earlier);
     TableCache.of(sql, host).recordChanged(table.name());
     awaitBriefly(TABLE, APPLY_MILLIS);
@@ -232,8 +258,8 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   /** The statement with which a user gives a table the rows of an earlier one. */
   static String copyStatement(long earlier, TableDescription to) {
     return ("INSERT INTO %1$s SELECT '%2$s'::timestamp, %3$s, %4$s, table_name, column_name,"
-            + " column_type, spark_type, ntz_zone FROM %1$s WHERE table_id = %5$s")
-        .formatted(TABLE, key(to.id()), to.id(), literal(to.directory()), earlier);
+            + " column_type, spark_type, ntz_zone FROM %1$s WHERE table_key = '%5$s'")
+        .formatted(TABLE, key(to.id()), to.id(), literal(to.directory()), key(earlier));
   }
 
   /** Unlike {@link WalProgress#await}, gives up after this time even if the server advances. */

@@ -2,15 +2,12 @@ package org.questdbsf.metadata;
 
 import java.time.DateTimeException;
 import java.time.ZoneId;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.qwp.Names;
@@ -33,7 +30,8 @@ record RecordedEntry(String column, String columnType, RecordedType type) {
 
   /** The columns of a question about entries. Of these fields, only a zone has slashes. */
   static final String COLUMNS =
-      "concat(table_id,'/',table_name),concat(table_directory,'/',column_name,'/',column_type,'/',spark_type,'/',ntz_zone),false";
+      "concat(table_id,'/',table_name),concat(table_directory,'/',column_name,'/',column_type,'/',spark_type,'/',ntz_zone),spark_type"
+          + " IS NOT NULL";
 
   RecordedEntry {
     column = Names.fold(column);
@@ -74,36 +72,22 @@ record RecordedEntry(String column, String columnType, RecordedType type) {
 
   /** The entries of a table. One without a log moves to another directory when it is renamed. */
   static List<RecordedEntry> own(TableDescription table, List<Row> rows) {
-    String id = table.id() + "/";
-    String directory = table.walEnabled() ? table.directory() + "/" : "";
-    return rows.stream()
-        .filter(row -> row.name().startsWith(id) && row.value().startsWith(directory))
-        .map(RecordedEntry::of)
-        .toList();
+    return all(rows.stream().filter(row -> isOf(table, row)).toList());
   }
 
-  /**
-   * The entries of earlier tables, by their ids, that had the name under which this one got its
-   * directory. Only those that would give a type to one of its columns that has none.
-   */
-  static NavigableMap<Long, List<RecordedEntry>> earlier(TableDescription table, List<Row> rows) {
-    NavigableMap<Long, List<RecordedEntry>> earlier = new TreeMap<>();
-    Set<String> own = byColumn(own(table, rows)).keySet();
-    String name = "/" + table.directory().split("~", 2)[0];
-    for (Row row : rows) {
-      if (table.walEnabled()
-          && row.name().endsWith(name)
-          && Character.isDigit(row.name().charAt(0))) {
-        long id = Long.parseLong(row.name().split("/", 2)[0]);
-        RecordedEntry entry = of(row);
-        if (id < table.id()
-            && !own.contains(entry.column)
-            && !applying(table, List.of(entry)).isEmpty()) {
-          earlier.computeIfAbsent(id, key -> new ArrayList<>()).add(entry);
-        }
-      }
-    }
-    return earlier;
+  /** Whether a table has rows, if only for forgotten columns. */
+  static boolean hasRows(TableDescription table, List<Row> rows) {
+    return rows.stream().anyMatch(row -> isOf(table, row));
+  }
+
+  private static boolean isOf(TableDescription table, Row row) {
+    return row.name().startsWith(table.id() + "/")
+        && (!table.walEnabled() || row.value().startsWith(table.directory() + "/"));
+  }
+
+  /** The entries of all rows that are not forgotten. */
+  static List<RecordedEntry> all(List<Row> rows) {
+    return rows.stream().filter(Row::flag).map(RecordedEntry::of).toList();
   }
 
   /** The types of those columns that still have the type with which they were recorded. */

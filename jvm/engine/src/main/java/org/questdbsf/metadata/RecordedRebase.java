@@ -1,6 +1,5 @@
 package org.questdbsf.metadata;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
@@ -19,6 +18,10 @@ import org.slf4j.Logger;
  * table with more rows than its counted transactions can have brought was rebased. The counts end
  * with the server's process, so whoever first gets an answer stores it in the record. Without an
  * answer, the entries get a fault that asks the user.
+ *
+ * <p>Only a table without rows of its own looks for a namesake. That costs the server nothing if
+ * the name was never recorded. Otherwise it goes back table by table, and beyond {@link
+ * #RECENT_IDS} only if the log may begin with a rebase.
  */
 record RecordedRebase(RecordedEntries entries, TableDescription table) {
   private static final Logger LOG = EscapingLogger.of(RecordedRebase.class);
@@ -27,6 +30,8 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
 
   /** The two empty transactions are usually less than a millisecond apart. */
   private static final long SEED_GAP_MICROS = 250_000;
+
+  private static final int RECENT_IDS = 256;
 
   private enum Origin {
     CREATED,
@@ -41,19 +46,62 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
    */
   List<RecordedEntry> read(boolean patient) throws SqlFailure, InterruptedException {
     List<Row> rows = entries.read(table, patient);
-    List<RecordedEntry> all = new ArrayList<>(RecordedEntry.own(table, rows));
-    for (var earlier : RecordedEntry.earlier(table, rows).descendingMap().entrySet()) {
-      if (entries.isGone(earlier.getKey())) {
-        all.addAll(inherit(earlier.getKey(), earlier.getValue()));
-        break;
+    if (RecordedEntry.hasRows(table, rows) || !table.walEnabled() || !table.besideRecord()) {
+      return RecordedEntry.own(table, rows);
+    }
+    try {
+      for (Row namesake : ask(namesake(table, hasDistantPast(table) && mayHaveSeeds()))) {
+        long id = Long.parseLong(namesake.name());
+        if (entries.isGone(id)) {
+          return inherit(
+              id,
+              RecordedEntry.all(ask(RecordedEntries.question(List.of(id)))).stream()
+                  .filter(entry -> !RecordedEntry.applying(table, List.of(entry)).isEmpty())
+                  .toList());
+        }
+      }
+    } catch (SqlFailure e) {
+      if (!e.isTableMissing() && !e.isDenied()) {
+        throw e;
       }
     }
-    return all;
+    return List.of();
+  }
+
+  static boolean hasDistantPast(TableDescription table) {
+    return table.id() > RECENT_IDS;
+  }
+
+  /** The question for the id of the last recorded table with the name in this one's directory. */
+  static String namesake(TableDescription table, boolean distant) {
+    return ("table_id::string,null,false FROM %s WHERE table_name=%s AND %s"
+            + " LATEST ON table_key PARTITION BY table_name")
+        .formatted(
+            RecordedEntries.TABLE,
+            Sql.literal(table.directory().split("~", 2)[0]),
+            RecordedEntries.before(table, distant ? 0 : table.id() - RECENT_IDS));
+  }
+
+  /** The question for {@link #mayBeSeeds}. */
+  static String seeds(TableDescription table) {
+    return "sequencerTxn::string,timestamp::long::string,walId=1 AND rowCount IS NULL FROM(%s LIMIT %s)"
+        .formatted(TableLog.function(table), SEEDS);
+  }
+
+  /** A server may have deleted the start of the log. */
+  static boolean mayBeSeeds(List<Row> first) {
+    if (!first.isEmpty() && Long.parseLong(first.get(0).name()) > 1) {
+      return true;
+    }
+    return first.size() == SEEDS
+        && Long.parseLong(first.get(1).value()) - Long.parseLong(first.get(0).value())
+            < SEED_GAP_MICROS
+        && first.stream().allMatch(Row::flag);
   }
 
   private List<RecordedEntry> inherit(long id, List<RecordedEntry> earlier)
       throws SqlFailure, InterruptedException {
-    Origin origin = origin();
+    Origin origin = earlier.isEmpty() ? Origin.CREATED : origin();
     if (origin == Origin.UNKNOWN) {
       return earlier.stream().map(entry -> doubted(id, entry)).toList();
     }
@@ -86,25 +134,23 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
     try {
       return mayHaveSeeds() ? byCounts() : Origin.CREATED;
     } catch (SqlFailure e) {
-      if (e.isStatementError() || RecordedEntries.isDenied(e)) {
+      if (e.isStatementError() || e.isDenied()) {
         return Origin.UNKNOWN;
       }
       throw e;
     }
   }
 
-  /** A server may have deleted the start of the log. */
+  /** True also if the server does not show the log. */
   private boolean mayHaveSeeds() throws SqlFailure, InterruptedException {
-    List<List<Object>> first =
-        query(
-            "SELECT sequencerTxn, timestamp::long, walId, rowCount FROM %s LIMIT %s"
-                .formatted(log(), SEEDS));
-    if (!first.isEmpty() && (Long) first.get(0).get(0) > 1) {
-      return true;
+    try {
+      return mayBeSeeds(ask(seeds(table)));
+    } catch (SqlFailure e) {
+      if (e.isPermanent()) {
+        return true;
+      }
+      throw e;
     }
-    return first.size() == SEEDS
-        && (Long) first.get(1).get(1) - (Long) first.get(0).get(1) < SEED_GAP_MICROS
-        && first.stream().allMatch(txn -> txn.get(2).equals(1L) && txn.get(3) == null);
   }
 
   /**
@@ -129,7 +175,8 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
                 ("SELECT sum(CASE WHEN walId > 0 AND sequencerTxn <= %s THEN 1 ELSE 0 END),"
                         + " min(sequencerTxn) = 1 AND min(timestamp) > pg_postmaster_start_time(),"
                         + " max(structureVersion) FROM %s")
-                    .formatted(Math.max(SEEDS, (Long) found.get(0).get(2)), log()))
+                    .formatted(
+                        Math.max(SEEDS, (Long) found.get(0).get(2)), TableLog.function(table)))
             .get(0);
     long uncounted = (Long) logged.get(0) - counted;
     if (!Boolean.TRUE.equals(logged.get(1))) {
@@ -142,15 +189,11 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
     return keptName && uncounted == SEEDS && rows > mostRows ? Origin.REBASED : Origin.UNKNOWN;
   }
 
-  /**
-   * With the id in its text, because the server's cached plan stays with the table that it first
-   * met.
-   */
-  private String log() {
-    return "wal_transactions(%s) t%s".formatted(Sql.literal(table.name()), table.id());
+  private List<Row> ask(String question) throws SqlFailure, InterruptedException {
+    return UnionQuery.run(entries.sql(), entries.host(), question);
   }
 
   private List<List<Object>> query(String statement) throws SqlFailure, InterruptedException {
-    return entries.sql().query(entries.host(), statement).rows();
+    return entries.sql().lookUp(entries.host(), statement, false).rows();
   }
 }

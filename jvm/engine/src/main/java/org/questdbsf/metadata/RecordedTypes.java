@@ -20,13 +20,17 @@ import org.slf4j.Logger;
  * Records the Spark types of times and texts, because QuestDB's types do not distinguish them. The
  * record is one table in the database, keyed by the identity of each column's table.
  *
- * <p>The methods that change the record never throw, because a failure to record must not fail a
- * write. They log one warning instead. They may run in many processes at once. Column names may be
- * in any case.
+ * <p>A failure to change the record must not fail a write, so it is logged as one warning. They may
+ * run in many processes at once. Column names may be in any case.
  */
 public final class RecordedTypes {
   /** The table that holds the record. */
   public static final String TABLE = RecordedEntries.TABLE;
+
+  /** What lets a login use the record. */
+  public static final String GRANT =
+      "an administrator should run GRANT SELECT ON %s TO this login, and also grant INSERT if it creates tables or columns"
+          .formatted(TABLE);
 
   private static final Logger LOG = EscapingLogger.of(RecordedTypes.class);
 
@@ -49,9 +53,9 @@ public final class RecordedTypes {
 
   /**
    * The recorded columns of a table, by its own names for them. An entry applies only while its
-   * column has the type that it was recorded with. Empty if there is no record, or if this user may
-   * not read it. A materialized view has the types of the columns that it takes from its base
-   * table. Callers must heed {@link RecordedType#fault}.
+   * column has the type that it was recorded with. Empty if there is no record, and, with a
+   * warning, if this login may not read it. A materialized view has the types of the columns that
+   * it takes from its base table. Callers must heed {@link RecordedType#fault}.
    *
    * @throws SqlFailure if the server does not tell
    * @throws SfException TABLE_SUSPENDED if the server does not apply what was recorded
@@ -62,9 +66,41 @@ public final class RecordedTypes {
     if (!table.isOnDisk() || !isRecordable(table)) {
       return Map.of();
     }
+    if (!table.besideRecord() && TableCache.of(sql, host).release().hidesTables()) {
+      entries.warnUnreadable(table, null);
+      return Map.of();
+    }
     return table.kind() == TableDescription.Kind.TABLE
         ? RecordedEntry.applying(table, new RecordedRebase(entries, table).read(true))
         : ofView(entries, table);
+  }
+
+  /** Why this login cannot use the record, or may not be seeing it; empty if all is well. */
+  public static Optional<String> problem(SqlOverHttp sql, Endpoint host, ServerRelease release)
+      throws SqlFailure, InterruptedException {
+    try {
+      UnionQuery.run(sql, host, RecordedEntries.question(List.of(0L)));
+      return Optional.empty();
+    } catch (SqlFailure e) {
+      if (e.isTableMissing()) {
+        return release.hidesTables() ? Optional.of(unreadable(null)) : Optional.empty();
+      } else if (e.isDenied()) {
+        return Optional.of(unreadable(e));
+      }
+      throw e;
+    }
+  }
+
+  /** Describes a record that is denied, or that looks absent if {@code denial} is null. */
+  static String unreadable(SqlFailure denial) {
+    String cause =
+        denial == null
+            ? "this login sees no table %s, and this server hides tables without a grant"
+                .formatted(TABLE)
+            : "this login may not read table %s (%s)".formatted(TABLE, denial.describe());
+    return cause
+        + ". Columns that it records as Date or TimestampNTZ are taken for Timestamps, which shifts"
+        + " their values outside UTC";
   }
 
   private static Map<String, RecordedType> ofView(RecordedEntries entries, TableDescription view)
@@ -180,14 +216,17 @@ public final class RecordedTypes {
    * because every connection of the write calls this.
    *
    * @param exist false if the table was seen without the columns
+   * @param retries whether the caller will try again after a failure that may pass
+   * @throws SqlFailure only if it will
    */
   public static void recordForWrite(
       SqlOverHttp sql,
       Endpoint host,
       TableDescription table,
       List<NewColumn> columns,
-      boolean exist)
-      throws InterruptedException {
+      boolean exist,
+      boolean retries)
+      throws SqlFailure, InterruptedException {
     RecordedEntries entries = new RecordedEntries(sql, host);
     List<RecordedEntry> rows = new ArrayList<>();
     for (NewColumn column : columns) {
@@ -211,8 +250,15 @@ public final class RecordedTypes {
         TableDescription now = describe(entries, table.name());
         rows.removeIf(row -> now.id() != table.id() || typeOf(now, row.column()).isPresent());
       }
+      // A table with rows of its own inherits nothing, so these would end a doubt about a rebase.
+      stored.values().stream()
+          .filter(entry -> !rows.isEmpty() && entry.type().fault() != null)
+          .forEach(entry -> entry.type().orThrow());
       entries.put(table, table.name(), rows, exist);
     } catch (SqlFailure | SfException e) {
+      if (retries && e instanceof SqlFailure failure && !failure.isPermanent()) {
+        throw failure;
+      }
       List<String> names = rows.stream().map(RecordedEntry::column).toList();
       String key = host + " " + table.directory() + " " + names;
       if (sql.context().warnOnce().isFirst(RecordedTypes.class, key)) {
@@ -278,9 +324,9 @@ public final class RecordedTypes {
         server,
         notRecorded(from.name(), List.of()),
         entries -> {
-          List<RecordedEntry> rows = recent(entries, from);
-          rows.removeIf(row -> row.type().fault() != null); // a copy would settle the doubt
-
+          // An entry in doubt is left out, because a copy would settle the doubt.
+          List<RecordedEntry> rows =
+              recent(entries, from).stream().filter(row -> row.type().fault() == null).toList();
           if (!rows.isEmpty()) {
             entries.put(describe(entries, to), from.name(), rows, true);
           }
@@ -336,7 +382,7 @@ public final class RecordedTypes {
     return ("The Spark types of %s of table '%s' may not be recorded in table %s. Reads then give a"
             + " Date or a TimestampNTZ as a Timestamp, which differs outside UTC, nanoseconds"
             + " as a Long, and texts without their length and collation. To get the types, read"
-            + " with schema(...) or column_types")
+            + " with schema(...) or column_types. Recording needs SELECT and INSERT on that table")
         .formatted(columns.isEmpty() ? "the columns" : "columns " + columns, table, TABLE);
   }
 

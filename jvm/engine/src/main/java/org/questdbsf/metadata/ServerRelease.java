@@ -47,6 +47,11 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
     return number >= 10_002_000;
   }
 
+  /** Whether it treats a table as missing for a login that has no grant on it, as 4.1 does. */
+  public boolean hidesTables() {
+    return mayHavePolicies && number >= 10_001_000;
+  }
+
   /** What follows from the release, in words for {@code questdb-sf check}. */
   public String consequences() {
     return (number == 0 ? "its release is unknown: " : "in this release, ")

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.questdbsf.metadata.CachedTable.Detail;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -21,16 +20,14 @@ import org.questdbsf.runtime.Clock;
 public final class TableCache {
   /** Why tables are looked up, which decides what {@link TableLookup} asks. */
   public enum Purpose {
-    /** Only which table has the name. */
+    /** Only which table has the name, and the position of its log. */
     IDENTITY,
     /** Also its columns. */
     DESCRIPTION,
     /** Also its recorded types, and whether its log is applied. */
     READ,
-    /** All of its {@link TableState}, as do the following. */
+    /** What decides how rows are written to it, as do the following. */
     WRITE,
-    /** With the whole list of its read-only partitions. */
-    BACKFILL,
     /** For a producer that meets its tables one by one, so others are read ahead. */
     FIRST_ROW,
     /** For a new connection. This and the following also list the tables of other senders. */
@@ -52,8 +49,31 @@ public final class TableCache {
    * @param runBegan how new everything else must be
    * @param suspects tables that must be shown to exist, since servers list a dropped one for a
    *     moment
+   * @param backfilled tables for which there are rows before the {@link ReadOnlyPartitions#horizon}
+   * @param types whether the recorded types are needed
+   * @param busy whether frames are in flight, for which a long log may be settled less recently
    */
-  public record Need(Purpose purpose, long since, long runBegan, Set<String> suspects) {}
+  public record Need(
+      Purpose purpose,
+      long since,
+      long runBegan,
+      Set<String> suspects,
+      Set<String> backfilled,
+      boolean types,
+      boolean busy) {
+    /** The need of a caller that has no old rows, and sends no frames yet. */
+    public Need(Purpose purpose, long since, long runBegan, Set<String> suspects) {
+      this(purpose, since, runBegan, suspects, Set.of(), true, false);
+    }
+  }
+
+  /**
+   * The position of a table's write-ahead log, in transactions.
+   *
+   * @param settled whether the columns include all changes that were logged when the lookup was due
+   * @param changing whether the log is known to hold a change of columns that is not applied
+   */
+  public record Log(long applied, long logged, boolean settled, boolean changing) {}
 
   /**
    * The state of several tables, by lower-case name.
@@ -62,7 +82,12 @@ public final class TableCache {
    * @param nanos how long such a statement takes
    * @param serverNanos the part of that which is not due to the distance
    */
-  public record Lookup(Map<String, TableState> tables, long began, long nanos, long serverNanos) {}
+  public record Lookup(
+      Map<String, TableState> tables,
+      Map<String, Log> logs,
+      long began,
+      long nanos,
+      long serverNanos) {}
 
   private final SqlOverHttp sql;
   private final Endpoint host;
@@ -134,7 +159,14 @@ public final class TableCache {
   /** Forgets a table's recorded types, which this process has changed. */
   void recordChanged(String name) {
     synchronized (tables) {
-      tables.get(Names.fold(name)).put(Detail.RECORD, null);
+      tables.get(Names.fold(name)).recordChanged();
+    }
+  }
+
+  /** Forgets a table, named in lower case, unless somebody has asked for it since this time. */
+  public void forget(String name, long since) {
+    synchronized (tables) {
+      tables.forget(name, since);
     }
   }
 

@@ -37,7 +37,9 @@ import org.slf4j.Logger;
  * <p>One statement lists any number of tables. Each {@link Detail} takes a question for each table,
  * and these go into the same statement if they fit. If they do not, a checksum shows which tables
  * have other columns now, and further statements ask only for what is new or too old. One refused
- * question fails its whole statement, which is then split until the question stands alone.
+ * question fails its whole statement, which is then split until the question stands alone. A
+ * question whose cost grows with a table's history runs on another connection, so that it holds up
+ * no other table.
  */
 final class TableLookup {
   private static final Logger LOG = EscapingLogger.of(TableLookup.class);
@@ -51,9 +53,17 @@ final class TableLookup {
   private static final int FEW = 3;
 
   /** The room for the question about the record, and for the id of each table in it. */
-  private static final int RECORD_BYTES = 850;
+  private static final int RECORD_BYTES = 700;
 
-  private static final int ID_BYTES = 12;
+  private static final int ID_BYTES = 20;
+
+  /** After so many listings, a lookup leaves columns unsettled, and its caller asks again later. */
+  private static final int MOST_LISTINGS = 3;
+
+  /**
+   * While frames are in flight, a long log may be unsettled for so many times the cost of a scan.
+   */
+  private static final int SCANS_OF_SLACK = 100;
 
   /** The statuses with which a server refuses a question. */
   private static final Set<Integer> REFUSALS = Set.of(200, 400, 403, 500);
@@ -66,6 +76,14 @@ final class TableLookup {
 
     int bytes() {
       return text == null ? ID_BYTES : UnionQuery.bytes(text);
+    }
+
+    boolean isOfRecord() {
+      return detail == Detail.RECORD || detail == Detail.NAMESAKE;
+    }
+
+    boolean isSlow() {
+      return detail == Detail.ALL_PARTITIONS || detail == Detail.CHANGE && !table.log.isShort();
     }
   }
 
@@ -83,7 +101,7 @@ final class TableLookup {
   private final long validFrom;
   private final long since;
   private final boolean many;
-  private boolean hasListed;
+  private int listings;
 
   TableLookup(
       SqlOverHttp sql, Endpoint host, HostTables tables, Collection<String> names, Need need) {
@@ -114,25 +132,27 @@ final class TableLookup {
   }
 
   private Stream<CachedTable> inRun() {
-    return tables.inUse.stream().filter(table -> table.usedAt - validFrom >= 0);
+    return tables.inUse.stream()
+        .filter(table -> table.usedAt - validFrom >= 0 && tables.isInUse(table, asked));
   }
 
   Lookup run() throws SqlFailure, InterruptedException {
     while (true) {
       long pause;
+      boolean aside;
       synchronized (tables) {
         if (!mustList() && lacking(own()).findAny().isEmpty()) {
           return result();
         }
         pause = pause();
+        aside = !mustList() && lacking(own()).allMatch(Question::isSlow);
       }
       TimeUnit.NANOSECONDS.sleep(pause);
-      sql.exclusively(
-          host,
-          () -> {
-            ask(plan());
-            return null;
-          });
+      if (aside) {
+        sql.inTurnAside(host, () -> ask(planAside()));
+      } else {
+        sql.exclusively(host, () -> ask(plan()));
+      }
     }
   }
 
@@ -144,21 +164,45 @@ final class TableLookup {
 
   private Lookup result() {
     Map<String, TableState> states = new HashMap<>();
+    Map<String, TableCache.Log> logs = new HashMap<>();
     long began = clock.nanoTime();
     for (CachedTable table : own().toList()) {
       for (Detail detail : List.copyOf(table.answers.keySet())) {
-        boolean expires =
-            detail == Detail.ALL_PARTITIONS && purpose.atLeast(Purpose.WRITE)
-                || detail != Detail.COLUMNS
-                    && CachedTable.stopsWrites(detail, table.answers.get(detail).failure());
-        if (expires && isOld(table, detail)) {
+        if (expires(table, detail)) {
           table.put(detail, null);
         }
       }
-      states.put(table.name, table.state(tables.hasRecord(), clock));
+      states.put(table.name, table.state(tables.hasRecord(), tables.release.hidesTables(), clock));
+      logs.put(table.name, table.log.position(settledSince(table)));
       began = table.listedAt - began < 0 ? table.listedAt : began;
     }
-    return new Lookup(states, began, tables.pacer.lastNanos(), tables.pacer.serverNanos());
+    return new Lookup(states, logs, began, tables.pacer.lastNanos(), tables.pacer.serverNanos());
+  }
+
+  /** Whether an answer that this lookup did not renew must go, so that nobody relies on it. */
+  private boolean expires(CachedTable table, Detail detail) {
+    Answer answer = table.answers.get(detail);
+    if (detail != Detail.COLUMNS && CachedTable.stopsWrites(detail, answer.failure())) {
+      return isOld(table, detail);
+    }
+    if (!Detail.OF_OLD_ROWS.contains(detail) || !purpose.atLeast(Purpose.WRITE)) {
+      return false;
+    }
+    boolean quickToAsk = settles() && !table.hasLongHistory() && !needs(table, detail);
+    return isOld(table, detail) || quickToAsk && asked - answer.at() > SECOND;
+  }
+
+  /** Whether frames will rely on the columns. */
+  private boolean settles() {
+    return purpose == Purpose.CONNECTION || purpose == Purpose.FRAME;
+  }
+
+  private long settledSince(CachedTable table) {
+    return since - (need.busy() ? SCANS_OF_SLACK * table.log.scanNanos() : 0);
+  }
+
+  private boolean isUnsettled(CachedTable table) {
+    return settles() && table.takesRows() && !table.log.isSettledSince(settledSince(table));
   }
 
   private boolean needsColumns() {
@@ -167,43 +211,55 @@ final class TableLookup {
 
   /** Only a read's own statement asks whether the log is applied. */
   private boolean mustList() {
-    return purpose == Purpose.READ && !hasListed
-        || own()
-            .anyMatch(
-                table ->
-                    table.listedAt
-                                - (many && table.missing
-                                    ? later(since, need.since() - tables.pacer.lastNanos())
-                                    : since)
-                            < 0
-                        || !hasListed
-                            && needsColumns()
-                            && table.columnsAt - since < 0
-                            && !isOld(table, Detail.COLUMNS));
+    return purpose == Purpose.READ && listings == 0 || own().anyMatch(this::mustList);
+  }
+
+  private boolean mustList(CachedTable table) {
+    long listedSince =
+        many && table.missing ? later(since, need.since() - tables.pacer.lastNanos()) : since;
+    if (table.listedAt - listedSince < 0) {
+      return true;
+    }
+    if (!needsColumns() || isOld(table, Detail.COLUMNS)) {
+      return false;
+    }
+    return table.columnsAt - since < 0
+        ? listings == 0
+        : listings < MOST_LISTINGS && isUnsettled(table) && table.log.hasPassedTarget();
   }
 
   /** The details that the purpose needs. A table that is not listed yet is expected to exist. */
   private boolean needs(CachedTable table, Detail detail) {
     TableDescription listed = table.listed;
-    boolean plain = listed != null && listed.kind() == TableDescription.Kind.TABLE;
-    boolean writes = purpose.atLeast(Purpose.WRITE);
-    boolean written = writes && plain && listed.walEnabled() && listed.designated().isPresent();
+    boolean own = need.backfilled().contains(table.name);
+    boolean backfilled = own || readsAhead() && !need.backfilled().isEmpty();
+    boolean typed =
+        need.types()
+            && purpose.atLeast(Purpose.READ)
+            && purpose != Purpose.OK
+            && tables.hasRecord();
     return !table.missing
         && switch (detail) {
           case COLUMNS -> purpose != Purpose.IDENTITY;
-          case RECORD ->
-              (plain || listed == null) && purpose.atLeast(Purpose.READ) && tables.hasRecord();
+          case CHANGE ->
+              isUnsettled(table)
+                  && table.columnsAt - since >= 0
+                  && table.log.isWorthScanning(clock.nanoTime());
+          case RECORD -> typed && (listed == null || listed.kind() == TableDescription.Kind.TABLE);
+          case SEEDS -> typed && table.needsSeeds();
+          case NAMESAKE ->
+              typed
+                  && table.mayHaveNamesake()
+                  && !(table.needsSeeds() && isOld(table, Detail.SEEDS));
           case NEWEST_TIME ->
-              written && (listed.retention().value() > 0 || tables.release.mayHavePolicies());
-          // A read asks too if it is free, because the catalog may be loading the target of an
-          // INSERT.
+              backfilled
+                  && table.takesRows()
+                  && (listed.retention().value() > 0 || tables.release.mayHavePolicies());
           case FIRST_PARTITIONS ->
-              written
-                  || writes && listed == null
-                  || purpose == Purpose.READ
-                      && !hasListed
-                      && (listed == null || table.answers.containsKey(detail));
-          case ALL_PARTITIONS -> purpose == Purpose.BACKFILL && table.hasLongHistory();
+              backfilled
+                  && (table.takesRows() || listed == null)
+                  && !(table.hasLongHistory() && !isOld(table, detail));
+          case ALL_PARTITIONS -> own && table.hasLongHistory();
         };
   }
 
@@ -215,7 +271,9 @@ final class TableLookup {
     boolean doubted =
         CachedTable.stopsWrites(detail, answer.failure())
             || detail == Detail.COLUMNS && need.suspects().contains(table.name);
-    return answer.at() - (doubted ? since : later(validFrom, asked - detail.maxAgeNanos)) < 0;
+    boolean lasts = detail == Detail.SEEDS || detail == Detail.NAMESAKE; // as long as the table
+    long oldest = asked - detail.maxAgeNanos;
+    return answer.at() - (doubted ? since : lasts ? oldest : later(validFrom, oldest)) < 0;
   }
 
   private Stream<Question> questions(
@@ -241,13 +299,31 @@ final class TableLookup {
     if (table.entry == null) {
       return names.size() == 1 && !many && names.contains(table.name);
     }
-    if (answer != null && answer.failure() != null) {
+    if (table.wasRefused(detail)) {
       return false;
     }
-    return isOld(table, detail)
-        || needsColumns()
-            && (detail == Detail.COLUMNS
-                || detail != Detail.ALL_PARTITIONS && asked - answer.at() > SECOND);
+    return switch (detail) {
+      case COLUMNS -> needsColumns() || isOld(table, detail);
+      case NEWEST_TIME, FIRST_PARTITIONS -> isOld(table, detail) || asked - answer.at() > SECOND;
+      case RECORD, SEEDS, NAMESAKE -> isOld(table, detail);
+      case CHANGE, ALL_PARTITIONS -> false;
+    };
+  }
+
+  /** A log that stays behind is scanned in the same statement that lists it. */
+  private Stream<Question> withListing() {
+    return Stream.concat(
+        questions(own(), this::joinsListing),
+        own()
+            .filter(table -> isUnsettled(table) && table.log.lags())
+            .map(table -> new Question(table, Detail.CHANGE))
+            .filter(scan -> !scan.table.wasRefused(Detail.CHANGE)));
+  }
+
+  private Statement planAside() {
+    synchronized (tables) {
+      return new Statement(null, false, lacking(own()).filter(Question::isSlow).limit(1).toList());
+    }
   }
 
   private Statement plan() {
@@ -267,7 +343,12 @@ final class TableLookup {
       }
       int[] room = {UnionQuery.MAX_BYTES - RECORD_BYTES};
       return new Statement(
-          null, false, lacking(about).takeWhile(next -> (room[0] -= next.bytes()) >= 0).toList());
+          null,
+          false,
+          lacking(about)
+              .filter(next -> !next.isSlow())
+              .takeWhile(next -> (room[0] -= next.bytes()) >= 0)
+              .toList());
     }
   }
 
@@ -276,7 +357,7 @@ final class TableLookup {
   }
 
   private Statement listing() {
-    tables.prune(clock.nanoTime());
+    tables.prune(asked);
     SortedSet<String> all = new TreeSet<>(names);
     Stream<CachedTable> shared =
         purpose.atLeast(Purpose.CONNECTION)
@@ -288,9 +369,10 @@ final class TableLookup {
         UnionQuery.MAX_BYTES
             - RECORD_BYTES
             - UnionQuery.bytes(TableEntry.SELECT + CachedTable.CHECKSUMS + BUILD)
-            - 2 * UnionQuery.bytes(scope.where());
+            - UnionQuery.bytes(TableLog.POSITIONS + UnionQuery.isBehind(""))
+            - 4 * UnionQuery.bytes(scope.where("table_name"));
     Optional<List<Question>> joined =
-        ifFitting(questions(own(), this::joinsListing), room)
+        ifFitting(withListing(), room)
             .or(
                 () ->
                     ifFitting(
@@ -300,7 +382,7 @@ final class TableLookup {
                                 detail == Detail.COLUMNS && joinsListing(table, detail)),
                         room));
     boolean covered = others.isEmpty() && joined.isPresent();
-    hasListed = true;
+    listings++;
     return new Statement(scope, needsColumns() && !covered, joined.orElse(List.of()));
   }
 
@@ -312,17 +394,18 @@ final class TableLookup {
         : Optional.empty();
   }
 
-  private void ask(Statement statement) throws SqlFailure, InterruptedException {
+  private Void ask(Statement statement) throws SqlFailure, InterruptedException {
     List<Question> questions = statement.questions;
     try {
       if (statement.scope != null || !questions.isEmpty()) {
         send(statement);
       }
     } catch (SqlFailure e) {
-      if (!REFUSALS.contains(e.httpStatus()) || questions.isEmpty() && !statement.checksums) {
+      if (!REFUSALS.contains(e.httpStatus())) {
         throw e;
-      }
-      if (statement.scope != null) {
+      } else if (questions.isEmpty() && !statement.checksums) {
+        listWithoutLogs(statement, e);
+      } else if (statement.scope != null) {
         ask(new Statement(statement.scope, false, List.of()));
       } else if (questions.size() > 1) {
         ask(new Statement(null, false, questions.subList(0, questions.size() / 2)));
@@ -331,6 +414,23 @@ final class TableLookup {
         refused(questions.get(0), e);
       }
     }
+    return null;
+  }
+
+  /** Goes on without {@code wal_tables()} if a bare listing was refused for that alone. */
+  private void listWithoutLogs(Statement listing, SqlFailure failure)
+      throws SqlFailure, InterruptedException {
+    boolean named = String.valueOf(failure.serverMessage()).contains("wal_tables");
+    if (tables.hidesLogs || !failure.isPermanent() || !named) {
+      throw failure;
+    }
+    tables.hidesLogs = true;
+    LOG.warn(
+        "Cannot read wal_tables() on {}: {}. Rows are sent without waiting for changes of columns"
+            + " that the server has yet to apply.",
+        host,
+        failure.describe());
+    send(listing);
   }
 
   /** Keeps a refusal, unless the table was dropped or replaced since it was listed. */
@@ -344,77 +444,97 @@ final class TableLookup {
       if (!question.of.equals(table.listed)) {
         return;
       }
-      if (failure.isTableMissing() && question.detail != Detail.RECORD) {
+      if (failure.isTableMissing() && !question.isOfRecord()) {
         table.listed(
             null, table.listedAt); // servers list a table for a moment after it was dropped
         return;
       }
       table.put(question.detail, new Answer(List.of(), clock.nanoTime(), false, failure));
     }
-    boolean unguarded =
-        question.detail != Detail.RECORD && !CachedTable.stopsWrites(question.detail, failure);
-    if (unguarded
+    String risk =
+        switch (question.detail) {
+          case NEWEST_TIME -> "its newest time, so the server may discard old rows unnoticed";
+          case FIRST_PARTITIONS, ALL_PARTITIONS ->
+              "its partitions, so the server may discard old rows unnoticed";
+          case CHANGE -> "its log, so rows do not wait for a change of columns";
+          default -> null;
+        };
+    if (risk != null
+        && failure.isPermanent()
         && names.contains(table.name)
         && sql.context().warnOnce().isFirst(TableLookup.class, host + question.text)) {
       LOG.warn(
-          "Cannot read the {} of table '{}' on {}: {}. The server may discard old rows unnoticed;"
-              + " grant SELECT on the table.",
-          question.detail == Detail.NEWEST_TIME ? "newest time" : "partitions",
+          "Table '{}' on {} does not show {}: {}. Grant SELECT on the table.",
           question.of.name(),
           host,
+          risk,
           failure.describe());
     }
   }
 
   private void send(Statement statement) throws SqlFailure, InterruptedException {
-    List<Long> ids =
-        statement.questions.stream().filter(q -> q.text == null).map(q -> q.of.id()).toList();
+    Scope scope = statement.scope;
+    List<Question> questions = statement.questions;
+    List<Long> ids = questions.stream().filter(q -> q.text == null).map(q -> q.of.id()).toList();
     String record = ids.isEmpty() ? null : RecordedEntries.question(ids);
-    String listing = statement.scope == null ? null : TableEntry.SELECT + statement.scope.where();
-    String checksums = statement.checksums ? CachedTable.CHECKSUMS + statement.scope.where() : null;
+    String listing = scope == null ? null : TableEntry.SELECT + scope.where("table_name");
+    String checksums =
+        statement.checksums ? CachedTable.CHECKSUMS + scope.where("table_name") : null;
+    boolean logs = scope != null && !tables.hidesLogs;
+    String positions = logs ? TableLog.POSITIONS + scope.where("name") : null;
+    String log =
+        purpose == Purpose.READ
+            ? UnionQuery.isBehind("lower(name)=" + Sql.literal(names.iterator().next()))
+            : logs && purpose.atLeast(Purpose.WRITE) && needsColumns()
+                ? UnionQuery.isBehind(scope.condition("name"))
+                : null;
     String recordLog =
-        statement.questions.stream().anyMatch(q -> q.detail == Detail.RECORD)
-            ? RecordedEntries.BEHIND
-            : null;
-    String log = purpose == Purpose.READ ? UnionQuery.isBehind(names.iterator().next()) : null;
+        questions.stream().anyMatch(q -> q.detail == Detail.RECORD) ? RecordedEntries.BEHIND : null;
+    String build = scope == null ? null : BUILD;
     Stream<String> texts =
         Stream.concat(
-            Stream.of(log, recordLog, listing, listing == null ? null : BUILD, checksums, record),
-            statement.questions.stream().map(Question::text));
+            Stream.of(log, recordLog, listing, positions, build, checksums, record),
+            questions.stream().map(Question::text));
+    boolean aside = scope == null && questions.get(0).isSlow();
     long began = clock.nanoTime();
     Map<String, List<Row>> answers;
     try {
-      answers = UnionQuery.run(sql, host, texts.filter(Objects::nonNull).toList());
+      answers = UnionQuery.run(sql, host, texts.filter(Objects::nonNull).toList(), aside);
     } finally {
       if (listing != null) {
         tables.pacer.record(began, clock.nanoTime(), purpose.atLeast(Purpose.FRAME));
       }
     }
 
+    boolean applied = log != null && answers.get(log).isEmpty();
     synchronized (tables) {
       if (listing != null) {
         answers.get(BUILD).forEach(row -> tables.release = ServerRelease.of(row.name()));
-        tables.listed(statement.scope, answers.get(listing), began);
+        tables.listed(
+            scope, answers.get(listing), answers.getOrDefault(positions, List.of()), began);
       }
-      answers
-          .getOrDefault(checksums, List.of())
-          .forEach(row -> tables.get(Names.fold(row.name())).compare(row.value(), began));
-      for (Question question : statement.questions) {
+      for (Row row : answers.getOrDefault(checksums, List.of())) {
+        CachedTable table = tables.get(Names.fold(row.name()));
+        if (table.compare(row.value(), began) && !table.name.equals(RecordedEntries.TABLE)) {
+          table.log.columnsRead(true, applied);
+        }
+      }
+      for (Question question : questions) {
         CachedTable table = question.table;
-        if (question.text == null ? question.of.equals(table.listed) : !table.missing) {
-          boolean behind =
-              switch (question.detail) {
-                case RECORD -> !answers.get(recordLog).isEmpty();
-                case COLUMNS -> log == null || !answers.get(log).isEmpty();
-                default -> false;
-              };
-          table.put(
-              question.detail,
-              new Answer(
-                  answers.get(question.text == null ? record : question.text),
-                  began,
-                  behind,
-                  null));
+        boolean byName = question.of == null || question.detail == Detail.COLUMNS;
+        if (byName ? table.missing : !question.of.equals(table.listed)) {
+          continue;
+        }
+        boolean behind =
+            switch (question.detail) {
+              case RECORD -> !answers.get(recordLog).isEmpty();
+              case COLUMNS -> purpose != Purpose.READ || !applied;
+              default -> false;
+            };
+        List<Row> rows = answers.get(question.text == null ? record : question.text);
+        table.put(question.detail, new Answer(rows, began, behind, null));
+        if (question.detail == Detail.COLUMNS) {
+          table.log.columnsRead(listing != null, applied);
         }
       }
     }

@@ -31,19 +31,26 @@ final class UnionQuery {
   }
 
   /**
-   * A question that has a row while a table, named in lower case, has changes in its log. Put it
-   * first. The server opens all tables of a union before it returns a row, and only a scalar
-   * subquery runs earlier than that.
+   * A question that has a row while a table that meets a condition on its {@code name} has changes
+   * in its log. Put it first. The server opens all tables of a union before it returns a row, and
+   * only a scalar subquery runs earlier than that.
    */
-  static String isBehind(String table) {
+  static String isBehind(String condition) {
     return "null,null,false FROM long_sequence(1) WHERE x::timestamp<=(SELECT count()::timestamp"
-        + " FROM wal_tables() WHERE writerTxn<sequencerTxn AND lower(name)="
-        + Sql.literal(table)
+        + " FROM wal_tables() WHERE writerTxn<sequencerTxn AND "
+        + condition
         + ")";
   }
 
+  /** Returns the rows of one question. */
+  static List<Row> run(SqlOverHttp sql, Endpoint host, String question)
+      throws SqlFailure, InterruptedException {
+    return run(sql, host, List.of(question), false).get(question);
+  }
+
   /** Returns the rows of each question. */
-  static Map<String, List<Row>> run(SqlOverHttp sql, Endpoint host, List<String> questions)
+  static Map<String, List<Row>> run(
+      SqlOverHttp sql, Endpoint host, List<String> questions, boolean aside)
       throws SqlFailure, InterruptedException {
     Map<String, List<Row>> answers = new HashMap<>();
     StringJoiner union = new StringJoiner(" UNION ALL ");
@@ -52,7 +59,7 @@ final class UnionQuery {
         union.add("SELECT " + i + "," + questions.get(i));
       }
     }
-    for (List<Object> row : sql.query(host, union.toString()).rows()) {
+    for (List<Object> row : sql.lookUp(host, union.toString(), aside).rows()) {
       answers
           .get(questions.get(((Long) row.get(0)).intValue()))
           .add(new Row((String) row.get(1), (String) row.get(2), (Boolean) row.get(3)));

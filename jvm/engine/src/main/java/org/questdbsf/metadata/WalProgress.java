@@ -27,19 +27,29 @@ public enum WalProgress {
     return await(sql, host, table, timeoutMillis, false);
   }
 
+  /** The number of transactions in a table's log; -1 if it has none. */
+  public static long logged(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    SqlResult wal = position(sql, host, table);
+    return wal.rows().isEmpty() ? -1 : (Long) wal.value(0, "sequencerTxn");
+  }
+
+  private static SqlResult position(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    String query = "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = ";
+    return sql.lookUp(host, query + Sql.literal(table), false);
+  }
+
   /** With {@code inAll}, the time also counts while the server advances. */
   static WalProgress await(
       SqlOverHttp sql, Endpoint host, String table, long timeoutMillis, boolean inAll)
       throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT suspended, writerTxn, sequencerTxn FROM wal_tables() WHERE name = "
-            + Sql.literal(table);
     Clock clock = sql.context().clock();
     long applied = -1;
     long target = Long.MAX_VALUE;
     for (long idle = 0, pause = 5; timeoutMillis == 0 || idle <= timeoutMillis; pause += 5) {
       long asked = clock.nanoTime();
-      SqlResult wal = sql.query(host, query);
+      SqlResult wal = position(sql, host, table);
       if (wal.rows().isEmpty()) {
         return APPLIED; // it has no log
       }

@@ -3,12 +3,15 @@ package org.questdbsf.net;
 import java.io.Serializable;
 
 /**
- * The connections that an application may open to one server. One is the driver's, and the
- * executors get equal shares of the rest: one connection for SQL, and WebSockets.
+ * The connections that an application may open to one server. One is the driver's, which takes a
+ * second for SQL if one is left over or the budget is ample. The executors get equal shares of the
+ * rest: one connection for SQL, and WebSockets.
  */
 public record ConnectionBudget(int maxConnections, int executors) implements Serializable {
   /** Three quarters of what a server accepts by default. */
   public static final int DEFAULT = ConnectionLimit.DEFAULT * 3 / 4;
+
+  private static final int AMPLE_SHARE = 16;
 
   /** The WebSockets of one executor. */
   public int webSockets() {
@@ -20,7 +23,13 @@ public record ConnectionBudget(int maxConnections, int executors) implements Ser
     return share() < 2;
   }
 
+  /** Whether the driver may keep a connection for SQL. */
+  public boolean hasSpare() {
+    int each = (maxConnections - 1) / Math.max(1, executors);
+    return each >= AMPLE_SHARE || each > 1 && (maxConnections - 1) % Math.max(1, executors) > 0;
+  }
+
   private int share() {
-    return (maxConnections - 1) / Math.max(1, executors);
+    return (maxConnections - (hasSpare() ? 2 : 1)) / Math.max(1, executors);
   }
 }

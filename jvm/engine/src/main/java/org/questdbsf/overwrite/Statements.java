@@ -122,10 +122,7 @@ record Statements(SqlOverHttp sql, Endpoint host, long timeoutMillis) {
 
   /** The number of transactions in a table's log; -1 if it has none. */
   long logged(String table) throws SqlFailure, InterruptedException {
-    return rows("SELECT sequencerTxn FROM wal_tables() WHERE name = " + literal(table)).stream()
-        .mapToLong(row -> (Long) row.get(0))
-        .findAny()
-        .orElse(-1);
+    return WalProgress.logged(sql, host, table);
   }
 
   /** Counts rows, once the table's log is applied. */

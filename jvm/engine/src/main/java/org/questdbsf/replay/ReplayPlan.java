@@ -1,6 +1,8 @@
 package org.questdbsf.replay;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -28,6 +30,7 @@ public final class ReplayPlan {
 
   private final NavigableMap<Long, Long> groups = new TreeMap<>();
   private final List<Long> dictionaryStarts = new ArrayList<>();
+  private final Map<String, Long> lastFsns = new HashMap<>();
   private final SymbolDictionary dictionary = SymbolEpochs.dictionary();
   private final long acked;
   private final long last;
@@ -80,6 +83,11 @@ public final class ReplayPlan {
       return;
     }
     bytes += length;
+    if (peek.hasOneTable()) {
+      lastFsns.put(peek.table(), fsn);
+    } else if (peek.tableCount() > 1) {
+      peek.tables().ifPresent(all -> all.forEach(table -> lastFsns.put(table.name(), fsn)));
+    }
     deltas |= deltaStart > 0;
     skips |= carried >= 0 && deltaStart != carried;
     carried = peek.deltaEnd();
@@ -117,6 +125,11 @@ public final class ReplayPlan {
   /** The FSN up to which the dictionary file has the symbols of all frames. */
   public long coveredFsn() {
     return Math.min(last, firstUncovered - 1);
+  }
+
+  /** The tables of the unacknowledged frames, each with the FSN of its last one. */
+  public Map<String, Long> tables() {
+    return Collections.unmodifiableMap(lastFsns);
   }
 
   /** The total size of the unacknowledged frames. */

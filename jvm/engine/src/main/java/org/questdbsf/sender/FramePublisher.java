@@ -94,6 +94,13 @@ final class FramePublisher {
     return outbox.nextFsn() - 1;
   }
 
+  /** Announces a block that is about to be published, so that one lookup covers a whole flush. */
+  void expect(TableBlock block) {
+    if (block.published() < block.rows()) {
+      outbox.expect(block.table(), block.oldestMicros(block.published(), block.rows()));
+    }
+  }
+
   /**
    * Refuses the open row if its exact size exceeds {@link Outbox#frameLimit}. {@link
    * TableBlock#rowBytes} is only an upper bound.
@@ -229,6 +236,7 @@ final class FramePublisher {
   private void append(TableBlock block, int from, int to) throws InterruptedException {
     int deltaEnd = deltaEnd(block, from, to);
     encoder.encode(block, from, to, symbols.current(), deltaStart(), deltaEnd);
+    outbox.expect(block.table(), block.oldestMicros(from, to));
     appendEncoded(to - from, deltaEnd);
   }
 

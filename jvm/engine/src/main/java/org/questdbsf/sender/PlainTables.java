@@ -2,10 +2,12 @@ package org.questdbsf.sender;
 
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.Names;
@@ -19,7 +21,8 @@ import org.slf4j.Logger;
 
 /**
  * Registers a plain sender's tables for checking. A table's spec grows as the rows bring new
- * columns. Producer's thread only.
+ * columns, and is forgotten with the table. One that the user has declared is kept. Producer's
+ * thread only.
  */
 final class PlainTables {
   private static final Logger LOG = EscapingLogger.of(PlainTables.class);
@@ -28,6 +31,10 @@ final class PlainTables {
   private final RowValidator validator; // null if the user has asked for rows to be dropped instead
   private final SlotTargetFile targetFile; // null for an in-memory ring
   private final Map<String, Known> tables = new HashMap<>();
+
+  /** The specs of idle tables that are to be created if they get rows again and are missing. */
+  private final Map<String, TableSpec> declared = new LinkedHashMap<>();
+
   private boolean unrecorded; // the target file lacks some requirements
   private final Set<Known> withNewNulls = new HashSet<>();
 
@@ -39,6 +46,7 @@ final class PlainTables {
     QwpType designated;
     TableSpec recorded; // from create(), or from an earlier process of the slot; or null
     boolean requested; // whether it is from create()
+    boolean required; // whether the check has its spec
 
     /** Prefer nanoseconds: a column that accepts them also accepts microseconds. */
     void designated(QwpType type) {
@@ -62,7 +70,7 @@ final class PlainTables {
 
   /**
    * @param targetFile the slot's target file, or null; the tables that an earlier process recorded
-   *     there are also checked
+   *     there are checked if they have frames
    */
   PlainTables(TableCheck check, SlotTargetFile targetFile, RowValidator validator) {
     this.validator = validator;
@@ -113,6 +121,7 @@ final class PlainTables {
   boolean isNew(TableBlock block) {
     return block.hasNewColumns()
         || unrecorded
+        || !known(block.table()).required
         || (!withNewNulls.isEmpty() && withNewNulls.contains(known(block.table())));
   }
 
@@ -137,7 +146,7 @@ final class PlainTables {
     known.columns.addAll(spec.columns()); // first, because the first type of a name is created
     known.columns.addAll(earlier);
     known.recorded = spec;
-    require(spec.table(), known);
+    require(spec.table(), known, !exists);
     record();
     known.requested = true;
     return exists;
@@ -152,10 +161,52 @@ final class PlainTables {
       known.designated(spec.designatedType());
     }
     check.require(spec);
+    known.required = true;
   }
 
   private Known known(String table) {
-    return tables.computeIfAbsent(Names.fold(table), name -> new Known());
+    Known known = tables.get(Names.fold(table));
+    if (known == null) {
+      known = new Known();
+      tables.put(Names.fold(table), known);
+      check.known().touch(table); // so that it is forgotten even if no row of it is accepted
+      TableSpec kept = declared.remove(Names.fold(table));
+      if (kept != null) {
+        resume(kept);
+        known.requested = true;
+      }
+    }
+    return known;
+  }
+
+  /** Forgets the idle tables, and returns their lower-case names. No rows may be buffered. */
+  Set<String> forgetIdle() {
+    List<String> idle = check.known().forgetIdle();
+    for (String name : idle) {
+      Known known = tables.remove(name);
+      withNewNulls.remove(known);
+      if (known != null
+          && known.recorded != null
+          && known.recorded.onMissing() == TableSpec.OnMissingTable.CREATE) {
+        declared.put(name, known.recorded);
+      }
+      unrecorded = targetFile != null;
+    }
+    if (validator != null && !idle.isEmpty()) {
+      validator.forget(block -> check.known().get(block.table()) == null);
+    }
+    return Set.copyOf(idle);
+  }
+
+  /** Lets go of a block that its producer has freed. */
+  void forget(TableBlock block) {
+    if (validator != null) {
+      validator.forget(block::equals);
+    }
+  }
+
+  long invisibleRows() {
+    return check.known().invisibleRows();
   }
 
   /**
@@ -183,24 +234,32 @@ final class PlainTables {
     if (block.designatedType() != null) {
       known.designated(block.designatedType());
     }
-    if (grown || before != known.designated || known.columns.isEmpty()) {
-      require(block.table(), known);
+    if (grown || before != known.designated || !known.required) {
+      require(block.table(), known, false);
     }
   }
 
-  private void require(String table, Known known) {
+  /** With {@code atOnce}, the table is checked even if it gets no rows. */
+  private void require(String table, Known known, boolean atOnce) {
     List<TableSpec.Column> columns = List.copyOf(known.columns);
     TableSpec spec =
         known.recorded == null
             ? TableSpec.leftToServer(table, columns, known.designated)
             : known.recorded.with(columns, known.designated);
-    check.require(spec.with(spec.rules().withNullsIn(known.givenAsNull())));
+    spec = spec.with(spec.rules().withNullsIn(known.givenAsNull()));
+    if (atOnce) {
+      check.request(spec);
+    } else {
+      check.require(spec);
+    }
+    known.required = true;
     unrecorded = targetFile != null;
   }
 
   private void record() {
     if (unrecorded) {
-      targetFile.require(check.required());
+      targetFile.require(
+          Stream.concat(check.required().stream(), declared.values().stream()).toList());
       unrecorded = false;
     }
   }

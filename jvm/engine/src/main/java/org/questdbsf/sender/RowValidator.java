@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.questdbsf.convert.ConversionRules;
 import org.questdbsf.convert.ConvertedFrame;
 import org.questdbsf.error.ErrorCode;
@@ -43,6 +44,7 @@ final class RowValidator {
   private final boolean refusesValues;
   private final Map<String, Verdict> verdicts = new HashMap<>();
   private final MessageEncoder encoder = new MessageEncoder();
+  private TableBlock lastWhole; // the last block that was checked as a whole
 
   /**
    * @param refusesValues false to leave a value that does not fit to the send loop, which keeps its
@@ -61,11 +63,12 @@ final class RowValidator {
    */
   void check(Rows rows, long firstNumber) throws InterruptedException {
     String table = rows.block.table();
-    if (fault(rows, tables.seen(table)) == null) {
+    long oldest = rows.block.oldestMicros(rows.from, rows.to);
+    if (fault(rows, tables.seen(table, oldest), oldest) == null) {
       return;
     }
     // The table may have been corrected since it was last seen.
-    ConvertedFrame.Fault fault = fault(rows, tables.recheck(table));
+    ConvertedFrame.Fault fault = fault(rows, tables.recheck(table, oldest), oldest);
     if (fault != null) {
       long number = firstNumber + rows.from + fault.row();
       String row = firstNumber < 0 ? ", " : ", row " + number + ", ";
@@ -77,11 +80,16 @@ final class RowValidator {
     }
   }
 
+  /** Forgets the verdicts of some blocks, which would keep these alive. */
+  void forget(Predicate<TableBlock> blocks) {
+    verdicts.values().removeIf(verdict -> blocks.test(verdict.block));
+  }
+
   private static boolean isOfValue(ConvertedFrame.Fault fault) {
     return fault.error().code() == ErrorCode.VALUE_INVALID;
   }
 
-  private ConvertedFrame.Fault fault(Rows rows, TableState table) {
+  private ConvertedFrame.Fault fault(Rows rows, TableState table, long oldest) {
     if (table == null) {
       return null;
     }
@@ -90,7 +98,7 @@ final class RowValidator {
     for (int i = 0; fits && i < verdict.needValues.size(); i++) {
       fits = !verdict.needValues.get(i).hasNulls(rows.from, rows.to);
     }
-    if (fits && isWritable(rows, table.readOnly())) {
+    if (fits && (oldest >= table.readOnly().writableFrom() || isWritable(rows, table.readOnly()))) {
       return null;
     }
     TableBlock block = rows.block;
@@ -149,6 +157,10 @@ final class RowValidator {
               match,
               match.takesColumnsOf(block),
               match.needingValues(block, origin));
+      if (origin != Origin.SPARSE && !block.equals(lastWhole)) {
+        forget(other -> other.equals(lastWhole)); // its producer may have let go of it
+        lastWhole = block;
+      }
       verdicts.put(name, verdict);
     }
     return verdict;

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.questdbsf.config.SenderConfig;
@@ -28,6 +29,10 @@ import org.questdbsf.table.TableSpec;
  */
 final class RowWriter {
   private static final int ROWS_PER_SIZE_CHECK = 16;
+
+  /** A block keeps its capacity. One that has held more is freed when a flush goes without it. */
+  private static final long LARGE_BYTES = 64 << 10;
+
   private static final int MAX_NULL_NAMES = 8 * QwpLimits.MAX_COLUMNS;
 
   private final SenderConfig config;
@@ -44,6 +49,7 @@ final class RowWriter {
   private final boolean autoFlush;
   private final int flushRows;
   private final long flushNanos;
+  private List<TableBlock> large = List.of(); // in the last flush
   private TableBlock row;
   private int symbolsBeforeRow;
   private int rows;
@@ -196,10 +202,32 @@ final class RowWriter {
     if (row != null) {
       throw rowStillOpen("flush()");
     }
+    if (rows > 0) {
+      List<TableBlock> spare = large.stream().filter(block -> block.rows() == 0).toList();
+      large = filled.blocks().stream().filter(block -> block.encodedBytes() > LARGE_BYTES).toList();
+      spare.forEach(this::free);
+    }
     try {
       publishAll();
     } finally {
       rows = filled.flushed();
+    }
+    forgetIdle();
+  }
+
+  private void free(TableBlock block) {
+    if (blocks.remove(block.table(), block) && tables != null) {
+      tables.forget(block);
+    }
+  }
+
+  /** Frees what is kept for idle tables, unless rows are buffered. */
+  void forgetIdle() {
+    if (tables != null && rows == 0 && row == null) {
+      Set<String> idle = tables.forgetIdle();
+      if (!idle.isEmpty()) {
+        blocks.keySet().removeIf(table -> idle.contains(Names.fold(table)));
+      }
     }
   }
 
@@ -207,6 +235,9 @@ final class RowWriter {
     for (TableBlock block : filled.blocks()) {
       if (tables != null && tables.isNew(block)) {
         tables.expect(block, TableSpec.Origin.SPARSE);
+      }
+      if (filled.blocks().size() > 1) {
+        publisher.expect(block);
       }
     }
     SfException tooLarge = null;

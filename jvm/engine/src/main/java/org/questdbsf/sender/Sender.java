@@ -217,12 +217,22 @@ public final class Sender implements AutoCloseable {
     checkError();
     delivery.checkOpen();
     try {
-      return publisher.publish(block, TableSpec.Origin.CHECKED, firstNumber, Sender::refuse);
+      long fsn = publisher.publish(block, TableSpec.Origin.CHECKED, firstNumber, Sender::refuse);
+      rows.forgetIdle();
+      return fsn;
     } catch (SfException e) {
       // If a terminal error ended the wait for space, throw it and mark it as reported.
       checkError();
       throw e;
     }
+  }
+
+  /**
+   * Announces a block that is about to be {@linkplain #publish published}. If a caller announces
+   * all its blocks first, one lookup covers their tables. Producer's thread only.
+   */
+  public void expect(TableBlock block) {
+    publisher.expect(block);
   }
 
   private static void refuse(TableBlock block, long bytes, SfException tooLarge) {
@@ -342,6 +352,14 @@ public final class Sender implements AutoCloseable {
   /** Age of the oldest unacknowledged frame, or 0 if there is none. Any thread. */
   public long oldestUnackedMillis() {
     return delivery.oldestUnackedMillis();
+  }
+
+  /**
+   * The rows that the server has acknowledged, and has been seen not to show after a second or
+   * more. Any thread.
+   */
+  public long invisibleRows() {
+    return tables == null ? 0 : tables.invisibleRows();
   }
 
   /** Bytes in the ring's segments, the spare included. Any thread. */

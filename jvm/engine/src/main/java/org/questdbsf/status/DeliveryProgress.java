@@ -30,6 +30,7 @@ public final class DeliveryProgress {
   private volatile boolean failureSeen;
   private SenderState degraded; // applies until frames are acknowledged; loop's thread only
   private volatile SenderState state;
+  private volatile long unverifiedFsn = -1;
 
   public DeliveryProgress(String name, Clock clock) {
     this.name = name;
@@ -77,6 +78,20 @@ public final class DeliveryProgress {
       Instant since = clock.now().minusNanos(nanos);
       degraded(Kind.UNANSWERED, since, "no acknowledgement since " + since, host);
     }
+  }
+
+  /** Records that frames or their OKs have waited for {@code nanos} because of a lookup. */
+  public void waitsForLookup(long nanos, String cause, String host) {
+    degraded(Kind.UNANSWERED, clock.now().minusNanos(nanos), cause, host);
+  }
+
+  /** Records the last frame whose OK waits for a lookup; −1 when none does any more. */
+  public void unverifiedThrough(long fsn) {
+    unverifiedFsn = fsn;
+  }
+
+  public long unverifiedFsn() {
+    return unverifiedFsn;
   }
 
   private void degraded(Kind kind, Instant since, String cause, String host) {

@@ -22,7 +22,10 @@ public record SenderState(Kind kind, Instant since, String cause, String host, i
     OK,
     /** Connected; new frames have to wait for space in the ring or on its disk. */
     BACKPRESSURE,
-    /** Connected; frames were sent, and none has been acknowledged for 5 seconds or more. */
+    /**
+     * Connected; frames were sent, and none has been acknowledged for 5 seconds or more. Or rows
+     * have waited a second for their table's lookup, or for a change of its columns.
+     */
     UNANSWERED,
     /** The server keeps refusing a frame, or disconnects each time it is sent. */
     REJECTING,

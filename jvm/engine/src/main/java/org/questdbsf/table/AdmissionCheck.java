@@ -1,6 +1,9 @@
 package org.questdbsf.table;
 
+import java.time.Instant;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.questdbsf.net.Endpoint;
 
 /**
@@ -23,10 +26,28 @@ public interface AdmissionCheck {
       throws AdmissionDenied, InterruptedException;
 
   /**
-   * Whether the producer waits for a server before it makes frames. The loop then connects as if it
-   * had some.
+   * Receives the ring's watermark, before any other call.
+   *
+   * @param isReleased tells the producer whether an acknowledged frame can never be sent again
    */
-  default boolean isAwaited() {
-    return false;
+  default void follow(LongSupplier ackedFsn, LongPredicate isReleased) {}
+
+  /**
+   * Learns that a table's rows wait until this frame is acknowledged. Call it before the frame can
+   * be sent. One lookup covers all tables that wait, so a flush should announce its tables first.
+   *
+   * @param oldestMicros their earliest designated time; the smallest long if that is unknown
+   */
+  default void expect(String table, long fsn, long oldestMicros) {}
+
+  /**
+   * Why the producer waits for a server before it makes frames, or null if it does not. The loop
+   * then connects as if it had some.
+   */
+  default Wait awaited() {
+    return null;
   }
+
+  /** The failure of a producer's lookup, and when it first failed. */
+  record Wait(Instant since, String cause) {}
 }

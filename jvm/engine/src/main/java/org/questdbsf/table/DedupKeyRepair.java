@@ -1,11 +1,12 @@
 package org.questdbsf.table;
 
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.metadata.Sql;
@@ -33,6 +34,9 @@ final class DedupKeyRepair {
 
   private record HadKeys(Map<TableKey, Keyed> tables) {}
 
+  /** A lane that has itself seen an evicted table {@linkplain #recall recalls} it. */
+  private static final int MOST_TABLES = 256;
+
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long POLL_MILLIS = 20;
 
@@ -44,14 +48,30 @@ final class DedupKeyRepair {
     this.sql = sql;
     this.clock = sql.context().clock();
     this.hadKeys =
-        sql.server().part(HadKeys.class, () -> new HadKeys(new ConcurrentHashMap<>())).tables;
+        sql.server()
+            .part(
+                HadKeys.class,
+                () -> new HadKeys(Collections.synchronizedMap(new LinkedHashMap<>())))
+            .tables;
   }
 
   /** Records the table's identity if it has the requested keys. */
   void remember(Endpoint endpoint, TableSpec spec, TableDescription found, long run) {
     if (requestsKeys(spec)
         && TableCompatibility.sameNames(requestedKeys(spec, found), found.dedupKeys())) {
-      hadKeys.put(new TableKey(endpoint, spec.table()), new Keyed(found.identity(), run));
+      synchronized (hadKeys) {
+        hadKeys.put(new TableKey(endpoint, spec.table()), new Keyed(found.identity(), run));
+        if (hadKeys.size() > MOST_TABLES) {
+          hadKeys.remove(hadKeys.keySet().iterator().next());
+        }
+      }
+    }
+  }
+
+  /** As {@link #remember}, for what a lane has seen earlier, unless something is remembered. */
+  void recall(Endpoint endpoint, TableSpec spec, TableDescription before, long run) {
+    if (!hadKeys.containsKey(new TableKey(endpoint, spec.table()))) {
+      remember(endpoint, spec, before, run);
     }
   }
 

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.Sql;
@@ -76,11 +77,11 @@ public final class SuspendedTables {
   }
 
   /** Returns the given tables that are suspended on a server. All names are in lower case. */
-  Set<String> among(Set<String> tables, Endpoint endpoint) {
+  Set<String> among(Predicate<String> tables, Endpoint endpoint) {
     return statuses.entrySet().stream()
         .filter(entry -> entry.getValue().suspended && entry.getKey().endpoint().equals(endpoint))
         .map(entry -> entry.getKey().table())
-        .filter(tables::contains)
+        .filter(tables)
         .collect(Collectors.toSet());
   }
 }

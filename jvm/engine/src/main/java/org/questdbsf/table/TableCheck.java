@@ -1,18 +1,16 @@
 package org.questdbsf.table;
 
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -25,18 +23,16 @@ import org.questdbsf.net.ConnectionLimit;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
-import org.questdbsf.qwp.Names;
 import org.questdbsf.runtime.Clock;
+import org.questdbsf.table.KnownTable.Checked;
 import org.questdbsf.table.SqlTableWatch.Schedule;
 import org.questdbsf.table.TableSpec.OnMissingTable;
-import org.questdbsf.table.TableWatch.LookupResult;
 import org.slf4j.Logger;
 
 /**
  * Holds back a table's frames until the table is known, or has been created as requested, on the
- * connected server. Otherwise the server would create it without keys. {@link #match} then tells
- * which columns of a frame must be converted. Each send loop has its own check; any thread may call
- * {@link #require}, {@link #facts}, {@link #retentionFloor} and {@link #suspendedTables}. Results
+ * connected server. Otherwise the server would create it without keys. Each send loop has its own
+ * check, whose public methods any thread may call. Its tables are the {@link KnownTables}. Results
  * stay valid until the connection or the table changes. {@link SqlTableWatch} notices such changes,
  * and {@link DedupKeyRepair} repairs a table that the server has recreated.
  *
@@ -54,31 +50,29 @@ public final class TableCheck implements AdmissionCheck {
    */
   private static final long SQL_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private record Required(TableSpec spec, long version) {}
+  /** A failure to record types makes the frames wait for so many attempts, and then only warns. */
+  private static final int RECORDING_ATTEMPTS = 3;
 
-  /** A table as of its last lookup, and the run of its last check. */
-  record Checked(TableState state, long run) {}
+  /** Another machine's clock may be ahead by this much. If it is more, its answers have no age. */
+  private static final long SKEW_MILLIS = 250;
+
+  /** An answer of another process, and when it came by this clock. */
+  record Told(TableDigests digests, long at) {}
 
   private final SqlOverHttp sql;
   private final Clock clock;
   private final SuspendedTables suspended;
   private final LongSupplier runBegan;
-  private final Map<String, Required> required = new ConcurrentHashMap<>();
   private final KnownTables known;
   private final Schedule schedule;
-  private final AtomicLong version = new AtomicLong();
   private volatile Endpoint admitted;
   private volatile long run;
-  private volatile boolean awaited;
+  private volatile Wait awaited;
+  private volatile Told told;
 
   // Loop thread only.
-  private final Map<Endpoint, Map<String, Checked>> checked = new HashMap<>();
-  private final Set<TableKey> auditFailures = new HashSet<>();
   private final DedupKeyRepair repair;
-  private final Map<String, SchemaMatch> matches = new HashMap<>();
-  private final Set<String> unchecked = new HashSet<>(); // for lack of SQL
   private Consumer<String> noticeListener = text -> {};
-  private LookupResult change = LookupResult.SAME; // what the running lookup has found so far
 
   /** Checks through SQL on the host and port of the connection. */
   public TableCheck(SqlOverHttp sql) {
@@ -126,10 +120,6 @@ public final class TableCheck implements AdmissionCheck {
     }
     run = number;
     known.clear(runBegan.getAsLong());
-
-    long next = version.get() + 1;
-    required.replaceAll((name, table) -> new Required(table.spec, next));
-    version.set(next);
     return true;
   }
 
@@ -138,34 +128,67 @@ public final class TableCheck implements AdmissionCheck {
     return known;
   }
 
-  SchemaMatch match(Endpoint endpoint, String table) {
-    String key = key(table);
-    Required wanted = required.get(key);
-    if (wanted == null) {
-      return null;
+  /**
+   * Sets a table's requirements, which are checked before its next frame is sent. Must be called
+   * before that frame is published, and again after the table was {@linkplain
+   * KnownTables#forgetIdle forgotten}.
+   */
+  public void require(TableSpec spec) {
+    KnownTable table = known.use(spec.table());
+    table.usedAt = clock.nanoTime();
+    if (!spec.equals(table.spec)) {
+      table.spec = spec;
     }
-    Checked last = checkedOn(endpoint).get(key);
-    TableState facts = last == null ? TableState.MISSING : last.state;
-    SchemaMatch match = matches.get(key);
-    if (match == null || !match.isOf(wanted.spec, facts)) {
-      match = new SchemaMatch(wanted.spec, facts);
-      matches.put(key, match);
-    }
-    return match;
+  }
+
+  /** As {@link #require}, but the next connection checks the table even if it has no frames. */
+  public void request(TableSpec spec) {
+    require(spec);
+    known.use(spec.table()).requested = true;
+  }
+
+  @Override
+  public void follow(LongSupplier ackedFsn, LongPredicate isReleased) {
+    known.follow(ackedFsn, isReleased);
+  }
+
+  @Override
+  public void expect(String table, long fsn, long oldestMicros) {
+    known.expect(table, fsn, oldestMicros);
   }
 
   /**
-   * Adds a table, or replaces its requirements; takes effect before the next frame is sent. Must be
-   * called before the first frame for it is published.
+   * Lets the next frames rely on another process's lookup, for as long as on one of their own.
+   *
+   * @param digests null if there is none, so that no earlier one is relied on
    */
-  public synchronized void require(TableSpec spec) {
-    Required before = required.get(key(spec.table()));
-    if (before == null || !before.spec.equals(spec)) {
-      // Add the table first: a thread that sees the new version must find it.
-      long next = version.get() + 1;
-      required.put(key(spec.table()), new Required(spec, next));
-      version.set(next);
+  public void take(TableDigests digests) {
+    long age = digests == null ? Long.MIN_VALUE : clock.epochMillis() - digests.epochMillis();
+    if (age < -SKEW_MILLIS) {
+      told = null;
+    } else if (told == null || !told.digests.equals(digests)) {
+      told = new Told(digests, clock.nanoTime() - TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)));
     }
+  }
+
+  /** Carries a check over into this run, because neither table nor requirements have changed. */
+  void renew(Endpoint endpoint, KnownTable table, long thisRun) {
+    Checked last = table.checked.get(endpoint);
+    table.checked.put(endpoint, new Checked(last.seen(), last.state(), thisRun));
+    repair.remember(endpoint, table.spec, last.state().table(), thisRun);
+    known.put(endpoint, table.spec, last.state());
+  }
+
+  Told told() {
+    return told;
+  }
+
+  long run() {
+    return run;
+  }
+
+  SuspendedTables suspended() {
+    return suspended;
   }
 
   /**
@@ -197,9 +220,9 @@ public final class TableCheck implements AdmissionCheck {
     }
   }
 
-  /** The table requirements registered so far. */
+  /** The requirements of the tables in use. */
   public Collection<TableSpec> required() {
-    return required.values().stream().map(Required::spec).toList();
+    return known.inUse().stream().map(table -> table.spec).filter(Objects::nonNull).toList();
   }
 
   /** The table's metadata; empty before its first check or if it cannot be checked. */
@@ -218,36 +241,34 @@ public final class TableCheck implements AdmissionCheck {
    */
   public Set<String> suspendedTables() {
     Endpoint endpoint = admitted;
-    return endpoint == null ? Set.of() : suspended.among(required.keySet(), endpoint);
+    return endpoint == null
+        ? Set.of()
+        : suspended.among(name -> known.find(name) != null, endpoint);
   }
 
-  /** Increases with each new requirement. */
-  long version() {
-    return version.get();
-  }
-
-  Set<String> requiredAfter(long checkedVersion) {
-    return required.keySet().stream()
-        .filter(name -> required.get(name).version > checkedVersion)
-        .collect(Collectors.toSet());
-  }
-
-  /** Says whether the producer waits for a server; see {@link #isAwaited}. */
-  public void awaited(boolean waits) {
-    awaited = waits;
+  /**
+   * Says why the producer waits for a server, or null when it has stopped; see {@link #awaited()}.
+   */
+  public void awaited(String cause) {
+    Wait last = awaited;
+    awaited = cause == null ? null : new Wait(last == null ? clock.now() : last.since(), cause);
   }
 
   @Override
-  public boolean isAwaited() {
+  public Wait awaited() {
     return awaited;
   }
 
-  /** Checks the tables as they are now, for a caller that sends no frames. */
+  /** Checks all tables as they are now, for a caller that sends no frames. */
   public TableWatch admit(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
     known.distrustBefore(clock.nanoTime());
-    return admitAsOfRun(endpoint);
+    return admitAsOfRun(endpoint, false);
   }
 
+  /**
+   * Checks the waiting tables. A denial of only some is left to their frames, so that the frames
+   * before them are sent. So is a failure that the server itself has answered, which may pass.
+   */
   @Override
   public TableWatch admit(Endpoint endpoint, long lostAt, Consumer<String> notices)
       throws AdmissionDenied, InterruptedException {
@@ -255,118 +276,87 @@ public final class TableCheck implements AdmissionCheck {
     TableCache.of(sql, endpoint).reconnectIfDialedBy(lostAt);
     known.distrustBefore(lostAt);
     sql.disconnectIfDialedBy(endpoint, clock.nanoTime() - SQL_AGE_NANOS);
-    return open(endpoint, clock.nanoTime() - KnownTables.RECENT_NANOS, Purpose.CONNECTION);
+    SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
+    List<AdmissionDenied> denials = watch.admit(Purpose.CONNECTION, false);
+    if (!denials.isEmpty() && denials.stream().allMatch(TableCheck::endsConnection)) {
+      throw denials.get(0);
+    }
+    return admitted(endpoint, watch);
   }
 
-  /** As {@link #admit(Endpoint)}, but takes any lookup since the run began. */
-  public TableWatch admitAsOfRun(Endpoint endpoint) throws AdmissionDenied, InterruptedException {
-    return open(endpoint, known.validFrom(), Purpose.WRITE);
+  private static boolean endsConnection(AdmissionDenied denied) {
+    return denied != null
+        && (denied.terminal()
+            || denied.error().getCause() instanceof SqlFailure e && e.isUnanswered());
   }
 
-  private TableWatch open(Endpoint endpoint, long since, Purpose purpose)
+  /**
+   * As {@link #admit(Endpoint)}, but takes any lookup since the run began.
+   *
+   * @param backfilled whether to ask what old rows need
+   */
+  public TableWatch admitAsOfRun(Endpoint endpoint, boolean backfilled)
       throws AdmissionDenied, InterruptedException {
     SqlTableWatch watch = new SqlTableWatch(this, sql, endpoint, schedule);
-    watch.lookUp(new TableWatch.Query(since, true, Set.of(), null), purpose);
+    for (AdmissionDenied denied : watch.admit(Purpose.WRITE, backfilled)) {
+      if (denied != null) {
+        throw denied;
+      }
+    }
+    return admitted(endpoint, watch);
+  }
+
+  private TableWatch admitted(Endpoint endpoint, TableWatch watch) {
     admitted = endpoint;
     known.ask(endpoint);
     return watch;
   }
 
-  /** The tables that have passed their check on a server, by lower-case name. */
-  Map<String, Checked> checkedOn(Endpoint endpoint) {
-    return checked.computeIfAbsent(endpoint, key -> new HashMap<>());
-  }
-
-  boolean hasUnchecked() {
-    return !unchecked.isEmpty();
-  }
-
-  /** Whether a lookup that has failed had found a change before. */
-  boolean hasUnreportedChange() {
-    return change != LookupResult.SAME;
-  }
-
-  void unproven(Endpoint endpoint, String table) {
-    auditFailures.add(new TableKey(endpoint, table));
-  }
-
   /**
-   * Takes the result of a lookup. Checks the tables that have new requirements or were replaced.
+   * Takes a table's new state. Checks it if it has new requirements or was replaced.
    *
-   * @param asked a table counts as missing only if it was at this time, or after the last one was
-   *     created
+   * @param asked it counts as missing only if it was at this time
+   * @return whether its keys were repaired
    */
-  LookupResult compare(Endpoint endpoint, TableCache.Lookup found, Set<String> added, long asked)
-      throws AdmissionDenied, InterruptedException {
-    change = LookupResult.SAME;
-    for (Map.Entry<String, TableState> table : found.tables().entrySet()) {
-      TableSpec spec = required.get(table.getKey()).spec;
-      boolean isNew = added.contains(table.getKey());
-      LookupResult result;
-      try {
-        TableState state = table.getValue().orThrow();
-        if (state.table() == null && spec.onMissing() != OnMissingTable.BY_SERVER) {
-          state = stateSince(endpoint, spec, asked);
-          asked = state.table() == null ? clock.nanoTime() : asked;
-        }
-        result = follow(endpoint, spec, state, isNew, found.began());
-      } catch (SqlFailure e) {
-        result = onLookupFailure(endpoint, spec, e, isNew);
-      }
-      change = result.compareTo(change) > 0 ? result : change;
-    }
-    return change;
-  }
-
-  private TableState stateSince(Endpoint endpoint, TableSpec spec, long since)
-      throws SqlFailure, InterruptedException {
-    return TableCache.of(sql, endpoint)
-        .state(spec.table(), Purpose.WRITE, since, known.validFrom())
-        .orThrow();
-  }
-
-  /** Takes a table's new state, and returns how it has changed. */
-  private LookupResult follow(
-      Endpoint endpoint, TableSpec spec, TableState seen, boolean isNew, long at)
+  boolean follow(
+      Endpoint endpoint,
+      KnownTable table,
+      TableSpec spec,
+      TableState found,
+      boolean isNew,
+      long asked)
       throws SqlFailure, AdmissionDenied, InterruptedException {
-    Checked last = checkedOn(endpoint).get(key(spec.table()));
-    if (!isNew && seen.equals(last.state)) {
-      return LookupResult.SAME;
+    boolean byServer = spec.onMissing() == OnMissingTable.BY_SERVER;
+    TableState seen =
+        found.table() != null || byServer
+            ? found
+            : TableCache.of(sql, endpoint)
+                .state(spec.table(), Purpose.WRITE, asked, known.validFrom())
+                .orThrow();
+    Checked last = table.checked.get(endpoint);
+    if (!isNew && last != null && seen.equals(last.seen()) && (byServer || seen.table() != null)) {
+      known.put(endpoint, spec, last.state());
+      return false;
     }
-    TableDescription before = last == null ? null : last.state.table();
-    boolean same =
-        before != null && seen.table() != null && before.identity().equals(seen.table().identity());
-    long thisRun = isNew || !same ? run : last.run;
+    TableDescription before = table.on(endpoint);
+    boolean same = before != null && !table.isReplacedBy(endpoint, seen);
+    long thisRun = isNew || !same ? run : last.run();
+    if (before != null && !same) {
+      table.floor.forget();
+      repair.recall(endpoint, spec, before, last.run());
+    }
     boolean repaired = seen.table() != null && repair.isDue(endpoint, spec, seen.table(), thisRun);
     TableState state = seen;
-    if (before != null && !same) {
-      retentionFloor(spec.table()).forget();
-    }
-    if ((isNew || !same)
-        && (seen.table() != null || spec.onMissing() != OnMissingTable.BY_SERVER)) {
-      state =
-          check(
-              endpoint,
-              spec,
-              seen,
-              same || before == null || last.run != thisRun ? null : before,
-              repaired);
+    if ((isNew || !same) && (seen.table() != null || !byServer)) {
+      TableDescription replaced = same || before == null || last.run() != thisRun ? null : before;
+      state = check(endpoint, table, spec, seen, replaced, repaired);
       repair.remember(endpoint, spec, state.table(), thisRun);
     }
     if (!spec.uncastZones().isEmpty()) {
       state = state.with(RecordedTypes.forWrite(sql, endpoint, state));
     }
-    checkedOn(endpoint)
-        .put(key(spec.table()), new Checked(known.put(endpoint, spec, state), thisRun));
-    unchecked.remove(key(spec.table()));
-    TableDescription now = state.table();
-    if (now != null) {
-      suspended.observe(endpoint, now.name(), now.suspended(), at, clock.nanoTime());
-    }
-    if (repaired || before != null && !same) {
-      return LookupResult.REPLACED;
-    }
-    return before == null || now.keepsColumnsOf(before) ? LookupResult.SAME : LookupResult.ALTERED;
+    table.checked.put(endpoint, new Checked(seen, known.put(endpoint, spec, state), thisRun));
+    return repaired;
   }
 
   /**
@@ -376,15 +366,21 @@ public final class TableCheck implements AdmissionCheck {
    */
   private TableState check(
       Endpoint endpoint,
+      KnownTable own,
       TableSpec spec,
       TableState seen,
       TableDescription replaced,
       boolean repairs)
       throws AdmissionDenied, InterruptedException {
     boolean created = seen.table() == null;
+    own.unrecorded |= created && spec.onMissing() == OnMissingTable.CREATE;
     TableDescription table = created ? TableDdl.create(sql, endpoint, spec) : seen.table();
+    boolean byServer =
+        replaced != null
+            && mayBeAutoCreated(table)
+            && (own.unprovenOn.contains(endpoint) || !mayBeAutoCreated(replaced));
     if (replaced != null && spec.onMissing() == OnMissingTable.FAIL) {
-      refuseAutoCreated(endpoint, spec, replaced, table);
+      refuseAutoCreated(endpoint, replaced, table, byServer);
     }
     if (repairs || created && repair.isDue(endpoint, spec, table, run)) {
       table = repair.enable(endpoint, spec, table);
@@ -393,29 +389,44 @@ public final class TableCheck implements AdmissionCheck {
       noticeListener.accept(text);
     }
     // A table that was just made has no rows, and its record may have been written by another.
+    boolean isFresh = created || repairs || own.unrecorded;
     TableState state =
-        created || repairs
-            ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of())
-            : seen;
+        isFresh ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of()) : seen;
     known.put(endpoint, spec, state);
     TableCompatibility.verify(endpoint, spec, table);
-    boolean remade = repairs || replaced != null && isByServer(endpoint, spec, replaced, table);
-    TypeRecorder.update(sql, endpoint, spec, table, created || remade);
-    auditFailures.remove(new TableKey(endpoint, spec.table()));
+    own.unrecorded |= repairs || byServer;
+    record(endpoint, own, spec, table);
+    own.unprovenOn.remove(endpoint);
     warnAboutKeys(endpoint, spec, table);
     return state;
+  }
+
+  /** Only a send loop comes back after a failure. */
+  private void record(Endpoint endpoint, KnownTable own, TableSpec spec, TableDescription table)
+      throws AdmissionDenied, InterruptedException {
+    try {
+      boolean retries = known.isWaiting(own) && own.failedRecordings < RECORDING_ATTEMPTS;
+      TypeRecorder.update(sql, endpoint, spec, table, own.unrecorded, retries);
+    } catch (SqlFailure e) {
+      own.failedRecordings++;
+      throw retry(endpoint, spec, e);
+    }
+    own.unrecorded = false;
+    own.failedRecordings = 0;
   }
 
   /**
    * With {@code on_missing_table=fail}, a table that disappears mid-stream fails the sender, even
    * if the server recreated it from in-flight rows. A table that a user dropped and recreated is
    * written to as usual.
+   *
+   * @param byServer whether the server seems to have recreated it from rows in flight
    */
-  private void refuseAutoCreated(
-      Endpoint endpoint, TableSpec spec, TableDescription before, TableDescription found)
+  private static void refuseAutoCreated(
+      Endpoint endpoint, TableDescription before, TableDescription found, boolean byServer)
       throws AdmissionDenied {
     boolean lostKeys = !before.dedupKeys().isEmpty() && found.dedupKeys().isEmpty();
-    if (lostKeys || isByServer(endpoint, spec, before, found)) {
+    if (lostKeys || byServer) {
       String keys =
           lostKeys ? ", without the dedup keys " + String.join(", ", before.dedupKeys()) : "";
       String problem =
@@ -428,32 +439,26 @@ public final class TableCheck implements AdmissionCheck {
     }
   }
 
-  /** Whether the server seems to have recreated a dropped table from rows in flight. */
-  private boolean isByServer(
-      Endpoint endpoint, TableSpec spec, TableDescription before, TableDescription found) {
-    return mayBeAutoCreated(found)
-        && (auditFailures.contains(new TableKey(endpoint, spec.table()))
-            || !mayBeAutoCreated(before));
-  }
-
   /** A server-created table has no keys and the default name for its designated timestamp. */
   private static boolean mayBeAutoCreated(TableDescription table) {
     return table.dedupKeys().isEmpty()
         && TableCompatibility.DEFAULT_TIMESTAMP.equalsIgnoreCase(table.designated().orElse(null));
   }
 
-  private static AdmissionDenied tryAgain(Endpoint endpoint, TableSpec spec, SqlFailure e) {
+  /** The denial for a lookup that is repeated. */
+  static AdmissionDenied retry(Endpoint endpoint, TableSpec spec, SqlFailure e) {
     String why = e.isUnanswered() ? ConnectionLimit.explain(e.describe()) : e.describe();
-    String problem = "cannot be checked through SQL: " + why + "; will retry at the next connect";
+    String login = e.isExpiredLogin() ? "; renew the token or password" : "";
+    String problem = "cannot be checked through SQL: " + why + login + "; will retry";
     return AdmissionDenied.of(false, ErrorCode.CONNECT_FAILED, endpoint, spec.table(), problem, e);
   }
 
-  /** A table that was checked and cannot be read now may be in the middle of being dropped. */
-  private LookupResult onLookupFailure(
-      Endpoint endpoint, TableSpec spec, SqlFailure e, boolean isNew) throws AdmissionDenied {
-    if (!isNew && e.isNoSql()) {
-      return LookupResult.UNKNOWN; // an expired token does not end an open WebSocket
-    }
+  /**
+   * Throws unless a table whose lookup has failed may go unchecked. One that was checked and cannot
+   * be read now may be in the middle of being dropped.
+   */
+  void requireSql(Endpoint endpoint, TableSpec spec, boolean isNew, SqlFailure e)
+      throws AdmissionDenied {
     if (isNew && e.isStatementError()) {
       String advice =
           e.isInvalidMetadata() ? "Run DROP TABLE and create it again" : "See the server's log";
@@ -462,8 +467,8 @@ public final class TableCheck implements AdmissionCheck {
               .formatted(e.describe(), advice);
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
-    if (!e.isNoSql()) {
-      throw tryAgain(endpoint, spec, e);
+    if (!e.isNoSql() || e.isExpiredLogin() && spec.mustBeChecked()) {
+      throw retry(endpoint, spec, e);
     }
     if (spec.mustBeChecked()) {
       String problem =
@@ -473,16 +478,6 @@ public final class TableCheck implements AdmissionCheck {
               .formatted(e.describe(), sql.path());
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
-    known.put(endpoint, spec, TableState.MISSING);
-    checkedOn(endpoint).remove(key(spec.table()));
-    unchecked.add(key(spec.table()));
-    warnOnce(
-        "unchecked " + endpoint,
-        "Tables are not checked on {} (types, designated timestamp, dedup keys, TTL) because SQL"
-            + " failed: {}.",
-        endpoint,
-        e.describe());
-    return LookupResult.SAME;
   }
 
   private void warnAboutKeys(Endpoint endpoint, TableSpec spec, TableDescription found) {
@@ -503,9 +498,5 @@ public final class TableCheck implements AdmissionCheck {
     if (sql.context().warnOnce().isFirst(TableCheck.class, what)) { // once across all lanes
       LOG.warn(format, arguments);
     }
-  }
-
-  private static String key(String table) {
-    return Names.fold(table);
   }
 }

@@ -79,8 +79,7 @@ final class TableDdl {
     }
     boolean terminal = refused != null && refused.isPermanent();
     String reason = refused == null ? "it still does not exist" : refused.describe();
-    String advice =
-        terminal ? "create it by hand or correct the options" : "will retry at the next connect";
+    String advice = terminal ? "create it by hand or correct the options" : "will retry";
     String problem = "cannot be created with %s: %s; %s".formatted(ddl, reason, advice);
     throw AdmissionDenied.of(terminal, ErrorCode.TABLE_MISSING, endpoint, table, problem, refused);
   }

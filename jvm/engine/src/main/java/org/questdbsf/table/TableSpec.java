@@ -181,6 +181,11 @@ public record TableSpec(
     return onMissing == OnMissingTable.BY_SERVER || rules.unit().equals(ConversionRules.OF_COLUMN);
   }
 
+  /** Whether the table's recorded Spark types matter, as they do to all but a plain sender. */
+  boolean needsRecord() {
+    return !isPlain() || sparkTypes != null || !uncastZones.isEmpty();
+  }
+
   /** Whether the check is mandatory because a requested guarantee depends on it. */
   boolean mustBeChecked() {
     return mustExist || onMissing == OnMissingTable.CREATE || requireDedup || !updateKeys.isEmpty();

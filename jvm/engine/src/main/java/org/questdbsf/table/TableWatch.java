@@ -18,8 +18,10 @@ public interface TableWatch {
     /** All tables are unchanged. */
     SAME,
     /**
-     * The tables are the same, but a column was removed or has another type. Sent frames are safe.
-     * Further frames need a new connection: the server applies the next one to the old columns.
+     * The tables are the same, but a column was removed or has another type, or the connection has
+     * written to many that are forgotten. Sent frames are safe. Further frames need a new
+     * connection: the server applies the next one to the old columns, and holds a writer for each
+     * table.
      */
     ALTERED,
     /** The lookup was inconclusive. */
@@ -38,16 +40,40 @@ public interface TableWatch {
    * @param columns whether frames will rely on it, and not only OKs
    * @param suspects tables that must be shown to exist, since servers list a dropped one for a
    *     moment
-   * @param backfilled a table of which all read-only partitions are needed, or null
    */
-  record Query(long since, boolean columns, Set<String> suspects, String backfilled) {}
+  record Query(long since, boolean columns, Set<String> suspects) {}
 
   /**
-   * What a lookup found, and when it began.
+   * What a lookup found, and when it began. Names are in lower case.
    *
-   * @param failure why no frame may rely on it, or null
+   * @param failure why it cannot decide OKs, or null
+   * @param replaced the tables that make it {@link LookupResult#REPLACED}
+   * @param passed whether their successors have passed their checks
    */
-  record Lookup(LookupResult result, long began, String failure) {}
+  record Lookup(
+      LookupResult result, long began, Obstacle failure, Set<String> replaced, boolean passed) {
+    /** A lookup that names no table. */
+    public Lookup(LookupResult result, long began, Obstacle failure) {
+      this(result, began, failure, Set.of(), true);
+    }
+  }
+
+  /** Why frames or OKs wait. */
+  record Obstacle(Kind kind, String cause) {
+    static Obstacle of(Kind kind, AdmissionDenied denied) {
+      return new Obstacle(kind, denied.error().detail().replaceFirst("\\.$", ""));
+    }
+
+    /** What may end it. */
+    public enum Kind {
+      /** The server must apply the table's log. */
+      LOG,
+      /** SQL must answer again. */
+      FAILURE,
+      /** SQL refuses the login, perhaps for good. */
+      LOGIN
+    }
+  }
 
   /** The server's release, if lookups can verify the identity of all tables; otherwise empty. */
   default Optional<ServerRelease> release() {
@@ -63,21 +89,52 @@ public interface TableWatch {
    * How new a lookup a frame needs now; empty if it needs none. Must be cheap: asked before each
    * frame.
    *
+   * @param table the frame's table; null if it may have any
    * @param quiet whether all sent frames are acknowledged
    */
-  default OptionalLong dueSince(boolean quiet, long now) {
+  default OptionalLong dueSince(String table, boolean quiet, long now) {
     return OptionalLong.empty();
   }
 
-  /**
-   * Verifies that the tables are unchanged, and checks those that are new or were replaced.
-   *
-   * @throws AdmissionDenied if nothing more may be sent
-   */
-  default Lookup lookUp(Query query) throws AdmissionDenied, InterruptedException {
+  /** Verifies that the waiting tables are unchanged, and checks those that are new or replaced. */
+  default Lookup lookUp(Query query) throws InterruptedException {
     return new Lookup(LookupResult.SAME, query.since, null);
   }
 
+  /**
+   * Why a frame must wait after the last lookup, or null.
+   *
+   * @param table as for {@link #dueSince}
+   * @throws AdmissionDenied if it can never be sent
+   */
+  default Obstacle obstacle(String table) throws AdmissionDenied {
+    return null;
+  }
+
+  /** Records that a frame is about to be sent; {@code table} as for {@link #dueSince}. */
+  default void sending(String table) {}
+
+  /** The earliest designated time that a waiting frame of a table may have. */
+  default long oldestMicros(String table) {
+    return Long.MIN_VALUE;
+  }
+
+  /** Whether other tables than these have frames that wait. Names are in lower case. */
+  default boolean hasOthersThan(Set<String> tables) {
+    return false;
+  }
+
+  /** Records that an OK has named this transaction for so many rows of a table. */
+  default void committed(String table, long transaction, long rows, long now) {}
+
   /** Called when an acknowledgement does not account for a table's rows. */
   default void unproven(String table) {}
+
+  /** Nanoseconds until {@link #lookForVisibleRows} has something to do. */
+  default long untilVisibleRows(long now) {
+    return Long.MAX_VALUE;
+  }
+
+  /** Asks whether the server has applied the rows of idle tables. It checks and changes nothing. */
+  default void lookForVisibleRows() throws InterruptedException {}
 }

@@ -9,6 +9,7 @@ import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.RecordedTypes.NewColumn;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
@@ -26,10 +27,16 @@ final class TypeRecorder {
    * Records what is new in a table that has passed its check.
    *
    * @param created whether this write has made the table, by a statement or through the server
+   * @param retries as for {@link RecordedTypes#recordForWrite}
    */
   static void update(
-      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableDescription table, boolean created)
-      throws InterruptedException {
+      SqlOverHttp sql,
+      Endpoint endpoint,
+      TableSpec spec,
+      TableDescription table,
+      boolean created,
+      boolean retries)
+      throws SqlFailure, InterruptedException {
     if (spec.sparkTypes() == null || !created && spec.rules().refusesNewColumns()) {
       return;
     }
@@ -49,6 +56,11 @@ final class TypeRecorder {
       columns.put(name, new NewColumn(name, existing.get(name), time));
     }
     RecordedTypes.recordForWrite(
-        sql.within(ANSWER_MILLIS), endpoint, table, List.copyOf(columns.values()), created);
+        sql.within(ANSWER_MILLIS),
+        endpoint,
+        table,
+        List.copyOf(columns.values()),
+        created,
+        retries);
   }
 }

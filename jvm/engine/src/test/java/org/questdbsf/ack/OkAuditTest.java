@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -199,15 +200,19 @@ class OkAuditTest {
     ok(0, "t", 5000);
     send("t");
     assertEquals(Verdict.MOVED, ok(1, "t", 9));
-    assertTrue(audit.wasExact());
+    assertEquals(Set.of("t"), audit.movedWithoutLoss());
     send("t");
     send("t");
     assertEquals(Verdict.UNPROVEN, ok(3, "t", 2));
-    assertFalse(audit.wasExact());
+    assertEquals(Set.of(), audit.movedWithoutLoss());
+    audit.clearSuspects();
     send("t");
     send("t", "u");
-    ok(4, "t", 1);
-    assertFalse(audit.wasExact(), "the number may be of a later frame that failed halfway");
+    assertEquals(Verdict.MOVED, ok(4, "t", 1));
+    assertEquals(
+        Set.of(),
+        audit.movedWithoutLoss(),
+        "the number may be of a later frame that failed halfway");
   }
 
   @Test

@@ -270,7 +270,7 @@ class AckAuditTest {
     ScriptedLookups admission =
         new ScriptedLookups() {
           @Override
-          public OptionalLong dueSince(boolean quiet, long now) {
+          public OptionalLong dueSince(String table, boolean quiet, long now) {
             return OptionalLong.of(now - TimeUnit.HOURS.toNanos(1));
           }
 

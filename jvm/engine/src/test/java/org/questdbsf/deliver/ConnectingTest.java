@@ -253,7 +253,7 @@ class ConnectingTest {
     TableWatch watch =
         new TableWatch() {
           @Override
-          public OptionalLong dueSince(boolean quiet, long now) {
+          public OptionalLong dueSince(String table, boolean quiet, long now) {
             return added.get() ? OptionalLong.of(now) : OptionalLong.empty();
           }
 

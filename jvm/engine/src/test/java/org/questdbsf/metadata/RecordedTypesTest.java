@@ -136,7 +136,9 @@ class RecordedTypesTest extends WithTestServer {
       server.sql("INSERT INTO %s VALUES (0, 0, 0, 0)".formatted(table));
     }
     assertEquals(Map.of(), types(table));
-    assertEquals(0L, server.query("SELECT count() FROM " + TABLE).get(0)[0]);
+    List<Object[]> left = server.query("SELECT spark_type FROM " + TABLE);
+    assertEquals(1, left.size(), "only the mark of the new table");
+    assertEquals(null, left.get(0)[0]);
   }
 
   @ParameterizedTest

@@ -147,9 +147,9 @@ class TableCacheTest extends WithTestServer {
   }
 
   @Test
-  void tablesNotRequestedForTenSecondsAreNotLookedUp() throws Exception {
+  void tablesNotRequestedForASecondAreNotLookedUp() throws Exception {
     lookUp(run, ONE);
-    lookUp(after(10 * SECOND), List.of("other"));
+    lookUp(after(SECOND), List.of("other"));
     assertTrue(gateway.statements.get(0).contains(ONE.get(0)));
     lookUp(after(SECOND), List.of("other"));
     assertFalse(gateway.statements.get(0).contains(ONE.get(0)));

@@ -49,7 +49,7 @@ class ConfiguredServersTest extends WithTestServer {
   private TableCheck admit(TableSpec spec, String keys) throws Exception {
     TableCheck check = new TableCheck(gateway.client(keys, context));
     check.require(spec);
-    check.admit(gateway.endpoint());
+    check.admitAsOfRun(gateway.endpoint(), /* backfilled= */ true);
     return check;
   }
 
@@ -139,12 +139,16 @@ class ConfiguredServersTest extends WithTestServer {
     create(0);
     gateway.answer("table_partitions", Answer.error(403, "Access denied"));
     assertNames(
-        Logs.of(() -> assertTrue(admit(any, "").facts(table).isPresent())), "partitions", table);
+        Logs.of(() -> assertTrue(admit(any, "").facts(table).isPresent())), table, "partitions");
   }
 
   /** Rows sent to it would be acknowledged and lost. */
   @ParameterizedTest
-  @ValueSource(strings = {"Invalid metadata at fd=1. Duplicate column [name=timestamp] at 3", "no"})
+  @ValueSource(
+      strings = {
+        "Invalid metadata at fd=1. Duplicate column [name=timestamp] at 3",
+        "Invalid column: type"
+      })
   void aTableThatCannotBeReadIsRefused(String words) {
     create(0);
     gateway.answer("table_columns", Answer.error(400, words));
@@ -153,6 +157,18 @@ class ConfiguredServersTest extends WithTestServer {
     assertEquals(ErrorCode.TABLE_MISMATCH, e.error().code());
     assertNames(e.getMessage(), table, words);
     assertEquals(words.startsWith("Invalid metadata"), e.getMessage().contains("DROP TABLE"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Resource Group admission queue is full", "an error of a later release"})
+  void anErrorThatIsNotKnownToLastIsRetried(String words) {
+    create(0);
+    for (String part : List.of("table_columns", "tables()")) {
+      gateway.answer(part, Answer.error(400, words));
+      AdmissionDenied e = denial();
+      assertFalse(e.terminal());
+      assertNames(e.getMessage(), words);
+    }
   }
 
   /**

@@ -58,7 +58,7 @@ class TableCheckTest extends WithTestServer {
   }
 
   private static TableWatch.Lookup lookUp(TableWatch watch, long since) throws Exception {
-    return watch.lookUp(new TableWatch.Query(since, true, Set.of(), null));
+    return watch.lookUp(new TableWatch.Query(since, true, Set.of()));
   }
 
   /** The checks at the start of a write. */
@@ -247,6 +247,7 @@ class TableCheckTest extends WithTestServer {
         "CREATE TABLE aging (a LONG, ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY HOUR TTL 2 HOURS"
             + " WAL");
     TableCheck check = check(TableSpec.builder("aging").build());
+    check.expect("aging", 0, 0); // only old rows need the newest time
     check.admit(endpoint);
     long now = System.currentTimeMillis() * 1000;
     assertEquals(RetentionFloor.NONE, check.retentionFloor("aging").micros(now));
@@ -309,34 +310,27 @@ class TableCheckTest extends WithTestServer {
             new SuspendedTables(),
             new SqlTableWatch.Schedule(Long.MAX_VALUE, Long.MAX_VALUE, 0));
     check.require(first);
-    long before = check.version();
     final TableWatch watch = check.admit(endpoint);
     check.require(first);
-    assertEquals(before, check.version());
+    assertTrue(watch.dueSince("first", true, System.nanoTime()).isEmpty());
     check.require(TableSpec.builder("second").build());
-    assertTrue(check.version() > before);
+    check.expect("second", 0, 0);
     run("DROP TABLE first");
-    lookUp(watch, watch.dueSince(true, System.nanoTime()).orElseThrow());
+    lookUp(watch, watch.dueSince("second", true, System.nanoTime()).orElseThrow());
     assertTrue(check.facts("second").isPresent());
     assertThrows(AdmissionDenied.class, () -> check.admit(endpoint));
   }
 
-  /** The version grows only when the table can be found, however the threads run. */
+  /** The table's frame is published while a lookup for earlier ones runs. */
   @Test
   void noTableSlipsThrough() throws Exception {
-    Endpoint nobody = new Endpoint("127.0.0.1", 1);
-    for (int round = 0; round < 50; round++) {
-      TableCheck check = check();
-      TableWatch watch = check.admit(nobody);
-      Thread adding = new Thread(() -> check.require(TableSpec.builder("t").build()));
-      adding.start();
-      while (check.version() == 0) {
-        Thread.onSpinWait();
-      }
-      assertNames(
-          lookUp(watch, watch.dueSince(true, System.nanoTime()).orElseThrow()).failure(), "'t'");
-      adding.join();
-    }
+    TableCheck check = check();
+    TableWatch watch = check.admit(new Endpoint("127.0.0.1", 1));
+    lookUp(watch, System.nanoTime());
+    check.require(TableSpec.builder("t").build());
+    check.expect("t", 0, 0);
+    lookUp(watch, watch.dueSince("t", false, System.nanoTime()).orElseThrow());
+    assertNames(watch.obstacle("t").cause(), "'t'");
   }
 
   @Test
@@ -399,6 +393,8 @@ class TableCheckTest extends WithTestServer {
     }
     TableWatch watch = check.admit(endpoint);
     for (String name : List.of("near", "far")) {
+      check.expect(name, 0, Long.MAX_VALUE);
+      watch.sending(name);
       run("ALTER TABLE " + name + " DROP COLUMN n");
       new ServerTables(sql, List.of(endpoint)).awaitApplied(name);
     }

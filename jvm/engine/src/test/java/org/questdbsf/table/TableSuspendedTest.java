@@ -8,6 +8,8 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.questdbsf.config.SenderConfig;
 import org.questdbsf.fixture.Database;
 import org.questdbsf.fixture.Senders;
@@ -18,6 +20,7 @@ import org.questdbsf.qwp.QwpType;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.table.SqlTableWatch.Schedule;
 import org.questdbsf.table.TableSpec.OnMissingTable;
+import org.questdbsf.testserver.Release;
 
 /** A table is suspended and resumed under a live connection. Acks continue throughout. */
 class TableSuspendedTest extends WithTestServer {
@@ -113,10 +116,12 @@ class TableSuspendedTest extends WithTestServer {
     }
   }
 
-  /** The watch of production: frames follow each other without a pause. */
-  @Test
-  void itIsSeenWithinSecondsAlsoWhenFramesNeverPause() throws Exception {
-    try (Lane lane = open(Schedule.USUAL)) {
+  /** Frames follow each other without a pause. On 10.2 their OKs stand in for ten lookups. */
+  @ParameterizedTest
+  @CsvSource({"V10_1, 1000", "V10_2, 100"})
+  void itIsSeenWithinSecondsAlsoWhenFramesNeverPause(Release like, long millis) throws Exception {
+    server.script().like(like);
+    try (Lane lane = open(new Schedule(KnownTables.RECENT_NANOS, millis * 1_000_000, 3))) {
       publish(lane, 0);
       suspend();
       long next = flow(lane, 10, named());
@@ -170,9 +175,9 @@ class TableSuspendedTest extends WithTestServer {
     long asked = System.nanoTime();
     known.observe(endpoint, table, true, asked, System.nanoTime());
     known.observe(endpoint, table, false, asked, System.nanoTime());
-    assertEquals(named(), known.among(named(), endpoint));
+    assertEquals(named(), known.among(named()::contains, endpoint));
     known.observe(endpoint, table, false, System.nanoTime(), System.nanoTime());
-    assertEquals(Set.of(), known.among(named(), endpoint));
+    assertEquals(Set.of(), known.among(named()::contains, endpoint));
     known.observe(endpoint, table, true, asked, System.nanoTime());
     assertTold(2);
   }

@@ -246,8 +246,8 @@ public final class ReferencePages {
         tab shows them with later tasks. Without the plugin, the counts of a speculative copy that
         Spark ignored are missing.
 
-        `suspended_tables` is checked only while rows flow, and the driver keeps its value for a
-        minute. So 0 does not prove that no table is suspended.
+        `suspended_tables` and `invisible_rows` are checked only while a task's connection is open,
+        and the driver keeps their values for a minute. So 0 does not prove that all is visible.
 
         While rows wait in slots, the progress also has `undelivered_rows_by_slot`. Spark's own
         `recordsWritten` and `bytesWritten` are filled too.

@@ -207,8 +207,9 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
                 clean == null ? "" : ": " + clean,
                 position < 0 ? hint(response, own) : " (at character " + position + ")");
     int status = response.status().code();
-    return new SqlFailure(source(response, own), status, message, raw, clean)
-        .finalIf(own && (request.costly() || status == 500));
+    SqlFailure failure = new SqlFailure(source(response, own), status, message, raw, clean);
+    failure.afterSuccess = hasServed();
+    return failure.finalIf(own && (request.costly() || status == 500));
   }
 
   private String hint(Response response, boolean own) {

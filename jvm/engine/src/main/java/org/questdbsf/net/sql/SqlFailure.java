@@ -31,10 +31,11 @@ public final class SqlFailure extends Exception {
   private static final Pattern PREFIX =
       Pattern.compile("^(Could not create table, )?(\\[-?\\d+]: )?");
 
-  /** Message prefixes of transient errors. */
+  /** The prefixes of passing errors. Any other refusal of a user's statement or of DDL is final. */
   private static final List<String> TRANSIENT =
       List.of(
           "No space left",
+          "Resource Group admission",
           "cancelled by user",
           "could not lock",
           "could not mmap",
@@ -47,11 +48,29 @@ public final class SqlFailure extends Exception {
           "table busy",
           "timeout, query aborted");
 
+  /**
+   * The prefixes of the errors that a {@linkplain SqlOverHttp#lookUp lookup} would meet again. Its
+   * text is known to be valid, so any other refusal is taken to pass.
+   */
+  private static final List<String> LASTING =
+      List.of(
+          "Access denied",
+          "Invalid column",
+          "Invalid metadata",
+          "table does not exist",
+          "table is not a WAL table",
+          "there is no matching",
+          "unexpected token",
+          "unknown function name",
+          "view does not exist");
+
   private final Source source;
   private final int httpStatus;
   private final transient String rawMessage; // for classification only: may hold a credential
   private final String serverMessage;
   private boolean isFinal;
+  boolean ofLookup;
+  boolean afterSuccess; // the same path has served this login before
   boolean hungUp; // the connection ended before any response
 
   /** Creates a failure without an error text from the server. */
@@ -111,7 +130,19 @@ public final class SqlFailure extends Exception {
   public boolean isStatementError() {
     return source == Source.QUESTDB
         && httpStatus == BAD_REQUEST
-        && TRANSIENT.stream().noneMatch(reason()::startsWith);
+        && (ofLookup
+            ? LASTING.stream().anyMatch(reason()::startsWith)
+            : TRANSIENT.stream().noneMatch(reason()::startsWith));
+  }
+
+  /** Whether a login that used to work is refused, as when its token has expired. */
+  public boolean isExpiredLogin() {
+    return httpStatus == UNAUTHORIZED && afterSuccess;
+  }
+
+  /** Whether the login lacks a grant. */
+  public boolean isDenied() {
+    return httpStatus == FORBIDDEN || isStatementError() && reason().contains("Access denied");
   }
 
   /** Whether this user has no SQL here: it is off or denied, or a gateway answers in its place. */

@@ -96,6 +96,35 @@ public final class SqlOverHttp {
     return exclusively(endpoint, () -> route(endpoint, new Request(sql, null, false)));
   }
 
+  /**
+   * As {@link #query}, for one of the connector's own questions about tables. Only the errors that
+   * {@link SqlFailure} lists are final for these.
+   *
+   * @param aside whether it may be slow, and so needs a connection of its own
+   */
+  public SqlResult lookUp(Endpoint endpoint, String sql, boolean aside)
+      throws SqlFailure, InterruptedException {
+    Statements<SqlResult> lookup =
+        () -> {
+          try {
+            return route(endpoint, new Request(sql, null, aside));
+          } catch (SqlFailure e) {
+            e.ofLookup = true;
+            throw e;
+          }
+        };
+    return aside ? retried(endpoint, lookup) : exclusively(endpoint, lookup);
+  }
+
+  /** Runs slow lookups one at a time, so that they add one connection at most. */
+  public <T> T inTurnAside(Endpoint endpoint, Statements<T> statements)
+      throws SqlFailure, InterruptedException {
+    Aside aside = server().host(endpoint).part(Aside.class, () -> new Aside(new KeptConnection()));
+    return locked(endpoint, aside.turn, statements);
+  }
+
+  private record Aside(KeptConnection turn) {}
+
   /** As {@link #query}, on a connection of its own: for a user's query, and all that reads rows. */
   public SqlResult queryAside(Endpoint endpoint, String sql)
       throws SqlFailure, InterruptedException {
@@ -132,7 +161,7 @@ public final class SqlOverHttp {
       throws SqlFailure, InterruptedException {
     return kept(endpoint).isLockedByMe()
         ? statements.run()
-        : retried(endpoint, () -> locked(endpoint, statements));
+        : retried(endpoint, () -> locked(endpoint, kept(endpoint), statements));
   }
 
   private <T> T retried(Endpoint endpoint, Statements<T> statements)
@@ -158,9 +187,8 @@ public final class SqlOverHttp {
     }
   }
 
-  private <T> T locked(Endpoint endpoint, Statements<T> statements)
+  private <T> T locked(Endpoint endpoint, KeptConnection kept, Statements<T> statements)
       throws SqlFailure, InterruptedException {
-    KeptConnection kept = kept(endpoint);
     if (!kept.lock(settings.authTimeoutMillis())) {
       String message =
           "cannot run SQL on %s: no response to an earlier statement within %s ms"

@@ -70,6 +70,8 @@ final class FrameHandler extends ChannelDuplexHandler {
         onBinary(frame);
       } else if (message instanceof PingWebSocketFrame frame) {
         onPing(frame);
+      } else if (message instanceof PongWebSocketFrame) {
+        connection.pongReceived();
       } else if (message instanceof CloseWebSocketFrame frame) {
         onClose(frame);
       } else if (message instanceof TextWebSocketFrame) {

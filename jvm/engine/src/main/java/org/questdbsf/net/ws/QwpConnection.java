@@ -43,6 +43,7 @@ public final class QwpConnection implements AutoCloseable {
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile boolean closing;
   private volatile boolean wasReset;
+  private final AtomicInteger pongs = new AtomicInteger();
   private FrameHandler handler;
 
   QwpConnection(
@@ -154,6 +155,15 @@ public final class QwpConnection implements AutoCloseable {
     if (!closing) {
       channel.writeAndFlush(new PingWebSocketFrame(Unpooled.wrappedBuffer(new byte[] {'s', 'f'})));
     }
+  }
+
+  /** The number of PONGs so far, which show that a server without work is alive. */
+  public int pongs() {
+    return pongs.get();
+  }
+
+  void pongReceived() {
+    pongs.incrementAndGet();
   }
 
   /**

@@ -133,6 +133,20 @@ public final class TableBlock {
     return designated == null ? null : designated.type();
   }
 
+  /**
+   * The earliest designated time of the ended rows [from, to); the largest long if none has one.
+   */
+  public long oldestMicros(int from, int to) {
+    long oldest = Long.MAX_VALUE;
+    boolean sparse = designated != null && designated.hasNulls(from, to);
+    for (int row = from; designated != null && row < to; row++) {
+      if (!sparse || !designated.hasNulls(row, row + 1)) {
+        oldest = Math.min(oldest, designated.microsAt(row));
+      }
+    }
+    return oldest;
+  }
+
   /** Whether a column was added since {@link #noteColumns}. Cheap. */
   public boolean hasNewColumns() {
     return columnCount() != columnsAnnounced;

@@ -178,6 +178,15 @@ public final class FramePeek {
     return whole;
   }
 
+  /** Returns a copy of a message that is not broken, with only its symbols. */
+  public byte[] withoutTables() {
+    byte[] symbols = Arrays.copyOfRange(bytes, start, bodyAt);
+    int lengthAt = MessageHeader.SIZE - Integer.BYTES;
+    Arrays.fill(symbols, lengthAt - Short.BYTES, lengthAt, (byte) 0); // the count of tables
+    LittleEndian.putInt(symbols, lengthAt, symbols.length - MessageHeader.SIZE);
+    return symbols;
+  }
+
   /** Returns a copy of the message for another table; unchanged unless it has exactly one. */
   public byte[] withTable(String table) {
     if (!hasOneTable()) {

@@ -30,6 +30,8 @@ final class RingMaintenance implements SegmentKeeper.Task {
   private final long syncNanos;
 
   private volatile boolean scheduled;
+  private volatile long wantedWatermark = -1;
+  private volatile long forcedWatermark = -1;
 
   private Marks written = Marks.EMPTY;
   private Marks forced = Marks.EMPTY;
@@ -76,6 +78,12 @@ final class RingMaintenance implements SegmentKeeper.Task {
     return scheduled;
   }
 
+  /** Whether the watermark on stable storage covers a frame. If not, the next run forces it. */
+  boolean hasForcedWatermark(long fsn) {
+    wantedWatermark = fsn;
+    return forcedWatermark >= fsn;
+  }
+
   @Override
   public long service(long now) {
     try {
@@ -87,6 +95,9 @@ final class RingMaintenance implements SegmentKeeper.Task {
       clear();
       pause = Math.min(pause, createSpare(now));
       pause = Math.min(pause, force(now));
+      if (wantedWatermark > forcedWatermark && !state.diskFailed()) {
+        forceMarks(state.ackedFsn);
+      }
       return Math.min(pause, marks(now));
     } catch (RuntimeException | Error e) {
       LOG.error("slot {}: maintenance failed; the slot accepts no more frames", state.slot, e);
@@ -211,6 +222,7 @@ final class RingMaintenance implements SegmentKeeper.Task {
     try {
       writeMarks(marks, true);
       forced = written;
+      forcedWatermark = forced.acked();
       return true;
     } catch (DiskFullException e) { // some file systems need space even to overwrite
       return false;

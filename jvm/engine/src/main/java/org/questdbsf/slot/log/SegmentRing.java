@@ -123,6 +123,18 @@ public final class SegmentRing implements AutoCloseable {
     registration.wake();
   }
 
+  /**
+   * Whether an acknowledged frame would not be sent again even after a power cut. If it would, the
+   * keeper soon forces the watermark. Producer thread only.
+   */
+  public boolean isReleasedForGood(long fsn) {
+    if (!state.storage.durable() || maintenance.hasForcedWatermark(fsn)) {
+      return true;
+    }
+    registration.wake();
+    return false;
+  }
+
   /** Whether a deferred write is still to be done. Any thread. */
   public boolean hasDeferred() {
     return state.deferred.get() != null;

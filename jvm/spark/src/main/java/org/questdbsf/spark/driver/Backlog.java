@@ -197,7 +197,7 @@ final class Backlog {
       return 0;
     }
     boolean expired =
-        metric == SfMetric.SUSPENDED_TABLES
+        (metric == SfMetric.SUSPENDED_TABLES || metric == SfMetric.INVISIBLE_ROWS)
             && clock.nanoTime() - last.atNanos() > SUSPENDED_TTL_NANOS;
     return expired ? 0 : last.values().get(metric);
   }

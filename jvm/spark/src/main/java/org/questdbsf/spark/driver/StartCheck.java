@@ -377,7 +377,7 @@ public final class StartCheck {
     }
     TableCheck check = tableCheck(TableSpec.builder(table).onMissing(OnMissingTable.FAIL).build());
     try {
-      check.admitAsOfRun(server);
+      check.admitAsOfRun(server, staged);
     } catch (AdmissionDenied e) {
       if (e.error().code() == ErrorCode.TABLE_MISSING) {
         tableState = PlanPreview.MISSING;
@@ -410,7 +410,9 @@ public final class StartCheck {
       }
       OnMissingTable onMissing = reach == Reach.CREATE ? onMissing() : OnMissingTable.FAIL;
       TableCheck check = tableCheck(SenderSettings.table(options, plan, spec.table(), onMissing));
-      check.admitAsOfRun(server);
+      // Tasks cannot ask about old rows if they write to a staging table, or store in an outage.
+      boolean expires = live != null && live.ttl().isPresent();
+      check.admitAsOfRun(server, staged || expires && options.commitOn().onDisk());
       long nowMicros = TimeUnit.MILLISECONDS.toMicros(EngineContext.shared().clock().epochMillis());
       times =
           new LaneSettings.Times(

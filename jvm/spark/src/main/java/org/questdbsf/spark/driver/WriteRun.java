@@ -18,6 +18,7 @@ import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**
@@ -47,6 +48,7 @@ public final class WriteRun {
   private final Stream stream;
   private final DriverLedger ledger;
   private final LocalLanes local;
+  private final BatchLookup lookup;
   private volatile int maxConnections; // 0 until it is known
   private volatile String enclosingStream;
   private volatile OutageGate gate; // null outside a stream
@@ -57,6 +59,7 @@ public final class WriteRun {
     this.stream = stream;
     this.ledger = ledger;
     this.local = local;
+    this.lookup = new BatchLookup(settings.config().connectSettings());
     this.maxConnections = options().number(SfOption.MAX_CONNECTIONS).orElse(0L).intValue();
   }
 
@@ -94,7 +97,8 @@ public final class WriteRun {
     }
     int known = maxConnections == 0 ? ConnectionBudget.DEFAULT : maxConnections;
     ConnectionBudget budget = new ConnectionBudget(known, TaskSlots.executors(tasks));
-    if (!TaskSlots.isLocal()) { // no task needs the driver's connection for SQL
+    if (!TaskSlots.isLocal() && (stream == null || !budget.hasSpare())) {
+      // No task needs the driver's connection for SQL.
       servers.forEach(sql::disconnect);
     }
     if (budget.isScarce() && sql.context().warnOnce().isFirst(WriteRun.class, servers)) {
@@ -108,6 +112,31 @@ public final class WriteRun {
           ConnectionLimit.SETTING);
     }
     return budget;
+  }
+
+  /** The lookups before a stream's micro-batches. */
+  public BatchLookup lookup() {
+    return lookup;
+  }
+
+  /**
+   * Looks up the tables of a micro-batch, also in {@code foreachBatch}; null if that is left to the
+   * executors.
+   */
+  public TableDigests digests(ConnectionBudget budget) {
+    boolean repeats =
+        enclosingStream != null && settings.staged() == null && settings.times() != null;
+    try {
+      if (!budget.hasSpare() && !TaskSlots.isLocal()) {
+        return null;
+      }
+      return stream != null
+          ? lookup.ask()
+          : repeats ? lookup.recall(settings.plan().table()) : null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // Spark is stopping the write
+      return null;
+    }
   }
 
   /** Null for a batch write. */

@@ -35,6 +35,7 @@ public final class DesignatedRange {
   private boolean ttlKnown;
   private long newestAtRefresh;
   private int untilRefresh;
+  private long refused = Long.MAX_VALUE;
 
   /**
    * Creates the range for one table.
@@ -70,7 +71,8 @@ public final class DesignatedRange {
           "designated timestamp %s is after %s, the latest that QuestDB can store in this column"
               .formatted(instant(time), instant(latest)));
     }
-    if (micros < writableFrom) {
+    if (micros < writableFrom && readOnly.mayContain(micros)) {
+      refused = micros;
       readOnly.check(micros);
     }
     newest = Math.max(newest, micros);
@@ -79,11 +81,19 @@ public final class DesignatedRange {
       refresh();
     }
     if (micros < floor) {
+      refused = micros;
       throw FieldWriters.invalid(
           ("designated timestamp %s is older than the table's TTL allows (%s): the server would"
                   + " acknowledge the row and discard it. Filter such rows, or raise the TTL")
               .formatted(instant(time), instant(floor * unitsInMicro)));
     }
+  }
+
+  /** The last time that was refused for its age since the last call, or the largest long. */
+  public long takeRefusedMicros() {
+    long micros = refused;
+    refused = Long.MAX_VALUE;
+    return micros;
   }
 
   /** Whether the rows since the last check may have raised the floor above this one. */

@@ -15,6 +15,7 @@ import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.table.TableCheck;
+import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**
@@ -97,9 +98,14 @@ public final class Lane {
     return tables;
   }
 
-  /** Discards unpublished rows. */
+  /** Discards unpublished rows, and forgets idle tables. */
   public void clearBlocks() {
-    tables.clearBlocks();
+    tables.endTask();
+  }
+
+  /** Lets the next frames rely on the driver's lookup while that is fresh; null for none. */
+  public void take(TableDigests digests) {
+    check.take(digests);
   }
 
   /**
@@ -214,6 +220,7 @@ public final class Lane {
   void gauge(MetricValues gauges, Set<String> suspendedTables) {
     suspendedTables.addAll(check.suspendedTables());
     SenderCounters counts = sender.counters();
+    gauges.add(SfMetric.INVISIBLE_ROWS, check.known().invisibleRows());
     gauges.add(SfMetric.UNACKED_FRAMES, report().unackedFrames());
     gauges.add(SfMetric.UNACKED_BYTES, counts.unackedBytes());
     gauges.raise(SfMetric.OLDEST_UNACKED_MILLIS, sender.oldestUnackedMillis());

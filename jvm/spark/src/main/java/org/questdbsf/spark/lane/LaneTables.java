@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.ReadOnlyPartitions;
@@ -19,6 +21,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.sender.Sender;
 import org.questdbsf.spark.encode.DesignatedRange;
 import org.questdbsf.spark.encode.RowEncoder;
+import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.plan.RowPlan.ColumnPlan;
@@ -31,7 +34,7 @@ import org.questdbsf.table.TableSpec;
 /**
  * Holds a lane's blocks, one for each table, in the column types that the table was last seen to
  * have. A bad row is therefore refused in its own task, and the send loop need not convert the
- * frames. Only the lane's borrower uses it.
+ * frames. Only the lane's borrower uses it. A table is forgotten between tasks, once it is idle.
  *
  * <p>A task waits for a table that the driver has not seen, unless it stores its rows during an
  * outage. Then the send loop casts their times, and those of all later frames of that table in this
@@ -44,7 +47,12 @@ final class LaneTables {
 
   private static final long RETRY_MILLIS = 250;
 
-  private record Bound(RowEncoder.Binding binding, TableState table, ReadOnlyPartitions readOnly) {}
+  /** A table's binding, what it was made from, and whether it takes old rows unchecked. */
+  private record Bound(
+      RowEncoder.Binding binding,
+      TableState table,
+      ReadOnlyPartitions readOnly,
+      boolean unchecked) {}
 
   private final Sender sender;
   private final TableCheck check;
@@ -60,6 +68,7 @@ final class LaneTables {
   private final Set<String> castByLoop = new HashSet<>();
   private final Clock clock = EngineContext.shared().clock();
   private final Map<String, Long> recheckedAt = new HashMap<>();
+  private boolean isNamedByRows; // a table that the options name is in use for good
   private boolean leavesCastsToLoop;
   private boolean unrecorded; // the slot lacks some of them
 
@@ -80,15 +89,21 @@ final class LaneTables {
       bound.clear();
       recheckedAt.clear();
     }
+    isNamedByRows = task.plan().table() == null;
     Bound last = bound.get(table);
     TableBlock block = last == null ? sender.newBlock(table) : null; // refuses a bad name first
-    TableState seen = recheck ? recheck(table, task, last) : see(table, task);
-    boolean unsure = recheck && last.readOnly.unknownBefore() > 0;
-    if (last != null && !unsure && (seen == null || seen.equals(last.table))) {
+    check.known().touch(table);
+    DesignatedRange range = recheck ? last.binding.range() : null;
+    boolean old = range != null && check.known().isOld(range.takeRefusedMicros());
+    boolean unsure = old && last.readOnly.unknownBefore() > 0;
+    TableState seen = recheck ? recheck(table, task, old, unsure) : see(table, task);
+    // A task that could not ask has left old rows to the send loop. The next task asks again.
+    boolean leftToLoop = last != null && last.unchecked && !recheck;
+    if (last != null && !unsure && !leftToLoop && (seen == null || seen.equals(last.table))) {
       return last.binding;
     }
     if (!problems(table, task, seen).isEmpty()) {
-      seen = lookUp(table, task, true); // it may have been corrected since
+      seen = lookUp(table, task, true, old); // it may have been corrected since
       List<String> problems = problems(table, task, seen);
       if (!problems.isEmpty()) {
         throw new SfException(
@@ -102,9 +117,8 @@ final class LaneTables {
             : plan(Names.fold(table), task, seen);
     LaneSettings.Times times = task.times() == null ? LaneSettings.Times.ALL : task.times();
     ReadOnlyPartitions readOnly = seen == null ? times.readOnly() : seen.readOnly();
-    if (recheck) { // what is still unknown is left to the send loop
-      readOnly = new ReadOnlyPartitions(readOnly.ends(), 0);
-    }
+    boolean unanswered = old && readOnly.unknownBefore() > 0;
+    readOnly = unanswered ? readOnly.asFarAsKnown() : readOnly;
     RowEncoder.Binding binding =
         last != null && plan.equals(last.binding.encoder().plan()) && readOnly.equals(last.readOnly)
             ? last.binding
@@ -113,7 +127,7 @@ final class LaneTables {
                 plan,
                 task,
                 new LaneSettings.Times(times.ttlFloorMicros(), readOnly));
-    bound.put(table, new Bound(binding, seen, readOnly));
+    bound.put(table, new Bound(binding, seen, readOnly, unanswered));
     return binding;
   }
 
@@ -172,24 +186,30 @@ final class LaneTables {
             && !task.plan().hasGuesses()
             && !task.recorded().isUnknown(task.plan(), task.options());
     TableState known = check.known().get(table);
-    return (known == null ? planned : known.recorded() != null)
+    return (known == null
+            ? planned
+            : known.recorded() != null || !task.options().on(SfOption.RECORD_TYPES))
         ? known
-        : lookUp(table, task, false);
+        : lookUp(table, task, false, false);
   }
 
-  private TableState recheck(String table, LaneSettings task, Bound last)
+  /**
+   * Asks about a table that has refused a row.
+   *
+   * @param old whether it was refused for its age
+   * @param unsure whether only because such rows were not asked about yet
+   */
+  private TableState recheck(String table, LaneSettings task, boolean old, boolean unsure)
       throws InterruptedException {
+    if (unsure) {
+      return lookUp(table, task, false, true);
+    }
     Long at = recheckedAt.get(table);
-    if (at != null && clock.nanoTime() - at < RECHECK_NANOS && last.readOnly.unknownBefore() == 0) {
+    if (at != null && clock.nanoTime() - at < RECHECK_NANOS) {
       return null;
     }
     try {
-      return check
-          .known()
-          .forRows(
-              task.table(table),
-              true,
-              last.readOnly.unknownBefore() > 0 && !task.options().commitOn().onDisk());
+      return check.known().forRows(task.table(table), true, old, false);
     } catch (SqlFailure e) {
       return null; // the send loop reports an outage
     } finally {
@@ -201,7 +221,7 @@ final class LaneTables {
    * Waits for the table unless the task stores its rows. Meanwhile the send loop looks for a
    * server, and reports the outage.
    */
-  private TableState lookUp(String table, LaneSettings task, boolean again)
+  private TableState lookUp(String table, LaneSettings task, boolean again, boolean old)
       throws InterruptedException {
     long began = clock.nanoTime();
     try {
@@ -209,17 +229,17 @@ final class LaneTables {
         try {
           return check
               .known()
-              .forRows(task.table(table), again, !task.options().commitOn().onDisk());
+              .forRows(task.table(table), again, old, !task.options().commitOn().onDisk());
         } catch (SqlFailure e) {
           if (e.isStatementError()) {
             return null; // the send loop refuses a table that cannot be read
           }
-          check.awaited(true);
+          check.awaited("table '%s' cannot be looked up: %s".formatted(table, e.describe()));
           awaitConnection(table, task.config().reconnectMaxDurationMillis(), began, e);
         }
       }
     } finally {
-      check.awaited(false);
+      check.awaited(null);
     }
   }
 
@@ -267,12 +287,12 @@ final class LaneTables {
           new TableSpec.Column(
               column.name(), column.target().type(), column.target().ddl(), origin));
     }
-    // The lane was opened with the spec of a table that the options name.
+    TableSpec whole = spec.with(List.copyOf(columns), spec.designatedType());
+    check.require(whole);
+    // The slot was opened with the spec of a table that the options name.
     Set<TableSpec.Column> before = plan.table() == null ? null : Set.copyOf(spec.columns());
-    if (!spec.uncastZones().isEmpty() || !columns.equals(declared.getOrDefault(name, before))) {
-      check.require(spec.with(List.copyOf(columns), spec.designatedType()));
-      unrecorded = true;
-    }
+    unrecorded |=
+        !spec.uncastZones().isEmpty() || !columns.equals(declared.getOrDefault(name, before));
     declared.put(name, columns);
   }
 
@@ -287,12 +307,30 @@ final class LaneTables {
     }
   }
 
-  /** Discards unpublished rows. */
-  void clearBlocks() {
+  /** Discards unpublished rows at the end of a task, and forgets idle tables. */
+  void endTask() {
     bound.values().forEach(table -> table.binding.block().clear());
+    Set<String> idle = isNamedByRows ? Set.copyOf(check.known().forgetIdle()) : Set.of();
+    if (idle.isEmpty()) {
+      return;
+    }
+    Stream.of(bound, recheckedAt, declared, castByTasks)
+        .forEach(map -> map.keySet().removeIf(table -> idle.contains(Names.fold(table))));
+    castByLoop.removeAll(idle);
+    encoders
+        .values()
+        .retainAll(
+            bound.values().stream()
+                .map(table -> table.binding.encoder())
+                .collect(Collectors.toSet()));
+    unrecorded = true;
   }
 
-  /** The number of tables that the lane has written to. */
+  boolean isOld(long micros) {
+    return check.known().isOld(micros);
+  }
+
+  /** The number of tables in use. */
   int count() {
     return declared.size();
   }

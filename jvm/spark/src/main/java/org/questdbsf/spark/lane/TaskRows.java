@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.questdbsf.error.ErrorCode;
@@ -74,6 +76,7 @@ public final class TaskRows {
     long firstRow;
     long lastRow;
     long bufferedBytes;
+    boolean old; // whether it has had rows that need the table's partitions
 
     TableBuffer(RowEncoder.Binding binding) {
       use(binding);
@@ -273,6 +276,7 @@ public final class TaskRows {
     if (only != null) {
       publish(only);
     } else {
+      byTable.values().forEach(buffer -> sender.expect(buffer.block));
       for (TableBuffer buffer : byTable.values()) {
         publish(buffer);
       }
@@ -291,6 +295,7 @@ public final class TaskRows {
     }
     RowRange named = new RowRange(task, buffer.block.table(), buffer.firstRow, buffer.lastRow);
     lane.tables().record();
+    buffer.old = buffer.old || lane.tables().isOld(buffer.block.oldestMicros(0, rows));
     lane.frameRows().begin(sender.publishedFsn() + 1, named, sender.ackedFsn());
     try {
       lastFsn = sender.publish(buffer.block);
@@ -331,6 +336,16 @@ public final class TaskRows {
       bytes += buffer.block.rows() == 0 ? 0 : buffer.block.encodedBytes();
     }
     return bytes;
+  }
+
+  /** The tables of this task by their lower-case names, and whether each has got old rows. */
+  public Map<String, Boolean> tables() {
+    return (only != null ? Stream.of(only) : byTable.values().stream())
+        .collect(
+            Collectors.toMap(
+                buffer -> Names.fold(buffer.block.table()),
+                buffer -> buffer.old,
+                Boolean::logicalOr));
   }
 
   /** The last frame of this task's rows, −1 if nothing was published. */

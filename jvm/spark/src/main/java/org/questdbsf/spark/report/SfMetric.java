@@ -88,7 +88,12 @@ public enum SfMetric {
       "tables",
       Kind.GAUGE,
       "Suspended tables: they acknowledge rows but do not show them until ALTER TABLE ... RESUME"
-          + " WAL. Checked only while rows are being sent."),
+          + " WAL. Checked while rows are being sent, and until they are visible."),
+  INVISIBLE_ROWS(
+      "rows",
+      Kind.GAUGE,
+      "Rows that the server has acknowledged but does not show yet, once it is a second behind with"
+          + " their table's log."),
   DRAINERS_ACTIVE("drainers", Kind.GAUGE, "Slots of stopped processes that are being sent."),
   DRAINERS_SUCCEEDED(
       "drainers", Kind.COUNTER, "Slots of stopped processes that were sent in full."),

@@ -7,6 +7,7 @@ import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.BatchJob;
@@ -54,7 +55,8 @@ final class SfBatchWrite implements BatchWrite {
     } else if (counted) {
       job.countStored();
     }
-    return new SfWriterFactory(run.settings(), schema, run.budget(info.numPartitions()), results);
+    ConnectionBudget budget = run.budget(info.numPartitions());
+    return new SfWriterFactory(run.settings(), schema, budget, results, run.digests(budget));
   }
 
   /**

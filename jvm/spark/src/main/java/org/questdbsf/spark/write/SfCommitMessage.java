@@ -2,6 +2,7 @@ package org.questdbsf.spark.write;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
@@ -11,13 +12,20 @@ import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
-/** What a task that has committed tells the driver, through {@link TaskResults}. */
-record SfCommitMessage(TaskReport report, long taskId, boolean retried)
+/**
+ * What a task that has committed tells the driver, through {@link TaskResults}.
+ *
+ * @param tables those that it has written to, for the lookup before the next micro-batch
+ */
+record SfCommitMessage(TaskReport report, long taskId, boolean retried, Map<String, Boolean> tables)
     implements WriterCommitMessage {
-  static SfCommitMessage of(TaskReport report, long taskId) {
+  static SfCommitMessage of(TaskReport report, long taskId, Map<String, Boolean> tables) {
     TaskContext task = TaskContext.get();
     return new SfCommitMessage(
-        report, taskId, task != null && task.attemptNumber() + task.stageAttemptNumber() > 0);
+        report,
+        taskId,
+        task != null && task.attemptNumber() + task.stageAttemptNumber() > 0,
+        tables);
   }
 
   /** Leaves each dead letter of a batch once. Call it only when all its tasks have committed. */

@@ -3,6 +3,7 @@ package org.questdbsf.spark.write;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -37,6 +38,7 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
 
 /**
@@ -63,6 +65,7 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private final StagedRows staged;
   private final RowDeadLetters deadLetters;
   private final List<TaskReport.Part> parts = new ArrayList<>();
+  private TableDigests digests;
   private TaskRows rows;
   private long bytesBefore;
   private long rowsBefore;
@@ -107,6 +110,11 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       TaskCompletionListener release = ended -> lanes.release(false);
       context.addTaskCompletionListener(release);
     }
+  }
+
+  /** Passes the driver's lookup on to the lanes of this task; null if there is none. */
+  void relyOn(TableDigests lookup) {
+    digests = lookup;
   }
 
   private RowDeadLetters deadLetters(StructType schema) {
@@ -201,7 +209,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     }
     try {
       if (rows == null) {
-        rows = new TaskRows(settings, lanes.borrow(), task, clock);
+        Lane lane = lanes.borrow();
+        lane.take(digests);
+        rows = new TaskRows(settings, lane, task, clock);
         if (rowNumbers != null) {
           rows.numberWith(rowNumbers);
         }
@@ -320,8 +330,9 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     committed = true;
     updateSparkMetrics();
     TaskReport report = lanes.report(output());
+    Map<String, Boolean> tables = rows == null || !settings.streaming() ? Map.of() : rows.tables();
     lanes.release(true);
-    return SfCommitMessage.of(report, taskId);
+    return SfCommitMessage.of(report, taskId, tables);
   }
 
   /** Updates Spark's output metrics and the SQL tab with the final counts. */

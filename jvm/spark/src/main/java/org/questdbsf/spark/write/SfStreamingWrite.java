@@ -7,6 +7,7 @@ import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.report.TaskReport;
@@ -22,8 +23,8 @@ record SfStreamingWrite(WriteRun run, StructType schema, TaskResults results)
     return SinkException.raisedInQuery(
         () -> {
           run.gate().enter();
-          return new SfWriterFactory(
-              run.settings(), schema, run.budget(info.numPartitions()), results);
+          ConnectionBudget budget = run.budget(info.numPartitions());
+          return new SfWriterFactory(run.settings(), schema, budget, results, run.digests(budget));
         });
   }
 
@@ -44,6 +45,7 @@ record SfStreamingWrite(WriteRun run, StructType schema, TaskResults results)
 
   private List<TaskReport> end(List<SfCommitMessage> messages) {
     run.gate().leave();
+    run.lookup().wrote(messages.stream().map(SfCommitMessage::tables).toList());
     List<TaskReport> reports = SfCommitMessage.reports(messages);
     run.ledger().commit(reports);
     return reports;

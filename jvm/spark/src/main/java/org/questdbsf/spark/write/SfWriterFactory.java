@@ -21,6 +21,7 @@ import org.questdbsf.sender.BuildInfo;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.table.TableDigests;
 
 /** Creates each task's writer. Serialized to the executors. */
 final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFactory {
@@ -33,10 +34,16 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
   private final StructType schema;
   private final ConnectionBudget budget;
   private final TaskResults results;
+  private final TableDigests digests; // null if the driver has not looked the tables up
   private final Map<Endpoint, Set<String>> worked;
 
   SfWriterFactory(
-      LaneSettings settings, StructType schema, ConnectionBudget budget, TaskResults results) {
+      LaneSettings settings,
+      StructType schema,
+      ConnectionBudget budget,
+      TaskResults results,
+      TableDigests digests) {
+    this.digests = digests;
     this.results = results;
     this.settings = settings;
     this.schema = schema;
@@ -59,6 +66,7 @@ final class SfWriterFactory implements DataWriterFactory, StreamingDataWriterFac
     LanePools pools = LanePools.shared();
     pools.limitConnections(settings, budget);
     SfDataWriter writer = new SfDataWriter(pools, settings, schema, partitionId, taskId, epochId);
+    writer.relyOn(digests);
     Optional<Long> linger = settings.options().number(SfOption.LINGER_MILLIS);
     return results.collecting(
         linger.isEmpty() ? writer : new LingeringWriter(writer, linger.get(), pools.clock()),

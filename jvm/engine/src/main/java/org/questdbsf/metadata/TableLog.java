@@ -1,0 +1,165 @@
+package org.questdbsf.metadata;
+
+import static org.questdbsf.metadata.TableCache.later;
+
+import org.questdbsf.metadata.UnionQuery.Row;
+
+/**
+ * Tells whether the cached columns of a table are those of its write-ahead log.
+ *
+ * <p>SQL shows a change of columns only when the server has applied it, but rows are converted by
+ * the log's columns at once. The columns are <em>settled</em> as of a time if they include every
+ * change that was logged by then. Usually the log is applied, and that is all. Otherwise there are
+ * two ways to find out: to wait until the server has passed a <em>target</em> and read the columns
+ * again, or to scan the log for its last change. A scan reads the table's whole history, so the
+ * longer the log, the longer the wait before it.
+ *
+ * <p>A statement opens the columns before it reads the log's position. So the columns are only
+ * known to include what an earlier statement has found applied.
+ *
+ * <p>The listed position leaves out changes that were logged while the table was suspended. So the
+ * end of such a log is unknown until it is scanned after the table was resumed.
+ *
+ * <p>Times are clock nanoseconds. Guarded by its cache.
+ */
+final class TableLog {
+  static final String POSITIONS = "name,concat(writerTxn,'/',sequencerTxn),false FROM wal_tables()";
+
+  /** An estimate of what a scan takes for each transaction. */
+  private static final long SCAN_NANOS = 10;
+
+  /** A scan of so many transactions is not worth avoiding. */
+  private static final long SHORT = 1_000_000;
+
+  /** A long log is scanned after a wait of this many scans. */
+  private static final int PATIENCE = 3;
+
+  private long applied;
+  private long logged;
+  private long listedAt;
+  private long appliedBefore; // as of the listing before the last
+  private long columnsThrough;
+  private long target = -1; // negative if there is none
+  private long targetAt;
+  private long change; // the last one that a scan has found
+  private long settledAt;
+  private boolean suspended;
+  private boolean endUnknown;
+  private boolean lags; // it has needed a scan, and has not been seen applied since
+
+  TableLog(long never) {
+    settledAt = listedAt = never;
+  }
+
+  /**
+   * With the id in its text, because the server's cached plan stays with the table it first met.
+   */
+  static String function(TableDescription table) {
+    return "wal_transactions(%s) t%s".formatted(Sql.literal(table.name()), table.id());
+  }
+
+  static String lastChange(TableDescription table) {
+    return "max(sequencerTxn)::string,null,false FROM " + function(table) + " WHERE walId<0";
+  }
+
+  /**
+   * Takes a row of {@link #POSITIONS}, or null for a table without a log.
+   *
+   * @return whether the position has changed
+   */
+  boolean listed(Row row, boolean isSuspended, long at) {
+    final long loggedBefore = logged;
+    String[] numbers = (row == null ? "0/0" : row.value()).split("/", -1);
+    appliedBefore = applied;
+    applied = Long.parseLong(numbers[0]);
+    logged = Math.max(change, Long.parseLong(numbers[1]));
+    suspended = isSuspended && row != null;
+    endUnknown |= suspended;
+    listedAt = at;
+    if (target < 0) {
+      aimAt(end(), at);
+    }
+    return applied != appliedBefore || logged != loggedBefore;
+  }
+
+  /**
+   * Records that the columns were read or confirmed.
+   *
+   * @param withListing whether by the statement of the last listing, and not by a later one
+   * @param wasApplied whether that statement has shown that the log was applied when it began
+   */
+  void columnsRead(boolean withListing, boolean wasApplied) {
+    boolean calm = wasApplied && !endUnknown && change <= appliedBefore;
+    columnsThrough = withListing && !calm ? appliedBefore : applied;
+    if (calm || columnsThrough >= end()) {
+      lags = false;
+      settle(listedAt);
+    } else if (target >= 0 && columnsThrough >= target) {
+      settle(targetAt);
+      aimAt(end(), listedAt);
+    }
+  }
+
+  /** Takes the last change that a scan has found; 0 for none. */
+  void scanned(long lastChange, long at) {
+    change = lastChange;
+    logged = Math.max(logged, change);
+    endUnknown = suspended;
+    lags = true;
+    if (change <= columnsThrough) {
+      settle(at);
+    } else {
+      aimAt(change, at);
+    }
+  }
+
+  private long end() {
+    return endUnknown ? Long.MAX_VALUE : logged;
+  }
+
+  private void aimAt(long transaction, long at) {
+    target = transaction;
+    targetAt = at;
+  }
+
+  private void settle(long at) {
+    settledAt = later(settledAt, at);
+    target = -1;
+  }
+
+  boolean isSettledSince(long time) {
+    return settledAt - time >= 0;
+  }
+
+  /** Whether reading the columns again would settle them further. */
+  boolean hasPassedTarget() {
+    return target >= 0 && applied >= target;
+  }
+
+  boolean isWorthScanning(long now) {
+    return applied < end()
+        && change <= applied
+        && (isShort() || target >= 0 && now - targetAt >= PATIENCE * scanNanos());
+  }
+
+  /** Whether the next listing will probably need a scan too, and the scan is cheap. */
+  boolean lags() {
+    return lags && isShort() && change <= applied;
+  }
+
+  boolean isShort() {
+    return logged < SHORT;
+  }
+
+  long scanNanos() {
+    return isShort() ? 0 : logged * SCAN_NANOS;
+  }
+
+  long logged() {
+    return logged;
+  }
+
+  TableCache.Log position(long since) {
+    return new TableCache.Log(applied, logged, isSettledSince(since), change > applied);
+  }
+}
