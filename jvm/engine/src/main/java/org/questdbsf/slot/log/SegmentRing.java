@@ -12,12 +12,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.questdbsf.error.ErrorCode;
-import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.RingSettings.Durability;
 import org.questdbsf.slot.log.RingState.Shortage;
-import org.slf4j.Logger;
 
 /**
  * The log of frames between one producer and one consumer, in memory or on disk. Frame sequence
@@ -38,11 +36,6 @@ public final class SegmentRing implements AutoCloseable {
    */
   static final int FENCE_INTERVAL_BYTES = 1 << 16;
 
-  /** Delay before the first warning about a stalled producer, and the interval between warnings. */
-  private static final long WARN_MILLIS = 5000;
-
-  private static final Logger LOG = EscapingLogger.of(SegmentRing.class);
-
   private final RingState state;
   private final SegmentKeeper.Registration registration;
   private final RingMaintenance maintenance;
@@ -58,8 +51,7 @@ public final class SegmentRing implements AutoCloseable {
   private int unfenced;
   private long nextFsn;
   private final Clock clock;
-  private volatile BooleanSupplier stallExplained = () -> false;
-  private long lastWarning = Long.MIN_VALUE;
+  private final StallTimer stall;
   private Runnable wakeUp = VarHandle::fullFence;
 
   /** Creates a ring over existing segments. It is read-only until {@link #start}. */
@@ -77,6 +69,7 @@ public final class SegmentRing implements AutoCloseable {
     this.maxFrameBytes = (int) state.settings.segmentBytes() - SegmentFormat.OVERHEAD_BYTES;
     this.reader = new RingReader(state, false);
     this.clock = keeper.context().clock();
+    this.stall = new StallTimer(state, clock);
     this.maintenance = new RingMaintenance(state, clock);
     this.registration = keeper.add(maintenance);
   }
@@ -290,7 +283,7 @@ public final class SegmentRing implements AutoCloseable {
       if (failure != null) {
         throw failure;
       }
-      long millis = nextWait(len, shortage, start, deadlineMillis, stallDetail);
+      long millis = stall.nextWait(len, shortage, start, deadlineMillis, stallDetail);
       if (shortage != Shortage.NONE && !counted) {
         counted = true;
         state.stalls++;
@@ -305,23 +298,8 @@ public final class SegmentRing implements AutoCloseable {
     state.stalls++;
     registration.wake();
     for (long start = clock.nanoTime(); hasDeferred(); state.checkUsable()) {
-      state.awaitWritten(nextWait(len, Shortage.DISK, start, deadlineMillis, stallDetail));
+      state.awaitWritten(stall.nextWait(len, Shortage.DISK, start, deadlineMillis, stallDetail));
     }
-  }
-
-  /** Returns for how many milliseconds a stalled producer waits next. Throws at the deadline. */
-  private long nextWait(
-      int len, Shortage why, long start, long deadlineMillis, Supplier<String> stallDetail) {
-    long waited = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start);
-    if (deadlineMillis >= 0 && waited >= deadlineMillis) {
-      throw new SfException(
-          ErrorCode.BACKPRESSURE_TIMEOUT,
-          describeStall(len, why, waited, stallDetail)
-              + "; raise sf_append_deadline_millis, provide more space, or find out why the"
-              + " server is not acknowledging");
-    }
-    warnOfStall(len, why, waited, stallDetail);
-    return deadlineMillis < 0 ? WARN_MILLIS : Math.min(deadlineMillis - waited, WARN_MILLIS);
   }
 
   /** Whether a new frame would have to wait, even if the producer is not trying now. Any thread. */
@@ -338,48 +316,7 @@ public final class SegmentRing implements AutoCloseable {
 
   /** Sets when a wait for the budget needs no warning, because the log has its cause already. */
   public void stallExplainedWhen(BooleanSupplier explained) {
-    stallExplained = explained;
-  }
-
-  /** Logs a rate-limited warning if the wait is long. */
-  private void warnOfStall(int len, Shortage why, long waitedMillis, Supplier<String> detail) {
-    if (waitedMillis < WARN_MILLIS || (why == Shortage.BUDGET && stallExplained.getAsBoolean())) {
-      return;
-    }
-    long now = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime());
-    if (lastWarning == Long.MIN_VALUE || now - lastWarning >= WARN_MILLIS) {
-      lastWarning = now;
-      LOG.warn("{}", describeStall(len, why, waitedMillis, detail));
-    }
-  }
-
-  /**
-   * Describes a wait in one sentence.
-   *
-   * @param len size of the blocked frame in bytes
-   * @param detail what the sender is doing
-   */
-  private String describeStall(int len, Shortage why, long waitedMillis, Supplier<String> detail) {
-    String reason =
-        switch (why) {
-          case NONE -> "the next segment is not ready yet";
-          case BUDGET -> "the budget is used up";
-          case DISK ->
-              "the disk is full (sf_min_free_bytes=%s is kept free)"
-                  .formatted(state.settings.minFreeBytes());
-        };
-    return ("slot %s: no space for a frame of %s bytes after %s ms: %s; this ring holds %s bytes of"
-            + " sf_max_total_bytes=%s, frames %s to %s unacknowledged; %s")
-        .formatted(
-            state.slot,
-            len,
-            waitedMillis,
-            reason,
-            state.share.usedBytes(),
-            state.share.totalBytes(),
-            state.ackedFsn + 1,
-            state.publishedFsn(),
-            detail.get());
+    stall.explainedWhen(explained);
   }
 
   /**
@@ -419,7 +356,7 @@ public final class SegmentRing implements AutoCloseable {
             "slot %s: its acknowledged segments were not deleted within %s ms; check the disk"
                 .formatted(state.slot, waited));
       }
-      state.awaitCleared(deadlineMillis < 0 ? WARN_MILLIS : deadlineMillis - waited);
+      state.awaitCleared(deadlineMillis < 0 ? StallTimer.WARN_MILLIS : deadlineMillis - waited);
     }
   }
 
