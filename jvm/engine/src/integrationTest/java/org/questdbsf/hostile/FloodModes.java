@@ -1,6 +1,7 @@
 package org.questdbsf.hostile;
 
 import static org.questdbsf.hostile.Mode.again;
+import static org.questdbsf.hostile.Mode.waits;
 
 import java.io.IOException;
 import java.util.List;
@@ -30,7 +31,7 @@ final class FloodModes {
         again("floods: pieces of one byte", FloodModes::smallPieces),
         again("floods: OKs with new names", peer -> newNames(peer, true)),
         again("floods: durable acknowledgements with new names", peer -> newNames(peer, false)),
-        again("floods: OKs while SQL hangs", FloodModes::sameOk).withSql(SqlModes::hangOnceKnown));
+        waits("floods: OKs while SQL hangs", FloodModes::sameOk).withSql(SqlModes::hangOnceKnown));
   }
 
   private static byte[] frame(byte[] payload) {

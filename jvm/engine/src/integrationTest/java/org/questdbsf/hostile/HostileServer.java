@@ -42,7 +42,7 @@ final class HostileServer implements AutoCloseable {
       if (!healed) {
         (sql ? mode.sql() : mode.connection()).serve(conversation);
       } else if (sql) {
-        conversation.refuseSql();
+        conversation.http("403 Forbidden\r\nConnection: close", "no"); // a later 404 is an outage
       } else {
         conversation.behave();
       }

@@ -18,6 +18,8 @@ record Mode(String name, End end, ErrorCode error, Script connection, Script sql
   enum End {
     /** The connection is given up, and another one made, again and again. */
     AGAIN,
+    /** Rows wait while SQL is asked again and again, and the state says so. */
+    WAITS,
     /** Rows are acknowledged as if nothing was the matter. */
     TAKEN,
     /** The sender ends with an error. */
@@ -32,6 +34,10 @@ record Mode(String name, End end, ErrorCode error, Script connection, Script sql
 
   static Mode again(String name, Script connection) {
     return new Mode(name, End.AGAIN, null, connection, Conversation::refuseSql);
+  }
+
+  static Mode waits(String name, Script connection) {
+    return new Mode(name, End.WAITS, null, connection, Conversation::refuseSql);
   }
 
   static Mode taken(String name, Script connection) {

@@ -1,7 +1,7 @@
 package org.questdbsf.hostile;
 
-import static org.questdbsf.hostile.Mode.again;
 import static org.questdbsf.hostile.Mode.taken;
+import static org.questdbsf.hostile.Mode.waits;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +38,7 @@ final class SqlModes {
   }
 
   private static Mode sql(String what, Mode.Script script) {
-    return again("SQL: " + what, Conversation::behave).withSql(script);
+    return waits("SQL: " + what, Conversation::behave).withSql(script);
   }
 
   /** An answer with two columns and these rows. */

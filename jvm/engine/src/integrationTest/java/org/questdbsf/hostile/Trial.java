@@ -44,7 +44,7 @@ final class Trial {
   private static final long TIMEOUT_MILLIS = 60_000;
 
   /** An end and two attempts more: it goes on trying. */
-  private static final int CONNECTIONS = 3;
+  private static final int ATTEMPTS = 3;
 
   /** Twenty, as documented, and what the server's clock sees late. */
   private static final int MOST_A_SECOND = 22;
@@ -165,7 +165,11 @@ final class Trial {
       return true;
     }
     return switch (mode.end()) {
-      case AGAIN -> server.upgrades() >= CONNECTIONS;
+      case AGAIN -> server.upgrades() >= ATTEMPTS;
+      case WAITS ->
+          server.requests() >= ATTEMPTS
+              && sender.ackedFsn() < sender.publishedFsn()
+              && sender.state().toString().contains("cannot be checked through SQL");
       case TAKEN -> sender.ackedFsn() >= sender.publishedFsn();
       case TERMINAL -> false;
     };
