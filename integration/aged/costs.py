@@ -25,11 +25,9 @@ class Mappings:
 
     def __init__(self, pid: int) -> None:
         self._maps = Path(f"/proc/{pid}/maps")
-        self._before = self._peak = self._count()
-
-    @property
-    def added(self) -> int:
-        return self._peak - self._before
+        self._fewest = self._count()
+        self.added = 0
+        """The largest rise, because the server may close idle tables meanwhile."""
 
     def watch_new_senders(self, ledger: RetentionLedger) -> None:
         """Twelve senders with separate logins write one row each, all at once."""
@@ -53,7 +51,8 @@ class Mappings:
     def _sample(self) -> None:
         count = self._count()
         assert count, "the server has died"
-        self._peak = max(self._peak, count)
+        self._fewest = min(self._fewest, count)
+        self.added = max(self.added, count - self._fewest)
 
     def _count(self) -> int:
         return self._maps.read_bytes().count(b"\n")

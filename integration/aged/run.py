@@ -58,6 +58,10 @@ class Proof:
         self._work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="aged-")))
         settings = {
             "QDB_SHARED_NETWORK_WORKER_COUNT": "8",
+            # A year passes in minutes, so idle tables must close their files as much sooner.
+            "QDB_CAIRO_IDLE_CHECK_INTERVAL": "2000",
+            "QDB_CAIRO_INACTIVE_WRITER_TTL": "5000",
+            "QDB_CAIRO_WAL_INACTIVE_WRITER_TTL": "5000",
             "JAVA_TOOL_OPTIONS": f"-XX:ErrorFile={self._work}/crash.log -XX:-CreateCoredumpOnCrash",
         }
         server = servers.new_server(self._work / "root", environment=settings)
