@@ -4,6 +4,7 @@ import json
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from itertools import dropwhile
 from pathlib import Path
 
 import pytest
@@ -62,11 +63,17 @@ def stored(tmp_path):
 
 @pytest.mark.parametrize("failing", ["GET /", "GET /exec"])
 def test_with_ack_a_task_waits_for_the_types(server, table, instants, down, failing):
+    def retried():
+        of_lane = dropwhile(lambda request: "/write" not in request, list(down.requests))
+        return sum(request.startswith(failing) for request in of_lane) > 3
+
     down.status = lambda request: 503 if request.startswith(failing) else None
     with ThreadPoolExecutor() as thread:
         written = thread.submit(write, instants(1), down.addr, table=table)
-        eventually("a lane's retries", lambda: sum("/write" in one for one in down.requests) > 3)
-        down.status = lambda request: None
+        try:
+            eventually("a lane's retries", retried)
+        finally:
+            down.status = lambda request: None
         written.result(PATIENCE_SECONDS)
     assert_noons(server, table, 2)
 
