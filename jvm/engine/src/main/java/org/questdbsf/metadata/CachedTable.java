@@ -124,7 +124,7 @@ final class CachedTable {
     }
   }
 
-  /** The question for a detail, or null where one question reads the record of many tables. */
+  /** The question for a detail, or null where one question serves many tables. */
   String question(Detail detail) {
     String table = literal(entry == null ? name : entry.name());
     return switch (detail) {
@@ -140,8 +140,9 @@ final class CachedTable {
       case RECORD -> entry == null ? RecordedEntries.question(name) : null;
       case SEEDS -> RecordedRebase.seeds(listed);
       case NAMESAKE ->
-          RecordedRebase.namesake(
-              listed, wasRefused(Detail.SEEDS) || RecordedRebase.mayBeSeeds(rows(Detail.SEEDS)));
+          wasRefused(Detail.SEEDS) || RecordedRebase.mayBeSeeds(rows(Detail.SEEDS))
+              ? RecordedRebase.namesakes(List.of(listed), true)
+              : null;
     };
   }
 
@@ -163,12 +164,38 @@ final class CachedTable {
     changed = true;
   }
 
-  /** Forgets what the record of types has said, because it has changed. */
-  void recordChanged() {
-    put(Detail.RECORD, null);
+  /** Forgets what the record of types has said, where its change may have outdated that. */
+  void recordChanged(boolean byOthers) {
+    Answer record = answers.get(Detail.RECORD);
+    if (byOthers || record != null && record.behind) {
+      put(Detail.RECORD, null);
+    }
     if (!rows(Detail.NAMESAKE).isEmpty()) {
       put(Detail.NAMESAKE, null);
     }
+  }
+
+  void recordRead(TableDescription of, List<Row> rows, long at) {
+    if (is(of)) {
+      put(Detail.RECORD, new Answer(rows, at, false, null));
+    }
+  }
+
+  /** Adds rows to the record's answer, if they are about this table. */
+  void recordWritten(TableDescription of, List<Row> added) {
+    Answer record = answers.get(Detail.RECORD);
+    if (record != null && listed != null && listed.id() == of.id()) {
+      put(
+          Detail.RECORD,
+          is(of) && record.failure == null
+              ? new Answer(
+                  RecordedEntry.upsert(of, record.rows, added), record.at, record.behind, null)
+              : null);
+    }
+  }
+
+  private boolean is(TableDescription table) {
+    return listed != null && listed.identity().equals(table.identity());
   }
 
   /** Whether it has rows, and the record has none about it. A rebase would look like that. */

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.questdbsf.metadata.TableCache.Log;
 import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.qwp.Names;
 
@@ -37,6 +38,8 @@ final class HostTables {
   private final long never;
   private String listedPrefix;
   private long prefixListedAt;
+  private long ownChanges; // of the record, since the last listing
+  private long lastForeignChange; // the record's log has none after this transaction
 
   /** The tables of a listing: those with a prefix, or else those with these names. */
   record Scope(Set<String> names, String prefix) {
@@ -135,21 +138,38 @@ final class HostTables {
     rows.forEach(row -> found.put(Names.fold(row.name()), TableEntry.of(row)));
     Map<String, Row> positions = new HashMap<>();
     logs.forEach(row -> positions.put(Names.fold(row.name()), row));
-    boolean recordChanged =
-        !Objects.equals(get(RecordedEntries.TABLE).entry, found.get(RecordedEntries.TABLE));
+    CachedTable record = get(RecordedEntries.TABLE);
+    boolean replaced = !Objects.equals(record.entry, found.get(RecordedEntries.TABLE));
+    Log before = record.log.position(at);
     for (Map.Entry<String, TableEntry> one : found.entrySet()) {
       CachedTable table = get(one.getKey());
       table.listed(one.getValue(), at);
-      recordChanged |=
-          table.log.listed(positions.get(table.name), !table.missing && table.entry.suspended(), at)
-              && table.name.equals(RecordedEntries.TABLE);
+      table.log.listed(positions.get(table.name), !table.missing && table.entry.suspended(), at);
     }
-    if (recordChanged) {
-      all.values().forEach(CachedTable::recordChanged);
-    }
+    followRecord(replaced, before, record.log.position(at));
     if (scope.prefix != null) {
       listedPrefix = scope.prefix;
       prefixListedAt = at;
+    }
+  }
+
+  void recordWritten(TableDescription table, List<Row> rows) {
+    ownChanges++;
+    all.values().forEach(cached -> cached.recordWritten(table, rows));
+  }
+
+  /**
+   * Forgets what the record has said if somebody else has changed it. Our own changes are already
+   * in the answers, and reading them back would make the server map a partition for each table.
+   * They are told apart by their number, so a change whose reply was lost counts as another's.
+   */
+  private void followRecord(boolean replaced, Log before, Log now) {
+    boolean foreign = replaced || now.logged() != before.logged() + ownChanges;
+    ownChanges = 0;
+    lastForeignChange = foreign ? now.logged() : lastForeignChange;
+    if (foreign || now.applied() != before.applied()) {
+      boolean byOthers = foreign || before.applied() < lastForeignChange;
+      all.values().forEach(table -> table.recordChanged(byOthers));
     }
   }
 }

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 import static org.questdbsf.metadata.Sql.literal;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -67,10 +68,19 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
         .formatted(ENTRIES, literal(name));
   }
 
-  /** The condition for the tables that were created before one, back to an id. */
-  static String before(TableDescription table, long firstId) {
-    return "table_key>=%s AND table_key<%s"
-        .formatted(micros(Math.max(0, firstId)), micros(table.id()));
+  /**
+   * The question for the id and the name of the last table with each of these names, from one id up
+   * to another, which is left out. Unlike a plain filter, {@code LATEST ON} opens no partition for
+   * names that were never recorded.
+   */
+  static String lastNamed(List<String> names, long firstId, long endId) {
+    return ("table_id::string,table_name::string,false FROM %s WHERE table_name IN(%s) AND"
+            + " table_key>=%s AND table_key<%s LATEST ON table_key PARTITION BY table_name")
+        .formatted(
+            TABLE,
+            names.stream().map(Sql::literal).collect(joining(",")),
+            micros(Math.max(0, firstId)),
+            micros(endId));
   }
 
   private static String micros(long id) {
@@ -87,9 +97,9 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   List<Row> read(TableDescription table, boolean patient) throws SqlFailure, InterruptedException {
     String question = question(List.of(table.id()));
     try {
-      Map<String, List<Row>> answers = UnionQuery.run(sql, host, List.of(BEHIND, question), false);
-      if (answers.get(BEHIND).isEmpty()) {
-        return answers.get(question);
+      List<Row> current = sql.exclusively(host, () -> readIfApplied(table, question));
+      if (current != null) {
+        return current;
       }
       if (patient) {
         ServerTables.awaitApplied(sql, host, TABLE, ServerTables.TIMEOUT_MILLIS);
@@ -106,6 +116,18 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
       }
       return List.of();
     }
+  }
+
+  /** Null if the record has changes in its log. */
+  private List<Row> readIfApplied(TableDescription table, String question)
+      throws SqlFailure, InterruptedException {
+    long began = sql.context().clock().nanoTime();
+    Map<String, List<Row>> answers = UnionQuery.run(sql, host, List.of(BEHIND, question), false);
+    if (!answers.get(BEHIND).isEmpty()) {
+      return null;
+    }
+    TableCache.of(sql, host).recordRead(table, answers.get(question), began);
+    return answers.get(question);
   }
 
   /** Warns once for each table; {@code denial} is null if the record only looks absent. */
@@ -152,15 +174,15 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     if (entries.isEmpty()) {
       return;
     }
+    List<Long> predecessors = isNew ? predecessors(table, name) : List.of();
     for (int from = 0; from < entries.size(); from += ROWS_PER_STATEMENT) {
-      insert(
-          entries.subList(from, Math.min(entries.size(), from + ROWS_PER_STATEMENT)).stream()
-              .map(entry -> values(table, name, entry))
-              .collect(joining(", ", "INSERT INTO " + TABLE + " VALUES ", "")));
+      int to = Math.min(entries.size(), from + ROWS_PER_STATEMENT);
+      insert(table, name, entries.subList(from, to));
     }
-    TableCache.of(sql, host).recordChanged(table.name());
-    if (isNew) {
-      removePredecessors(table, name);
+    for (long id : predecessors) {
+      if (isGone(id)) {
+        drop(id);
+      }
     }
     if (awaitBriefly(TABLE, APPLY_MILLIS) == WalProgress.SUSPENDED) {
       throw new SfException(
@@ -183,14 +205,26 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   /** While another client creates the table, either statement may be refused for a moment. */
-  private void insert(String statement) throws SqlFailure, InterruptedException {
+  private void insert(TableDescription table, String name, List<RecordedEntry> entries)
+      throws SqlFailure, InterruptedException {
+    String statement =
+        entries.stream()
+            .map(entry -> values(table, name, entry))
+            .collect(joining(", ", "INSERT INTO " + TABLE + " VALUES ", ""));
+    List<Row> rows = entries.stream().map(entry -> entry.asRow(table, name)).toList();
     boolean missing = false;
     for (int attempt = 1; ; attempt++) {
       try {
         if (missing) {
           sql.query(host, CREATE);
         }
-        sql.query(host, statement);
+        sql.exclusively(
+            host,
+            () -> {
+              sql.query(host, statement);
+              TableCache.of(sql, host).recordWritten(table, rows);
+              return null;
+            });
         return;
       } catch (SqlFailure e) {
         missing |= e.isTableMissing();
@@ -214,17 +248,20 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
   }
 
   /**
-   * Removes the rows of recent tables of this name, which others have dropped. Other names are left
-   * alone, because {@code tables()} may hide what this user may not see.
+   * The ids of recent tables of this name, which others may have dropped. Other names are left
+   * alone, because {@code tables()} may hide what this user may not see. The question is cheap only
+   * before the name is recorded.
    */
-  private void removePredecessors(TableDescription table, String name)
+  private List<Long> predecessors(TableDescription table, String name)
       throws SqlFailure, InterruptedException {
-    String earlier = "SELECT DISTINCT table_id FROM %s WHERE table_name = %s AND %s";
-    String recent = before(table, table.id() - PREDECESSOR_IDS);
-    for (List<Object> row : rows(earlier.formatted(TABLE, literal(name), recent))) {
-      if (isGone((Long) row.get(0))) {
-        drop((Long) row.get(0));
+    List<Long> ids = new ArrayList<>();
+    for (long end = table.id(); ; ids.add(end)) {
+      List<List<Object>> last =
+          rows("SELECT " + lastNamed(List.of(name), table.id() - PREDECESSOR_IDS, end));
+      if (last.isEmpty()) {
+        return ids;
       }
+      end = Long.parseLong((String) last.get(0).get(0));
     }
   }
 
@@ -242,7 +279,6 @@ record RecordedEntries(SqlOverHttp sql, Endpoint host) {
     RecordedEntry mark = new RecordedEntry(time, table.columns().get(time), null);
     put(table, kept.isEmpty() ? List.of(mark) : kept);
     drop(earlier);
-    TableCache.of(sql, host).recordChanged(table.name());
     awaitBriefly(TABLE, APPLY_MILLIS);
   }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.qwp.Names;
@@ -59,6 +60,23 @@ record RecordedEntry(String column, String columnType, RecordedType type) {
 
   RecordedEntry forgotten() {
     return with(null);
+  }
+
+  /** What {@link #COLUMNS} gives once the entry is stored for a table under this name. */
+  Row asRow(TableDescription table, String name) {
+    String typed = type == null ? "/" : type.sparkType() + "/" + type.zone();
+    return new Row(
+        table.id() + "/" + name,
+        String.join("/", table.directory(), column, columnType, typed),
+        type != null);
+  }
+
+  /** A table's rows after some were added, each of which replaces that of its column. */
+  static List<Row> upsert(TableDescription table, List<Row> rows, List<Row> added) {
+    Map<String, Row> byColumn = new LinkedHashMap<>();
+    Stream.concat(rows.stream().filter(row -> isOf(table, row)), added.stream())
+        .forEach(row -> byColumn.put(row.value().split("/", 3)[1], row));
+    return List.copyOf(byColumn.values());
   }
 
   private static RecordedEntry of(Row row) {

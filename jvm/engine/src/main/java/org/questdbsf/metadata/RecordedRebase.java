@@ -1,6 +1,7 @@
 package org.questdbsf.metadata;
 
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
@@ -50,7 +51,7 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
       return RecordedEntry.own(table, rows);
     }
     try {
-      for (Row namesake : ask(namesake(table, hasDistantPast(table) && mayHaveSeeds()))) {
+      for (Row namesake : ask(namesakes(List.of(table), hasDistantPast(table) && mayHaveSeeds()))) {
         long id = Long.parseLong(namesake.name());
         if (entries.isGone(id)) {
           return inherit(
@@ -72,14 +73,29 @@ record RecordedRebase(RecordedEntries entries, TableDescription table) {
     return table.id() > RECENT_IDS;
   }
 
-  /** The question for the id of the last recorded table with the name in this one's directory. */
-  static String namesake(TableDescription table, boolean distant) {
-    return ("table_id::string,null,false FROM %s WHERE table_name=%s AND %s"
-            + " LATEST ON table_key PARTITION BY table_name")
-        .formatted(
-            RecordedEntries.TABLE,
-            Sql.literal(table.directory().split("~", 2)[0]),
-            RecordedEntries.before(table, distant ? 0 : table.id() - RECENT_IDS));
+  /** The name with which a table was created or rebased. */
+  static String firstName(TableDescription table) {
+    return table.directory().split("~", 2)[0];
+  }
+
+  /**
+   * The question for the id of the last recorded table with each {@link #firstName}. It searches
+   * all ids between those of the tables, so they should be close.
+   */
+  static String namesakes(List<TableDescription> tables, boolean distant) {
+    LongSummaryStatistics ids = tables.stream().mapToLong(TableDescription::id).summaryStatistics();
+    return RecordedEntries.lastNamed(
+        tables.stream().map(RecordedRebase::firstName).toList(),
+        distant ? 0 : ids.getMin() - RECENT_IDS,
+        ids.getMax());
+  }
+
+  /** The rows about one table, of those that {@link #namesakes} has found nearby. */
+  static List<Row> recentNamesakes(TableDescription table, List<Row> rows) {
+    return rows.stream()
+        .filter(row -> row.value().equals(firstName(table)))
+        .filter(row -> Long.parseLong(row.name()) >= table.id() - RECENT_IDS)
+        .toList();
   }
 
   /** The question for {@link #mayBeSeeds}. */

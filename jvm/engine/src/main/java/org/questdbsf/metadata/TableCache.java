@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.questdbsf.metadata.UnionQuery.Row;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -156,10 +157,20 @@ public final class TableCache {
     return new TableLookup(sql, host, tables, names, need).run();
   }
 
-  /** Forgets a table's recorded types, which this process has changed. */
-  void recordChanged(String name) {
+  /**
+   * Takes the record's rows about a table, as a statement has read them that began at a time. Call
+   * it and the next before giving up the SQL connection, so that no listing comes between.
+   */
+  void recordRead(TableDescription table, List<Row> rows, long began) {
     synchronized (tables) {
-      tables.get(Names.fold(name)).recordChanged();
+      tables.get(Names.fold(table.name())).recordRead(table, rows, began);
+    }
+  }
+
+  /** Takes the rows that one transaction of this process has added to the record. */
+  void recordWritten(TableDescription table, List<Row> rows) {
+    synchronized (tables) {
+      tables.recordWritten(table, rows);
     }
   }
 

@@ -62,13 +62,8 @@ final class TableLog {
     return "max(sequencerTxn)::string,null,false FROM " + function(table) + " WHERE walId<0";
   }
 
-  /**
-   * Takes a row of {@link #POSITIONS}, or null for a table without a log.
-   *
-   * @return whether the position has changed
-   */
-  boolean listed(Row row, boolean isSuspended, long at) {
-    final long loggedBefore = logged;
+  /** Takes a row of {@link #POSITIONS}, or null for a table without a log. */
+  void listed(Row row, boolean isSuspended, long at) {
     String[] numbers = (row == null ? "0/0" : row.value()).split("/", -1);
     appliedBefore = applied;
     applied = Long.parseLong(numbers[0]);
@@ -79,7 +74,6 @@ final class TableLog {
     if (target < 0) {
       aimAt(end(), at);
     }
-    return applied != appliedBefore || logged != loggedBefore;
   }
 
   /**

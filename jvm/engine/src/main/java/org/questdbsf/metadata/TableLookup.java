@@ -1,10 +1,14 @@
 package org.questdbsf.metadata;
 
+import static java.util.stream.Collectors.collectingAndThen;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
 import static org.questdbsf.metadata.TableCache.later;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -14,6 +18,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.metadata.CachedTable.Answer;
@@ -57,6 +62,9 @@ final class TableLookup {
 
   private static final int ID_BYTES = 20;
 
+  /** Tables share a question about namesakes if their ids are in one block of this size. */
+  private static final int NAMESAKE_IDS = 64;
+
   /** After so many listings, a lookup leaves columns unsettled, and its caller asks again later. */
   private static final int MOST_LISTINGS = 3;
 
@@ -68,14 +76,34 @@ final class TableLookup {
   /** The statuses with which a server refuses a question. */
   private static final Set<Integer> REFUSALS = Set.of(200, 400, 403, 500);
 
-  /** A question about a table as it was listed then; {@code text} is null for the record. */
+  /** A question about a table as it was listed then; {@code text} is null if it is shared. */
   private record Question(CachedTable table, TableDescription of, Detail detail, String text) {
     Question(CachedTable table, Detail detail) {
       this(table, table.listed, detail, table.question(detail));
     }
 
     int bytes() {
-      return text == null ? ID_BYTES : UnionQuery.bytes(text);
+      if (text != null) {
+        return UnionQuery.bytes(text);
+      }
+      return detail == Detail.RECORD ? ID_BYTES : UnionQuery.bytes(RecordedRebase.firstName(of));
+    }
+
+    /** Equal for the questions that one text asks. */
+    long group() {
+      return detail == Detail.RECORD ? -1 : of.id() / NAMESAKE_IDS;
+    }
+
+    static String sharedText(List<Question> group) {
+      List<TableDescription> tables = group.stream().map(Question::of).toList();
+      return group.get(0).detail == Detail.RECORD
+          ? RecordedEntries.question(tables.stream().map(TableDescription::id).toList())
+          : RecordedRebase.namesakes(tables, false);
+    }
+
+    /** Its rows of the answer to a shared text. */
+    List<Row> share(List<Row> rows) {
+      return detail == Detail.RECORD ? rows : RecordedRebase.recentNamesakes(of, rows);
     }
 
     boolean isOfRecord() {
@@ -341,13 +369,12 @@ final class TableLookup {
                     others.filter(table -> table.listedAt - since >= 0).toList().stream())
                 .distinct();
       }
-      int[] room = {UnionQuery.MAX_BYTES - RECORD_BYTES};
       return new Statement(
           null,
           false,
           lacking(about)
               .filter(next -> !next.isSlow())
-              .takeWhile(next -> (room[0] -= next.bytes()) >= 0)
+              .takeWhile(fitting(UnionQuery.MAX_BYTES - RECORD_BYTES))
               .toList());
     }
   }
@@ -388,10 +415,19 @@ final class TableLookup {
 
   private static Optional<List<Question>> ifFitting(Stream<Question> questions, int room) {
     List<Question> all = new ArrayList<>();
+    return questions.allMatch(fitting(room).and(all::add)) ? Optional.of(all) : Optional.empty();
+  }
+
+  /** Takes questions as long as they fit into so many bytes. */
+  private static Predicate<Question> fitting(int room) {
     int[] left = {room};
-    return questions.allMatch(next -> all.add(next) && (left[0] -= next.bytes()) >= 0)
-        ? Optional.of(all)
-        : Optional.empty();
+    Set<Long> groups = new HashSet<>();
+    return next -> {
+      if (next.text == null && next.detail == Detail.NAMESAKE && groups.add(next.group())) {
+        left[0] -= UnionQuery.bytes(Question.sharedText(List.of(next)));
+      }
+      return (left[0] -= next.bytes()) >= 0;
+    };
   }
 
   private Void ask(Statement statement) throws SqlFailure, InterruptedException {
@@ -475,8 +511,11 @@ final class TableLookup {
   private void send(Statement statement) throws SqlFailure, InterruptedException {
     Scope scope = statement.scope;
     List<Question> questions = statement.questions;
-    List<Long> ids = questions.stream().filter(q -> q.text == null).map(q -> q.of.id()).toList();
-    String record = ids.isEmpty() ? null : RecordedEntries.question(ids);
+    Map<Long, String> shared =
+        questions.stream()
+            .filter(question -> question.text == null)
+            .collect(
+                groupingBy(Question::group, collectingAndThen(toList(), Question::sharedText)));
     String listing = scope == null ? null : TableEntry.SELECT + scope.where("table_name");
     String checksums =
         statement.checksums ? CachedTable.CHECKSUMS + scope.where("table_name") : null;
@@ -493,8 +532,8 @@ final class TableLookup {
     String build = scope == null ? null : BUILD;
     Stream<String> texts =
         Stream.concat(
-            Stream.of(log, recordLog, listing, positions, build, checksums, record),
-            questions.stream().map(Question::text));
+            Stream.of(log, recordLog, listing, positions, build, checksums),
+            Stream.concat(shared.values().stream(), questions.stream().map(Question::text)));
     boolean aside = scope == null && questions.get(0).isSlow();
     long began = clock.nanoTime();
     Map<String, List<Row>> answers;
@@ -531,7 +570,10 @@ final class TableLookup {
               case COLUMNS -> purpose != Purpose.READ || !applied;
               default -> false;
             };
-        List<Row> rows = answers.get(question.text == null ? record : question.text);
+        List<Row> rows =
+            question.text == null
+                ? question.share(answers.get(shared.get(question.group())))
+                : answers.get(question.text);
         table.put(question.detail, new Answer(rows, began, behind, null));
         if (question.detail == Detail.COLUMNS) {
           table.log.columnsRead(listing != null, applied);

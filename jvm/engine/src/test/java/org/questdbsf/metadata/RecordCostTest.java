@@ -88,7 +88,6 @@ class RecordCostTest extends WithTestServer {
   @ValueSource(booleans = {false, true})
   void aLoginThatCannotReadTheRecordIsToldTheGrant(boolean hidden) throws Exception {
     create(table, true);
-    TableCache.of(sql, gateway.endpoint()).recordChanged(table);
     String build = "Build Information: QuestDB Enterprise " + (hidden ? "4.1.0" : "4.0.1");
     gateway.answer(
         "FROM questdb_sf_types",

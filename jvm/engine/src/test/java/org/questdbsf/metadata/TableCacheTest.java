@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -42,6 +43,9 @@ class TableCacheTest extends WithTestServer {
   private static final List<String> MANY =
       IntStream.range(0, 90).mapToObj(i -> "cached_measurements_" + i).toList();
   private static final List<String> ONE = MANY.subList(0, 1);
+  private static final RecordedType DAY = new RecordedType("DATE", "UTC");
+  private static final Predicate<String> READS_RECORD =
+      statement -> statement.contains("FROM " + RecordedTypes.TABLE);
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final ManualClock clock = new ManualClock();
@@ -75,6 +79,7 @@ class TableCacheTest extends WithTestServer {
     lanes.shutdownNow();
     context.close();
     gateway.close();
+    server.sql("DROP TABLE IF EXISTS " + RecordedTypes.TABLE);
   }
 
   /** Each lane has settings of its own, with the same in them. */
@@ -219,6 +224,60 @@ class TableCacheTest extends WithTestServer {
     long next = after(1);
     cache().state(MANY.get(0), Purpose.FIRST_ROW, next, next);
     assertStatements(1);
+  }
+
+  private Map<String, RecordedType> recorded(String name) throws Exception {
+    return cache().state(name, Purpose.FRAME, after(SECOND), run).recorded();
+  }
+
+  private void record(String name, String column) throws Exception {
+    RecordedTypes.recordForWrite(
+        gateway.client("", context),
+        gateway.endpoint(),
+        cache().describe(name).orElseThrow(),
+        List.of(new RecordedTypes.NewColumn(column, "TIMESTAMP", DAY)),
+        true,
+        false);
+  }
+
+  private long statementsWith(String text) {
+    return gateway.statements.stream().filter(statement -> statement.contains(text)).count();
+  }
+
+  /** Each table whose entries are read makes the server map the files of a partition. */
+  @Test
+  void ownEntriesAreNotReadBackButThoseOfOthersAre() throws Exception {
+    create(table);
+    record(MANY.get(0), "ts");
+    after(1);
+    record(table, "ts");
+    List<String> made = List.copyOf(gateway.statements);
+    assertTrue(made.stream().dropWhile(s -> !s.startsWith("INSERT")).noneMatch(READS_RECORD));
+    assertEquals(Map.of("ts", DAY), recorded(table));
+    assertTrue(gateway.statements.stream().noneMatch(READS_RECORD));
+
+    server.sql("UPDATE " + RecordedTypes.TABLE + " SET spark_type = 'TIMESTAMP_NTZ'");
+    server.awaitApplied(RecordedTypes.TABLE);
+    record(MANY.get(1), "ts");
+    assertEquals("TIMESTAMP_NTZ", recorded(table).get("ts").sparkType());
+  }
+
+  @Test
+  void tablesShareTheQuestionAboutNamesakes() throws Exception {
+    List<String> names = IntStream.range(0, 20).mapToObj(i -> "namesake_" + i).toList();
+    create(names.get(7));
+    record(names.get(7), "ts");
+    server.sql("DROP TABLE " + names.get(7));
+    names.forEach(TableCacheTest::create);
+    names.forEach(name -> server.sql("INSERT INTO " + name + " (ts) VALUES (1)"));
+    names.forEach(server::awaitApplied);
+    Map<String, TableState> found = lookUp(after(SECOND), names).tables();
+    assertEquals(1, statementsWith("LATEST ON"));
+    assertTrue(String.join("", gateway.statements).split("LATEST ON").length <= 3);
+    for (String name : names) {
+      assertEquals(name.equals(names.get(7)) ? null : Map.of(), found.get(name).recorded(), name);
+      server.sql("DROP TABLE " + name);
+    }
   }
 
   @Test
