@@ -15,6 +15,7 @@ import java.util.function.UnaryOperator;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.qwp.MessageHeader;
+import org.questdbsf.qwp.QwpLimits;
 import org.questdbsf.qwp.QwpType;
 import org.questdbsf.qwp.Varint;
 import org.questdbsf.qwp.encode.ColumnBuffer;
@@ -95,7 +96,10 @@ public final class ConvertedFrame {
   }
 
   private TableBlock newBlock() {
-    return new TableBlock(frame.table(), new SymbolDictionary(), Integer.MAX_VALUE);
+    // For a frame of one row, a dictionary of the usual size would cost more than its values.
+    long cells = Math.max(1, (long) frame.rows() * frame.columns().size());
+    SymbolDictionary symbols = new SymbolDictionary((int) Math.min(cells, QwpLimits.MAX_SYMBOLS));
+    return new TableBlock(frame.table(), symbols, Integer.MAX_VALUE);
   }
 
   private void convert(List<Step> steps) {

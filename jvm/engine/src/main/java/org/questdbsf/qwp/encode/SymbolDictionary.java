@@ -37,14 +37,14 @@ public final class SymbolDictionary {
   private static final long LONG_TEXT = -1;
 
   private final int maxSymbols;
-  private volatile Texts texts = new Texts(new byte[4096], new int[257]);
+  private volatile Texts texts;
   private int size;
 
   /** Two words for each id. A short text is compared without a loop; a long one has its hash. */
-  private long[] keys = new long[512];
+  private long[] keys;
 
   /** Hash table of id + 1. It starts sparse, because each collision costs a mispredicted branch. */
-  private int[] slots = new int[4096];
+  private int[] slots;
 
   @SuppressWarnings("UnusedVariable")
   private long prefetched; // keeps the compiler from dropping the loads
@@ -59,6 +59,10 @@ public final class SymbolDictionary {
   /** Creates a dictionary that throws SYMBOLS_EXHAUSTED beyond {@code maxSymbols} entries. */
   public SymbolDictionary(int maxSymbols) {
     this.maxSymbols = maxSymbols;
+    int ids = Integer.highestOneBit(Math.max(1, Math.min(256, maxSymbols)));
+    texts = new Texts(new byte[16 * ids], new int[ids + 1]);
+    keys = new long[2 * ids];
+    slots = new int[16 * ids];
   }
 
   /**

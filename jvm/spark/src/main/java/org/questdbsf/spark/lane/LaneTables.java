@@ -69,6 +69,7 @@ final class LaneTables {
   private final Clock clock = EngineContext.shared().clock();
   private final Map<String, Long> recheckedAt = new HashMap<>();
   private boolean isNamedByRows; // a table that the options name is in use for good
+  private boolean backfills; // this run has had old rows, so its next table will probably have some
   private boolean leavesCastsToLoop;
   private boolean unrecorded; // the slot lacks some of them
 
@@ -88,6 +89,7 @@ final class LaneTables {
     if (check.begin(task.run())) {
       bound.clear();
       recheckedAt.clear();
+      backfills = false;
     }
     isNamedByRows = task.plan().table() == null;
     Bound last = bound.get(table);
@@ -95,6 +97,7 @@ final class LaneTables {
     check.known().touch(table);
     DesignatedRange range = recheck ? last.binding.range() : null;
     boolean old = range != null && check.known().isOld(range.takeRefusedMicros());
+    backfills |= old;
     boolean unsure = old && last.readOnly.unknownBefore() > 0;
     TableState seen = recheck ? recheck(table, task, old, unsure) : see(table, task);
     // A task that could not ask has left old rows to the send loop. The next task asks again.
@@ -190,7 +193,7 @@ final class LaneTables {
             ? planned
             : known.recorded() != null || !task.options().on(SfOption.RECORD_TYPES))
         ? known
-        : lookUp(table, task, false, false);
+        : lookUp(table, task, false, backfills);
   }
 
   /**
