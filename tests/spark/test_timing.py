@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from questdb_sf.spark import counters
 from tests.harness.gateway import Gateway
 from tests.harness.partitions import days_with_one_read_only
-from tests.harness.spark import assert_refused, end_writes, time_zone
+from tests.harness.spark import Feed, assert_refused, end_writes, time_zone, write_stream
 from tests.harness.waiting import PATIENCE_SECONDS, eventually
 
 NOON, MIDNIGHT = "2026-01-05T12:00:00.000000Z", "2026-01-05T00:00:00.000000Z"
@@ -84,6 +85,40 @@ def test_with_store_times_are_cast_once_when_they_are_sent(server, table, instan
         write(rows, down.addr, table_column="name", **stored(tmp_path))
         down.status = lambda request: None
         assert_noons(server, table, n + 1)
+
+
+@pytest.mark.parametrize("status", [401, 403])
+@pytest.mark.parametrize("commit_on", ["ack", "store"])
+def test_times_wait_while_sql_is_withdrawn(
+    spark, server, table, instants, down, tmp_path, commit_on, status
+):
+    def refused():
+        return sum("/exec" in request for request in down.requests[before:]) > 3
+
+    def feed_row(name, n):
+        noon = "2026-01-05T17:00:00Z"
+        day = "2026-01-05T05:00:00Z"
+        feed.add([{"ts": noon, "wall": noon, "day": day, "text": noon, "n": n, "name": name}])
+
+    down.status = lambda request: None
+    schema = "ts TIMESTAMP, wall TIMESTAMP, day TIMESTAMP, text STRING, n INT, name STRING"
+    feed = Feed(tmp_path / "feed", schema)
+    options = {"addr": down.addr, "timestamp": "ts", "table_column": "name"}
+    options |= stored(tmp_path) if commit_on == "store" else {}
+    server.sql(f"CREATE TABLE {table}_first (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY DAY WAL")
+    query = write_stream(feed.stream(spark), tmp_path / "checkpoint", options)
+    try:
+        feed_row(f"{table}_first", 0)
+        server.await_count(f"{table}_first", 1)
+        query.processAllAvailable()
+        before = len(down.requests)
+        down.status = lambda request: status if "/exec" in request else None
+        feed_row(table, 1)
+        eventually("repeated lookups", lambda: refused() and f"{status}" in counters(query).health)
+        down.status = lambda request: None
+        assert_noons(server, table, 2)
+    finally:
+        query.stop()
 
 
 def test_a_slot_keeps_what_its_times_need(spark, server, table, instants, down, tmp_path):

@@ -213,7 +213,7 @@ public final class KnownTables {
    * @param old whether it has rows that are {@linkplain #isOld old}
    * @param patient whether to wait as long as for any statement
    * @return null if the server does not tell within a moment, and the caller is not patient; or if
-   *     the login has expired, and the send loop will go on without SQL
+   *     SQL is withdrawn from the login, which leaves the table to the send loop
    */
   public TableState forRows(TableSpec spec, boolean recheck, boolean old, boolean patient)
       throws SqlFailure, InterruptedException {
@@ -240,7 +240,7 @@ public final class KnownTables {
     try {
       return patient ? question.ask(sql) : briefly(question);
     } catch (SqlFailure e) {
-      if (e.isExpiredLogin() && !spec.mustBeChecked()) {
+      if (e.isWithdrawn() && !(e.isExpiredLogin() && spec.mustBeChecked())) {
         return null;
       }
       throw e;
@@ -277,7 +277,7 @@ public final class KnownTables {
     try {
       state = TableCache.of(within, server).lookUp(own, need).tables().get(table.name).orThrow();
     } catch (SqlFailure e) {
-      if (!e.isNoSql() || e.isExpiredLogin() && state == null) {
+      if (!e.isNoSql() || e.isWithdrawn() && state == null) {
         throw e;
       }
       state = state == null ? TableState.MISSING : state.with(state.readOnly().asFarAsKnown());

@@ -463,7 +463,10 @@ final class SqlTableWatch implements TableWatch {
   /** Returns if a table's frames may be sent although its lookup has failed. */
   private void goOnWithout(WatchedTable one, TableSpec spec, boolean isNew, SqlFailure e)
       throws AdmissionDenied {
-    boolean wasChecked = one.spec != null && !one.unchecked;
+    KnownTable.Checked before = one.table.checked.get(endpoint);
+    boolean hasTypes =
+        spec.uncastZones().isEmpty() || before != null && before.state().recorded() != null;
+    boolean wasChecked = one.spec != null && !one.unchecked && hasTypes;
     if (e.isNoSql() && wasChecked && (!isNew || !spec.mustBeChecked())) {
       // An expired token does not end an open WebSocket.
       one.table.checked.computeIfPresent(

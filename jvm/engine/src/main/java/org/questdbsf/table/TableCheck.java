@@ -467,7 +467,9 @@ public final class TableCheck implements AdmissionCheck {
               .formatted(e.describe(), advice);
       throw AdmissionDenied.of(true, ErrorCode.TABLE_MISMATCH, endpoint, spec.table(), problem, e);
     }
-    if (!e.isNoSql() || e.isExpiredLogin() && spec.mustBeChecked()) {
+    // Only a description tells how to cast times, and this login may get one again.
+    boolean waitsForTypes = e.isWithdrawn() && !spec.uncastZones().isEmpty();
+    if (!e.isNoSql() || waitsForTypes || e.isExpiredLogin() && spec.mustBeChecked()) {
       throw retry(endpoint, spec, e);
     }
     if (spec.mustBeChecked()) {

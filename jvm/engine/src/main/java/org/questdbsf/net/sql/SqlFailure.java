@@ -140,6 +140,11 @@ public final class SqlFailure extends Exception {
     return httpStatus == UNAUTHORIZED && afterSuccess;
   }
 
+  /** Whether SQL has served this login before, and now does not, whatever the status. */
+  public boolean isWithdrawn() {
+    return isNoSql() && afterSuccess;
+  }
+
   /** Whether the login lacks a grant. */
   public boolean isDenied() {
     return httpStatus == FORBIDDEN || isStatementError() && reason().contains("Access denied");
