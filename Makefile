@@ -13,7 +13,7 @@ unexport PYTHONDONTWRITEBYTECODE
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 16
 
-setup: ## install JDK 17, Gradle and .venv if they are missing
+setup: ## install JDK 17, Gradle 9 and .venv if they are missing
 	@tools/setup.sh system venv
 
 build: setup ## build the jars, build/m2 and the wheel, and print their paths as JSON
@@ -33,7 +33,7 @@ test-all: ## both of the above, and the nightly tests: more clusters, more insta
 	@$(MAKE) --no-print-directory test ARGS="fast slow nightly"
 
 lint: ## formatters, linters, types, and the wording and links of the pages
-	@$(MAKE) --no-print-directory test ARGS="venv java lint"
+	@$(MAKE) --no-print-directory test ARGS="lint java-lint"
 
 test-versions: build ## test the same jar on Spark 3.5.0, 3.5.9, 4.0, 4.1, 4.2 and 4.3
 	@tools/setup.sh spark 3.5.0 spark 3.5 spark 4.0 spark 4.1 spark 4.2 spark 4.3

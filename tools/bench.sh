@@ -6,6 +6,6 @@ set -euo pipefail
 cd "$REPO"
 
 say "bench: jars"
-run_gradle -q assemble -x javadoc :questdb-sf-bench:contenders >&2
+run_gradle -q fatJar :questdb-sf-bench:contenders >&2
 .venv/bin/python tools/package.py --jars >/dev/null
 exec .venv/bin/python -m integration.bench.run "$@"

@@ -1,4 +1,4 @@
-# Sourced by the Makefile's scripts. Finds the JDK and configures Gradle and pip for quiet, repeatable runs.
+# Sourced by the Makefile's scripts. Finds the JDK and Gradle, and configures pip for quiet, repeatable runs.
 REPO=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 export REPO
 
@@ -22,15 +22,23 @@ if jdk=$(find_jdk); then
 fi
 unset jdk
 
-# Set JVM arguments here: in gradle.properties they would make Gradle fork a second JVM.
-# A build is too short for the optimizing compiler to pay off.
-export GRADLE_OPTS=${GRADLE_OPTS:--Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m}
 export PIP_ROOT_USER_ACTION=ignore PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_INPUT=1
 
-# Filters out the Java version that Debian's start script prints on every call. pipefail preserves Gradle's status.
+GRADLE_VERSION=$(sed -n 's/^distributionUrl=.*gradle-\(.*\)-bin.zip/\1/p' "$REPO/gradle/wrapper/gradle-wrapper.properties")
+WRAPPER_CACHE=${GRADLE_USER_HOME:-$HOME/.gradle}/wrapper/dists/gradle-$GRADLE_VERSION-bin
+
+# Prints the wrapper if it has its Gradle, or else a Gradle of the same major version that is on the path.
+find_gradle() {
+  if compgen -G "$WRAPPER_CACHE/*/*.ok" >/dev/null; then
+    printf '%s' "$REPO/gradlew"
+  else
+    [[ $(gradle --version 2>/dev/null) == *"Gradle ${GRADLE_VERSION%%.*}."* ]] && command -v gradle
+  fi
+}
+
 run_gradle() {
-  {
-    gradle --console=plain "$@" 2>&1 >&3 3>&- |
-      { grep --line-buffered -v -e '^openjdk version' -e '^OpenJDK ' -e '^Picked up ' || true; } >&2
-  } 3>&1
+  local gradle
+  gradle=$(find_gradle) ||
+    die "this needs Gradle $GRADLE_VERSION: run \`make setup\` where it can be downloaded, or put it or micromamba on the path"
+  "$gradle" --console=plain "$@"
 }

@@ -58,8 +58,9 @@ def main() -> None:
         "standalone": gradle_jar("standalone"),
         "wheel": make_wheel(),
         "testserver": gradle_jar("testserver"),
-        "m2": REPO / "build/m2",
     }
+    if (REPO / "build/m2").is_dir():  # only Gradle writes it
+        places["m2"] = REPO / "build/m2"
     for name, path in places.items():
         if not path.exists():
             raise SystemExit(f"{name} was not built: {path} is missing")

@@ -52,7 +52,7 @@ build() { # DIRECTORY UMASK TIME_ZONE
   rm -rf "$1"
   git clone -q . "$1"
   ln -s "$REPO/.venv" "$1/.venv"
-  (umask "$2" && TZ=$3 "$1/tools/build.sh" >/dev/null) || die "the build in $1 failed"
+  (umask "$2" && TZ=$3 GRADLE_OPTS=-Dorg.gradle.daemon=false "$1/tools/build.sh" >/dev/null) || die "the build in $1 failed"
   # Skip Maven's repository metadata, which contains timestamps.
   (cd "$1/build" && find m2 dist -type f ! -name 'maven-metadata*' -print0 | sort -z | xargs -0 sha256sum) >"$1.sha256"
 }

@@ -9,7 +9,6 @@ This script needs only the standard library: it installs the packages of its own
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
@@ -34,7 +33,6 @@ PYTHON = Path(sys.executable)
 OLDEST_PYTHON = REPO / f"build/venvs/{OLDEST_SPARK}/bin/python"
 FAST_PATIENCE_SECONDS = 30
 PART_SECONDS = 5400
-NIGHTLY_TAG = b'@Tag("nightly")'
 WITH_SPARK = (
     "integration/cluster",
     "integration/release",
@@ -62,12 +60,25 @@ TWO_WORKERS = ("-n2", "--dist=loadfile", "--no-loadscope-reorder")
 Step = Callable[[Tally], None]
 
 
-def gradle(tasks: str) -> Step:
-    """Runs Gradle once, because every start takes seconds."""
+def in_shell(script: str) -> list[str]:
+    """The command for a script that uses the functions of ``tools/env.sh``."""
+    return ["bash", "-c", f". tools/env.sh; {script}"]
+
+
+def gradle_command(tasks: str, otherwise: str) -> list[str]:
+    """Runs Gradle's tasks. On a machine without Gradle 9, ``from_source.py`` takes the step ``otherwise``, if any."""
+    script = f"run_gradle -q --continue -Dmaven.repo.local=$REPO/build/m2 {tasks}"
+    if otherwise:
+        fallback = f".venv/bin/python tools/jars/from_source.py {otherwise}"
+        script = f"if find_gradle >/dev/null; then {script}; else {fallback}; fi"
+    return in_shell(script)
+
+
+def gradle(tasks: str, otherwise: str = "") -> Step:
+    """Runs tasks that must succeed."""
 
     def step(tally: Tally) -> None:
-        script = f". tools/env.sh; set -o pipefail; run_gradle -q --continue -Dmaven.repo.local={REPO}/build/m2 {tasks}"
-        status, output = run(["bash", "-c", script], 1200, keep_output=True)
+        status, output = run(gradle_command(tasks, otherwise), 1200, keep_output=True)
         failed = sorted(set(re.findall(r"Execution failed for task '(:[^']+)'", output)))
         tally.failures += [f"gradle {task}" for task in failed]
         if not failed:
@@ -100,35 +111,25 @@ def lint(tally: Tally) -> None:
         tally.check(name, good)
 
 
-def suite(name: str, words: Sequence[str | Path], tally: Tally, directory: Path = REPO) -> None:
-    """Runs a program that writes JUnit reports to the folder ``name``, and counts them."""
-    shutil.rmtree(RESULTS / name, ignore_errors=True)
-    status, _ = run(words, PART_SECONDS, label=f"{name}: ", directory=directory)
-    before = len(tally.failures)
-    found = read_reports(RESULTS / name, name, tally)
-    if (status or not found) and len(tally.failures) == before:
-        tally.failures.append(f"{name} ended with exit status {status} after {found} tests")
-
-
-def junit(source_set: str, nightly: bool = False) -> Step:
-    """Runs a source set of each module that has it: the tests with the tag ``nightly``, or the others.
-
-    This does not use Gradle, because other tests call that meanwhile.
-    """
+def suite(name: str, words: Sequence[str | Path], folders: Sequence[Path]) -> Step:
+    """Runs a program that writes JUnit reports to these folders, and counts them."""
 
     def step(tally: Tally) -> None:
-        for sources in sorted(REPO.glob(f"jvm/*/src/{source_set}/java")):
-            if nightly and not any(NIGHTLY_TAG in f.read_bytes() for f in sources.rglob("*.java")):
-                continue
-            folder = sources.parents[2]
-            jvm = json.loads((folder / f"build/{source_set}-command.json").read_bytes())
-            name = f"{'nightly-' if nightly else ''}{source_set}-{folder.name}"
-            java = [jvm["java"], *jvm["jvm"], "-cp", jvm["classpath"], jvm["main"]]
-            tag = "--include-tag=nightly" if nightly else "--exclude-tag=nightly"
-            words = [*java, *jvm["arguments"], tag, "--reports-dir", RESULTS / name]
-            suite(name, words, tally, folder)
+        for folder in folders:
+            shutil.rmtree(folder, ignore_errors=True)
+        status, _ = run(words, PART_SECONDS, label=f"{name}: ")
+        before = len(tally.failures)
+        found = sum(read_reports(folder, name, tally) for folder in folders)
+        if (status or not found) and len(tally.failures) == before:
+            tally.failures.append(f"{name} ended with exit status {status} after {found} tests")
 
     return step
+
+
+def junit(task: str, otherwise: str = "") -> Step:
+    """Runs one of Gradle's test tasks in all modules."""
+    reports = [module / "build/test-results" / task for module in sorted(REPO.glob("jvm/*"))]
+    return suite(task, gradle_command(task, otherwise), reports)
 
 
 def pytest(
@@ -142,7 +143,7 @@ def pytest(
     settings = [] if patience is None else ["env", f"QUESTDB_SF_PATIENCE={patience}"]
     options = ["-q", "--timeout=900", f"--junitxml={RESULTS / name}/pytest.xml"]
     words: list[str | Path] = [*settings, python, "-m", module, *options, *arguments]
-    return lambda tally: suite(name, words, tally)
+    return suite(name, words, [RESULTS / name])
 
 
 def everyday(name: str, *arguments: str) -> Step:
@@ -162,15 +163,15 @@ class Part:
 PARTS = {
     # The everyday tier.
     "venv": Part([command("tools/setup.sh", "venv"), class_archive(PYTHON, "spark")]),
-    "java": Part([gradle("lint apiCheck fatJar testCommand")]),
+    "java": Part([gradle("fatJar", otherwise="jars")]),
     "jars": Part(
         [command(PYTHON, "tools/package.py", "--jars"), class_archive(PYTHON, "server")],
         ("java", "venv"),
     ),
     "lint": Part([lint, pytest("wording", "tests/lint")], ("venv",)),
-    "junit": Part([junit("test")], ("java",)),
+    "junit": Part([junit("test", otherwise="test")], ("java",)),
     # It takes the core that JUnit leaves idle while Spark's tests finish.
-    "error-prone": Part([gradle("errorProne")], ("java",), after=("junit",)),
+    "java-lint": Part([gradle("lint apiCheck", otherwise="lint")], ("java",), after=("junit",)),
     "pytest-4.3": Part([everyday("pytest-4.3", *FAST_WITH_SPARK)], ("jars",)),
     "pytest-python": Part(
         [
@@ -182,12 +183,9 @@ PARTS = {
         ],
         ("jars",),
     ),
-    # The slow tier. Its one run of Gradle reuses what the everyday tier has built, and builds what is missing.
+    # The slow tier. Gradle reuses what the everyday tier has built, and builds what is missing.
     "venv-3.5": Part([command("tools/setup.sh", "maven", "spark", OLDEST_SPARK)], ("venv",)),
-    "maven": Part(
-        [gradle("assemble publishToMavenLocal integrationTestCommand")],
-        after=("java", "error-prone"),
-    ),
+    "maven": Part([gradle("assemble publishToMavenLocal")], after=("java", "java-lint")),
     "package": Part(
         [
             command(PYTHON, "tools/package.py"),
@@ -217,10 +215,8 @@ PARTS = {
         after=("junit-integration",),
     ),
     # The nightly tier.
-    "venv-delta": Part([command("tools/setup.sh", "delta")], ("venv",)),
-    "junit-nightly": Part(
-        [junit("test", nightly=True), junit("integrationTest", nightly=True)], ("java", "maven")
-    ),
+    "venv-delta": Part([command("tools/setup.sh", "gradle", "delta")], ("venv",)),
+    "junit-nightly": Part([junit("nightlyTest")], ("maven",)),
     "pytest-nightly": Part(
         [pytest("pytest-nightly", "-m", "nightly", *TWO_WORKERS, *INTEGRATION, "tests")],
         ("package", "venv-delta"),
@@ -245,7 +241,7 @@ PARTS = {
 }
 """A part comes after those that it waits for."""
 TIERS = {
-    "fast": ("lint", "junit", "error-prone", "pytest-4.3", "pytest-python"),
+    "fast": ("lint", "junit", "java-lint", "pytest-4.3", "pytest-python"),
     "slow": ("junit-integration", "pytest-integration", "pytest-3.5", "samples"),
     "nightly": ("junit-nightly", "pytest-nightly", "nightly-3.5", "last-release"),
 }

@@ -1,8 +1,8 @@
 #!/bin/bash
-# setup.sh [system] [maven] [network] [python] [venv] [delta] [spark VERSION | wheel VERSION]...
+# setup.sh [system] [maven] [gradle] [network] [python] [venv] [delta] [spark VERSION | wheel VERSION]...
 # Installs missing dependencies. Prints nothing if everything is up to date.
-#   system         JDK 17, Gradle, Python's venv (apt)
-#   maven          Maven, for the test that installs the package without Gradle (apt)
+#   system         JDK 17 and Python's venv (apt), and the wrapper's Gradle or else Maven
+#   maven, gradle  the system's Maven or Gradle, for the tests that install the package with each (apt)
 #   network        iproute2 and iptables, for the soak and the clusters (apt)
 #   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
@@ -43,6 +43,22 @@ find_python() {
   return 1
 }
 
+# The wrapper downloads its Gradle. Where it cannot, it gets the same version from conda-forge.
+wrapper_gradle() {
+  local slot prefix=build/conda-gradle
+  mkdir -p build
+  ./gradlew --version >build/wrapper.log 2>&1 && return 0
+  command -v micromamba >/dev/null || return 1
+  say "setup: Gradle $GRADLE_VERSION from conda-forge, because the wrapper cannot download it"
+  slot=$(compgen -G "$WRAPPER_CACHE/*/" | head -n 1) # the failed attempt has made it
+  [ -n "$slot" ] || return 1
+  rm -rf "$prefix" "$slot/gradle-$GRADLE_VERSION"
+  micromamba create -q -y -p "$REPO/$prefix" --override-channels -c conda-forge --no-deps "gradle=$GRADLE_VERSION" \
+    >>build/wrapper.log 2>&1 &&
+    mv "$prefix/share/gradle-$GRADLE_VERSION" "$slot" &&
+    touch "$slot/gradle-$GRADLE_VERSION-bin.zip.ok"
+}
+
 system() {
   if ! find_jdk >/dev/null; then
     # Debian 13 no longer ships JDK 17. JDK 21 can target 17 and also runs Spark 4.
@@ -50,7 +66,10 @@ system() {
     JAVA_HOME=$(find_jdk) || die "no JDK of at least 17 was found after the installation: set JAVA_HOME"
     export JAVA_HOME PATH="$JAVA_HOME/bin:$PATH"
   fi
-  command -v gradle >/dev/null || apt_install gradle
+  if ! find_gradle >/dev/null && ! wrapper_gradle; then
+    say "setup: no Gradle $GRADLE_VERSION (see build/wrapper.log), so javac builds, and Java is not linted"
+    command -v mvn >/dev/null || command -v gradle >/dev/null || apt_install maven
+  fi
   find_python >/dev/null || apt_install python3 python3-venv
   find_python >/dev/null || die "no Python of at least 3.10 with venv was found: set PYTHON to one"
 }
@@ -112,6 +131,7 @@ while [ $# -gt 0 ]; do
   case $1 in
     system) system ;;
     maven) command -v mvn >/dev/null || apt_install maven ;;
+    gradle) command -v gradle >/dev/null || apt_install gradle ;;
     network) { command -v ip && command -v iptables; } >/dev/null || apt_install iproute2 iptables ;;
     python) empty_venv .venv ;;
     venv) main_venv ;;

@@ -1,4 +1,4 @@
-# Not run on GitHub.
+# Not run on GitHub. actionlint finds nothing in it.
 # What takes longer than a pull request should wait for.
 name: nightly
 

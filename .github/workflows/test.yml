@@ -1,4 +1,4 @@
-# Not run on GitHub. Runners that bring a current Gradle use that one; the build is tested with Gradle 4.4.1.
+# Not run on GitHub. actionlint finds nothing in it.
 # Each job calls targets of the Makefile only, so that it does what a developer does.
 name: test
 

@@ -88,7 +88,7 @@ def test_a_single_junit_class_runs_as_the_page_says() -> None:
         check=False,
     )
     assert done.returncode == 0, done.stderr
-    reports = REPO / "jvm/engine/build/test-results/junit"
+    reports = REPO / "jvm/engine/build/test-results/test"
     assert "SlotRecoveryTest" in "".join(p.read_text() for p in reports.glob("*.xml"))
 
 

@@ -167,14 +167,31 @@ def with_stale_jars(tmp_path: Path) -> Path:
     return source
 
 
-@pytest.mark.parametrize("hidden", ["gradle", "mvn"], ids=["maven", "gradle"])
-def test_a_clone_with_stale_jars_and_one_build_tool(tmp_path: Path, hidden: str) -> None:
+@pytest.mark.parametrize("tool", ["maven", "system-gradle", "wrapper-gradle"])
+def test_a_clone_with_stale_jars_and_one_build_tool(tmp_path: Path, tool: str) -> None:
     source = with_stale_jars(tmp_path)
-    done = build_wheel(source, without(tmp_path, hidden))
+    hidden = {"maven": ["gradle"], "system-gradle": ["mvn"], "wrapper-gradle": ["gradle", "mvn"]}
+    env = without(tmp_path, *hidden[tool])
+    if tool == "wrapper-gradle":
+        (tmp_path / "bin/gradle").symlink_to(REPO / "gradlew")
+    done = build_wheel(source, env)
     assert done.returncode == 0, done.stderr
     with zipfile.ZipFile(source / "dist" / WHEEL.name) as wheel:
         wheel.extractall(tmp_path / "wheel")
     assert_jars_are_gradles(tmp_path / "wheel/questdb_sf/jars")
+
+
+def test_make_runs_junit_where_no_gradle_9_can_be_had(tmp_path: Path) -> None:
+    source = copy_sources(tmp_path / "clone")
+    shutil.copytree(REPO / "tests", source / "tests")
+    shutil.copytree(REPO / "integration", source / "integration")
+    (source / ".venv").symlink_to(REPO / ".venv")
+    wrapper = source / "gradle/wrapper/gradle-wrapper.properties"
+    wrapper.write_text("distributionUrl=file:/nowhere/gradle-9.0.0-absent-bin.zip\n")
+    env = without(tmp_path, "gradle", "micromamba") | {"GRADLE_USER_HOME": str(tmp_path / "home")}
+    said = run("make", "test", "ARGS=junit java-lint", cwd=source, env=env)
+    assert "Java is not linted" in said
+    assert int(said.splitlines()[-1].split()[0]) > 2000
 
 
 @pytest.mark.parametrize(

@@ -34,6 +34,7 @@ from tests.harness.server import ServerProcess
 REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGE = REPOSITORY / "python/src/questdb_sf"
 WORK = REPOSITORY / "build/selftest"
+WITH_ENVIRONMENT = ("bash", "-c", '. "$0" && "$@"', str(REPOSITORY / "tools/env.sh"))
 KILL_PATIENCE, DEMO_PATIENCE, SCENARIO_PATIENCE, JUNIT_PATIENCE = 120, 240, 400, 180
 SAMPLE_PATIENCE = 360
 EVENT_SECONDS = 15
@@ -79,11 +80,11 @@ class Selftest:
     def __init__(self, stack: ExitStack) -> None:
         self._stack = stack
         self._server: ServerProcess | None = None
-        self._java: dict[str, Any] = {}
+        self._classpath = ""
 
     def run(self, faults: Sequence[Fault]) -> dict[str, Any]:
         """Runs all baselines, then all faults."""
-        self._java = engine_tests()
+        self._classpath = engine_tests()
         broken = []
         for proof in baselines(faults):
             try:
@@ -100,7 +101,7 @@ class Selftest:
         for fault in faults:
             try:
                 root = WORK / re.sub(r"[^a-z]+", "-", fault.name.lower())
-                classes = plant([fault], root, self._java["classpath"])
+                classes = plant([fault], root, self._classpath)
                 results = [(proof, *self._timed(proof, classes)) for proof in fault.proofs]
             except (NotPlanted, NoVerdict) as error:
                 kills.say(f"NOTHING SHOWN for '{fault.name}': {error}")
@@ -128,7 +129,7 @@ class Selftest:
         :raises NoVerdict: if the result is inconclusive
         """
         if isinstance(proof, JUnit):
-            return junit(proof, self._java, classes)
+            return junit(proof, self._classpath, classes)
         package = None if classes is None else variant(classes)
         if isinstance(proof, Demo):
             return demo(package)
@@ -216,7 +217,7 @@ def label(proof: Proof) -> str:
 def build_tool(*command: str) -> subprocess.CompletedProcess[str]:
     """Runs a command with the JDK and shell functions from tools/env.sh."""
     return subprocess.run(
-        ["bash", "-c", '. tools/env.sh && "$@"', "-", *command],
+        [*WITH_ENVIRONMENT, *command],
         cwd=REPOSITORY,
         capture_output=True,
         text=True,
@@ -224,24 +225,23 @@ def build_tool(*command: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-def engine_tests() -> dict[str, Any]:
-    """Compiles the engine and its tests. Returns the tests' class path and JVM arguments."""
-    made = build_tool("run_gradle", "-q", ":questdb-sf-engine:integrationTestCommand")
+def engine_tests() -> str:
+    """Compiles the engine and its tests. Returns the tests' class path."""
+    made = build_tool("run_gradle", "-q", ":questdb-sf-engine:printTestClassPath")
     if made.returncode:
         raise SystemExit(f"the engine's tests do not compile:\n{made.stdout}{made.stderr}")
-    return dict(
-        json.loads((REPOSITORY / "jvm/engine/build/integrationTest-command.json").read_bytes())
-    )
+    return made.stdout.splitlines()[-1]
 
 
-def junit(proof: JUnit, java: dict[str, Any], classes: Path | None) -> str | None:
+def junit(proof: JUnit, classpath: str, classes: Path | None) -> str | None:
     """Runs engine tests with the faulty classes first on the class path."""
-    path = java["classpath"] if classes is None else f"{classes}{os.pathsep}{java['classpath']}"
+    path = classpath if classes is None else f"{classes}{os.pathsep}{classpath}"
     temporary = WORK / "tmp"
     temporary.mkdir(exist_ok=True)
     status, output = bounded(
         [
-            java["java"], *java["jvm"], "-Xmx1g", f"-Djava.io.tmpdir={temporary}",
+            *WITH_ENVIRONMENT, "java", f"@{REPOSITORY}/tools/gradle/test-jvm.options", "-Xmx1g",
+            f"-Djava.io.tmpdir={temporary}", "-Dquestdbsf.testserver.noConsole=true",
             f"-Dquestdbsf.test.waitSeconds={EVENT_SECONDS}",
             f"-Dorg.slf4j.simpleLogger.logFile={WORK / 'junit-log.txt'}", "-cp", path,
             "org.junit.platform.console.ConsoleLauncher", "execute", "--disable-banner",

@@ -14,6 +14,7 @@ def copy_sources(target: Path) -> Path:
     for folder in ("python", "jvm", "tools", "docs", "examples"):
         built = shutil.ignore_patterns("build", "__pycache__", "*.jar", ".*_cache")
         shutil.copytree(REPOSITORY / folder, target / folder, ignore=built)
+    shutil.copytree(REPOSITORY / "gradle", target / "gradle")
     shutil.rmtree(target / JARS, ignore_errors=True)
     for file in REPOSITORY.iterdir():
         if file.is_file() and file.name != ".git":

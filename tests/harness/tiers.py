@@ -47,6 +47,7 @@ NIGHTLY = (
     "integration/release/test_docs.py::test_a_single_junit_class_runs_as_the_page_says",
     "integration/release/test_installing.py::test_from_the_git_url_with_maven_alone",
     "integration/release/test_installing.py::test_a_clone_with_stale_jars_and_one_build_tool",
+    "integration/release/test_installing.py::test_make_runs_junit_where_no_gradle_9_can_be_had",
     "integration/release/test_installing.py::test_ctrl_c_ends_the_demo",
     "integration/release/test_interpreters.py",
     "integration/release/test_packaging.py::test_wheel_and_sdist_are_the_same_bytes_from_any_place_at_any_time",

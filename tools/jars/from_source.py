@@ -1,15 +1,18 @@
-"""Builds the package's jars for ``pip install``, with a JDK and either Maven or Gradle.
+"""Builds without the wrapper's Gradle: for ``pip install``, and for ``make`` on a machine that cannot get it.
 
-Every build starts from the sources in an empty folder, so that nothing of an earlier build gets in. Maven only resolves
-libraries: javac compiles, and FatJar.java packs, as it does for Gradle.
+It needs a JDK, and Maven or any Gradle, which only resolves libraries. javac compiles, and FatJar.java packs, as it
+does in the Gradle build. As a program it takes one step: ``jars``, ``test`` or ``lint``.
 """
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
 import subprocess
+import sys
+import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from string import Template
@@ -18,14 +21,19 @@ REPO = Path(__file__).resolve().parents[2]
 NAMES = ("bundle", "standalone", "testserver")
 """The jars in the package."""
 
+_MODULES = ("engine", "testserver", "spark")
 _QUICK = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 _LIST = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:list"
-_COMPILE_AGAINST = (
+_OF_ENGINE = (
     "net.java.dev.jna:jna:${jnaVersion} org.hdrhistogram:HdrHistogram:${hdrHistogramVersion} "
     "io.netty:netty-codec-http:${nettyVersion} io.netty:netty-handler:${nettyVersion} "
     "io.netty:netty-handler-proxy:${nettyVersion} "
-    "org.slf4j:slf4j-api:${slf4jVersion} org.questdb:questdb:${questdbVersion} "
-    "org.apache.spark:spark-sql_${scalaBinary}:${sparkVersion}"
+    "org.slf4j:slf4j-api:${slf4jVersion} org.questdb:questdb:${questdbVersion}"
+)
+_SPARK = "org.apache.spark:spark-sql_${scalaBinary}:${sparkVersion}"
+_OF_TESTS = (
+    "org.junit.jupiter:junit-jupiter:${junitVersion} com.tngtech.archunit:archunit:${archunitVersion} "
+    "org.junit.platform:junit-platform-console:${junitPlatformVersion}"
 )
 _NOT_OF_SPARK = (
     "org.rocksdb:* org.apache.hadoop:hadoop-client-runtime io.netty:* org.apache.arrow:* org.apache.avro:* "
@@ -35,6 +43,31 @@ _NOT_OF_SPARK = (
     "org.fusesource.leveldbjni:* org.xerial.snappy:* com.google.crypto.tink:*"
 )
 """Dependencies of Spark that javac does not need. They are most of the download."""
+_GRADLE_SCRIPT = """
+apply plugin: 'java'
+repositories { mavenCentral() }
+def list = tasks.create('list')
+new groovy.json.JsonSlurper().parse(file('lists.json')).each { name, libraries ->
+    def set = sourceSets.create(name)
+    libraries.each { library, unwanted ->
+        dependencies.add(set.implementationConfigurationName, library) {
+            unwanted*.tokenize(':').each { id -> exclude group: id[0], module: id[1] }
+        }
+    }
+    def jars = configurations[set.runtimeClasspathConfigurationName]
+    def listing = file("$name/jars.txt")
+    list.doLast {
+        listing.setText(jars.resolvedConfiguration.resolvedArtifacts.collect {
+            def id = it.moduleVersion.id
+            "$id.group:$id.name:jar:${it.classifier ? it.classifier + ':' : ''}$id.version:runtime:$it.file"
+        }.join('\\n'), 'UTF-8')
+    }
+}
+"""
+"""Lists the jars as Maven does. It runs on Debian's Gradle 4.4.1 and on current ones."""
+
+_Lists = Mapping[str, Mapping[str, Sequence[str]]]
+"""By name, some libraries, each with those of its dependencies that are left out."""
 
 
 def _properties(file: str) -> dict[str, str]:
@@ -50,20 +83,28 @@ def file_name(name: str) -> str:
     return f"questdb-sf-{name}-{SETTINGS['version']}{SETTINGS.get(f'{name}.suffix', '')}.jar"
 
 
-def gradle_jar(name: str, repository: Path = REPO) -> Path:
+def gradle_jar(name: str) -> Path:
     """Where Gradle puts one of :data:`NAMES`."""
-    return repository / f"jvm/{name}/build/libs" / file_name(name)
+    return REPO / f"jvm/{name}/build/libs" / file_name(name)
 
 
 def build(work: Path) -> list[Path]:
     """Builds the jars below the empty folder ``work``. Exits with one sentence if a tool is missing."""
     jdk = _jdk()
-    # Maven first: every version can resolve libraries, while a Gradle must fit the JDK.
-    if maven := shutil.which("mvn"):
-        return _with_maven(maven, jdk, work)
-    if gradle := shutil.which("gradle"):
-        return _with_gradle(gradle, jdk, work)
-    raise _needs("Maven or Gradle, and neither mvn nor gradle is on the path: install one of them")
+    wanted = {name: SETTINGS[f"{name}.libraries"] for name in (*NAMES, "packer")}
+    libraries = _resolve(jdk, work, {**wanted, "javac": f"{_OF_ENGINE} {_SPARK}"}, _NOT_OF_SPARK)
+    classes = {module: work / "classes" / module for module in _MODULES}
+    for module, target in classes.items():
+        _compile(
+            f"{module}/src/main", target, [classes["engine"], *libraries["javac"].values()], jdk
+        )
+    packer = [f"{jdk}/bin/java", *_QUICK, "-cp", os.pathsep.join(libraries["packer"].values())]
+    for name in NAMES:
+        parts = [f"own={classes[module]}" for module in SETTINGS[f"{name}.modules"].split()]
+        parts += [f"{library}={jar}" for library, jar in libraries[name].items()]
+        arguments = [str(REPO / "tools/jars/FatJar.java"), str(REPO), name, file_name(name)]
+        _run("packing", [*packer, *arguments, *parts], jdk, work)
+    return [work / file_name(name) for name in NAMES]
 
 
 def _needs(what: str) -> SystemExit:
@@ -110,42 +151,43 @@ def _run(what: str, command: Sequence[str | Path], jdk: Path, folder: Path) -> N
         raise SystemExit(f"{output}\nquestdb-sf was not built: {what} failed, as shown above.")
 
 
-def _with_gradle(gradle: str, jdk: Path, work: Path) -> list[Path]:
-    inputs = ("*.gradle", "gradle.properties", "LICENSE", "NOTICE", "jvm/*/build.gradle")
-    folders = ("tools/gradle", "tools/jars", "jvm/*/src/main")
-    for pattern in (*inputs, *(f"{folder}/**/*" for folder in folders)):
-        for source in filter(Path.is_file, REPO.glob(pattern)):
-            copy = work / source.relative_to(REPO)
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(source, copy)
-    _run("Gradle", [gradle, "-q", "--no-daemon", "-PnoLint", "fatJar"], jdk, work)
-    return [gradle_jar(name, work) for name in NAMES]
-
-
-def _with_maven(maven: str, jdk: Path, work: Path) -> list[Path]:
-    wanted = {name: SETTINGS[f"{name}.libraries"] for name in (*NAMES, "packer")}
-    libraries = _resolve(maven, jdk, work, {**wanted, "compile": _COMPILE_AGAINST})
-    classes = {module: work / "classes" / module for module in ("engine", "spark", "testserver")}
-    class_path = os.pathsep.join([str(classes["engine"]), *libraries["compile"].values()])
-    for module, target in classes.items():
-        _compile(module, target, class_path, jdk)
-    packer = [f"{jdk}/bin/java", *_QUICK, "-cp", os.pathsep.join(libraries["packer"].values())]
-    for name in NAMES:
-        parts = [f"own={classes[module]}" for module in SETTINGS[f"{name}.modules"].split()]
-        parts += [f"{library}={jar}" for library, jar in libraries[name].items()]
-        arguments = [str(REPO / "tools/jars/FatJar.java"), str(REPO), name, file_name(name)]
-        _run("packing", [*packer, *arguments, *parts], jdk, work)
-    return [work / file_name(name) for name in NAMES]
-
-
 def _resolve(
-    maven: str, jdk: Path, work: Path, wanted: Mapping[str, str]
+    jdk: Path, work: Path, wanted: Mapping[str, str], not_of_spark: str = ""
 ) -> dict[str, dict[str, str]]:
-    """Resolves lists of libraries in one run of Maven. Returns for each list the jars by their coordinates."""
-    modules = "".join(f"<module>{name}</module>" for name in wanted)
+    """Resolves lists of libraries in one run. Returns for each list the jars by their coordinates."""
+    lists = {
+        name: {
+            library: not_of_spark.split() if library.startswith("org.apache.spark:") else []
+            for library in Template(listed).substitute(SETTINGS).split()
+        }
+        for name, listed in wanted.items()
+    }
+    for name in lists:
+        (work / name).mkdir(parents=True)
+    # Maven first: every version can resolve libraries, while a Gradle must fit the JDK.
+    if maven := shutil.which("mvn"):
+        _with_maven(maven, jdk, work, lists)
+    elif gradle := shutil.which("gradle"):
+        _with_gradle(gradle, jdk, work, lists)
+    else:
+        raise _needs(
+            "Maven or Gradle, and neither mvn nor gradle is on the path: install one of them"
+        )
+    line = re.compile(r"(\S+?:\S+?):jar:(\S+?):(?:compile|runtime):(.+\.jar)")
+    return {
+        name: {
+            f"{library}:{version}": jar
+            for library, version, jar in line.findall((work / name / "jars.txt").read_text("utf-8"))
+        }
+        for name in lists
+    }
+
+
+def _with_maven(maven: str, jdk: Path, work: Path, lists: _Lists) -> None:
+    modules = "".join(f"<module>{name}</module>" for name in lists)
     _write_pom(work, "all", f"<packaging>pom</packaging><modules>{modules}</modules>")
-    for name, listed in wanted.items():
-        dependencies = "".join(map(_dependency, Template(listed).substitute(SETTINGS).split()))
+    for name, libraries in lists.items():
+        dependencies = "".join(_dependency(*library) for library in libraries.items())
         _write_pom(work / name, name, f"<dependencies>{dependencies}</dependencies>")
     options = [
         "-DincludeScope=runtime",
@@ -153,24 +195,14 @@ def _resolve(
         "-DoutputFile=jars.txt",
     ]
     _run("Maven", [maven, "-B", "-q", _LIST, "-DoutputEncoding=UTF-8", *options], jdk, work)
-    line = re.compile(r"(\S+?:\S+?):jar:(\S+?):(?:compile|runtime):(.+\.jar)")
-    return {
-        name: {
-            f"{library}:{version}": jar
-            for library, version, jar in line.findall((work / name / "jars.txt").read_text("utf-8"))
-        }
-        for name in wanted
-    }
 
 
 def _write_pom(folder: Path, name: str, body: str) -> None:
-    folder.mkdir(exist_ok=True)
     head = f"<modelVersion>4.0.0</modelVersion>{_coordinates(f'build:{name}:0')}"
     (folder / "pom.xml").write_text(f"<project>{head}{body}</project>", encoding="utf-8")
 
 
-def _dependency(library: str) -> str:
-    unwanted = _NOT_OF_SPARK.split() if library.startswith("org.apache.spark:") else []
+def _dependency(library: str, unwanted: Sequence[str]) -> str:
     exclusions = "".join(f"<exclusion>{_coordinates(one)}</exclusion>" for one in unwanted)
     return f"<dependency>{_coordinates(library)}<exclusions>{exclusions}</exclusions></dependency>"
 
@@ -180,21 +212,90 @@ def _coordinates(library: str) -> str:
     return "".join(f"<{tag}>{value}</{tag}>" for tag, value in parts)
 
 
-def _compile(module: str, target: Path, class_path: str, jdk: Path) -> None:
-    """Does what Gradle's ``classes`` does."""
-    main = REPO / f"jvm/{module}/src/main"
+def _with_gradle(gradle: str, jdk: Path, work: Path, lists: _Lists) -> None:
+    (work / "lists.json").write_text(json.dumps(lists), encoding="utf-8")
+    (work / "settings.gradle").touch()
+    (work / "build.gradle").write_text(_GRADLE_SCRIPT, encoding="utf-8")
+    _run("Gradle", [gradle, "-q", "--no-daemon", "list"], jdk, work)
+
+
+def _compile(sources: str, target: Path, class_path: Sequence[str | Path], jdk: Path) -> None:
+    """Does what Gradle's ``classes`` does for a folder below ``jvm``."""
+    folder = REPO / "jvm" / sources
+    shutil.rmtree(target, ignore_errors=True)
     target.mkdir(parents=True)
-    for resource in filter(Path.is_file, main.glob("resources/**/*")):
+    for resource in filter(Path.is_file, folder.glob("resources/**/*")):
         content = resource.read_bytes()
         if resource.name == "version.txt":
             content = Template(content.decode()).substitute(SETTINGS).encode()
-        copy = target / resource.relative_to(main / "resources")
+        copy = target / resource.relative_to(folder / "resources")
         copy.parent.mkdir(parents=True, exist_ok=True)
         copy.write_bytes(content)
-    sources = target.with_suffix(".txt")
-    names = sorted(file.relative_to(main).as_posix() for file in main.glob("java/**/*.java"))
-    sources.write_text("\n".join(names), encoding="utf-8")
+    listing = target.with_suffix(".txt")
+    names = sorted(file.relative_to(folder).as_posix() for file in folder.glob("java/**/*.java"))
+    listing.write_text("\n".join(names), encoding="utf-8")
     options = [f"-J{option}" for option in _QUICK]
     options += ["-g", "-proc:none", "-encoding", "UTF-8", "--release", SETTINGS["javaRelease"]]
-    options += ["-cp", class_path, "-d", str(target)]
-    _run("javac", [jdk / "bin/javac", *options, f"@{sources}"], jdk, main)
+    options += ["-cp", os.pathsep.join(map(str, class_path)), "-d", str(target)]
+    _run("javac", [jdk / "bin/javac", *options, f"@{listing}"], jdk, folder)
+
+
+def _classes(module: str, source_set: str = "main") -> Path:
+    """Where Gradle would put them, because some tests look there."""
+    return REPO / f"jvm/{module}/build/classes/java/{source_set}"
+
+
+def _jars_in_place(work: Path) -> int:
+    for name, jar in zip(NAMES, build(work), strict=True):
+        gradle_jar(name).parent.mkdir(parents=True, exist_ok=True)
+        jar.replace(gradle_jar(name))
+    for module in _MODULES:
+        shutil.rmtree(_classes(module), ignore_errors=True)
+        shutil.copytree(work / "classes" / module, _classes(module))
+    return 0
+
+
+def _test(work: Path) -> int:
+    """Does what Gradle's ``test`` does, after the step ``jars``."""
+    jdk = _jdk()
+    wanted = {
+        "engine": f"{_OF_ENGINE} {_OF_TESTS} org.slf4j:slf4j-simple:${{slf4jVersion}}",
+        "spark": f"{_OF_ENGINE} {_OF_TESTS} {_SPARK}",
+    }
+    status = 0
+    for module, libraries in _resolve(jdk, work, wanted).items():
+        tests, results = _classes(module, "test"), REPO / f"jvm/{module}/build/test-results"
+        own = (tests, _classes("engine", "test"), *map(_classes, (module, "engine", "testserver")))
+        class_path = [*map(str, dict.fromkeys(own)), *libraries.values()]
+        _compile(f"{module}/src/test", tests, class_path, jdk)
+        results.mkdir(exist_ok=True)
+        properties = {
+            "java.io.tmpdir": work / module,
+            "org.slf4j.simpleLogger.logFile": results / "test-log.txt",
+            "questdbsf.test.log": results / "test-log.txt",
+            "log4j2.configurationFile": REPO / "tools/gradle/log4j2-test.properties",
+            "questdbsf.testserver.noConsole": "true",
+        }
+        command = [f"{jdk}/bin/java", f"@{REPO}/tools/gradle/test-jvm.options"]
+        command += [f"-D{name}={value}" for name, value in properties.items()]
+        command += [
+            "-cp",
+            os.pathsep.join(class_path),
+            "org.junit.platform.console.ConsoleLauncher",
+        ]
+        command += ["execute", "--details=summary", "--fail-if-no-tests", "--exclude-tag=nightly"]
+        command += [f"--scan-classpath={tests}", f"--reports-dir={results}/test"]
+        status |= subprocess.run(command, cwd=REPO / "jvm" / module, check=False).returncode
+    return status
+
+
+def _lint(work: Path) -> int:
+    print("Java is not linted, and its API not compared with the releases': both need Gradle 9.")
+    return 0
+
+
+if __name__ == "__main__":
+    (REPO / "build").mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=REPO / "build") as temporary:
+        steps = {"jars": _jars_in_place, "test": _test, "lint": _lint}
+        sys.exit(steps[sys.argv[1]](Path(temporary)))
