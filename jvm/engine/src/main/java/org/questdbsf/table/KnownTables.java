@@ -277,7 +277,8 @@ public final class KnownTables {
     try {
       state = TableCache.of(within, server).lookUp(own, need).tables().get(table.name).orThrow();
     } catch (SqlFailure e) {
-      if (!e.isNoSql() || e.isWithdrawn() && state == null) {
+      boolean unknown = state == null && (types ? e.isWithdrawn() : e.isExpiredLogin());
+      if (!e.isNoSql() || unknown) {
         throw e;
       }
       state = state == null ? TableState.MISSING : state.with(state.readOnly().asFarAsKnown());
