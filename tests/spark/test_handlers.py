@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import signal
 import threading
 from io import StringIO
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -205,6 +207,12 @@ def test_history_and_watch(spark: Any, server: ServerProcess, tmp_path: Path) ->
         assert 2 <= drawn.getvalue().count("rows in      30") <= 5
         assert watch(query, every=0.0001, seconds=0.5, file=StringIO()).rows_written == 30
         assert drawn.getvalue().count("nothing pending") == drawn.getvalue().count("rows in")
+        handler = signal.getsignal(signal.SIGINT)
+        interrupting = SimpleNamespace(
+            isatty=lambda: False, flush=lambda: None, write=lambda _: signal.raise_signal(2)
+        )
+        assert watch(query, every=600, file=interrupting).rows_written == 30
+        assert (query.isActive, signal.getsignal(signal.SIGINT)) == (True, handler)
         of_query = history(query)
         assert [row["batch"] for row in of_query.rows()] == [0, 1, 2]
         of_query.remove()

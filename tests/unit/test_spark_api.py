@@ -442,6 +442,8 @@ def test_counters_are_a_table() -> None:
     # Rows in, rows acknowledged, each with its rate; then seconds behind, frames and bytes.
     figures = " ".join(re.findall(r"\d+(?:,\d+)*", text))
     assert "12,345 2,469 12,340 2,468 0 5 5" in figures
+    leading = [line.split()[0] for line in render(Counters()).splitlines()[1:3]]
+    assert leading == ["undelivered_rows", "oldest_unacked_millis"]
     assert "executor 2" in text
     assert all(value in text for value in ("commit_on=ack", "00:00:02 UTC", "<script>"))
     assert text.count("Connection refused") == 10, "not cut"

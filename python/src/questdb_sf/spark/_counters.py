@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
+import math
 import shutil
+import signal
 import sys
+import threading
 import time
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, fields
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, TextIO
@@ -23,6 +27,7 @@ if TYPE_CHECKING:
 
 METRIC_NAMES = tuple(item.name for item in fields(MetricFields))
 _RATE_SECONDS = 10
+_STEP_SECONDS = 0.25
 _UNKNOWN = "unknown until the first rows: no server has been asked yet"
 
 
@@ -146,7 +151,7 @@ def watch(
 ) -> Counters:
     """Shows a query's counters live in a terminal or notebook, and returns the last snapshot.
 
-    The state and its cause come first, then rows in and acknowledged, and the age of the oldest waiting frame. Rates
+    The state and its cause come first, then the waiting rows and their age, and rows in and acknowledged. Rates
     cover the last ten seconds. Ctrl-C or a notebook interrupt stops watching; the query keeps running.
 
     :param query: the streaming query
@@ -158,25 +163,40 @@ def watch(
     """
     cell = _notebook() if file is None else None
     show = _Terminal(file or sys.stdout) if cell is None else _Notebook()
-    deadline = None if seconds is None else time.monotonic() + seconds
+    deadline = math.inf if seconds is None else time.monotonic() + seconds
     earlier: deque[Counters] = deque()
     ended = False
-    while True:
-        now = counters(query)
-        while earlier and (now.at - earlier[0].at).total_seconds() > _RATE_SECONDS:
-            earlier.popleft()
-        show(now, earlier[0] if earlier else None)
-        earlier.append(now)
-        if ended:
-            break
-        left = every if deadline is None else min(every, deadline - time.monotonic())
-        try:
-            # Spark counts in whole milliseconds, and refuses 0.
-            ended = left <= 0 or query.awaitTermination(max(left, 0.001))
-        except KeyboardInterrupt:
-            break
-        ended = ended or (deadline is not None and time.monotonic() >= deadline)
+    with _interrupts() as interrupted:
+        while True:
+            now = counters(query)
+            while earlier and (now.at - earlier[0].at).total_seconds() > _RATE_SECONDS:
+                earlier.popleft()
+            show(now, earlier[0] if earlier else None)
+            earlier.append(now)
+            if ended:
+                break
+            until = min(time.monotonic() + every, deadline)
+            while not (ended or interrupted) and (left := until - time.monotonic()) > 0:
+                # Spark counts in whole milliseconds, and refuses 0.
+                ended = bool(query.awaitTermination(min(max(left, 0.001), _STEP_SECONDS)))
+            if interrupted:
+                break
+            ended = ended or time.monotonic() >= deadline
     return now if cell is None else _Watched(**vars(now), cell=cell)
+
+
+@contextlib.contextmanager
+def _interrupts() -> Iterator[list[int]]:
+    """Only notes each Ctrl-C. PySpark's own handler would cancel the query's job, and break a call to the JVM."""
+    seen: list[int] = []
+    if threading.current_thread() is not threading.main_thread():
+        yield seen
+        return
+    before = signal.signal(signal.SIGINT, lambda number, _: seen.append(number))
+    try:
+        yield seen
+    finally:
+        signal.signal(signal.SIGINT, signal.SIG_DFL if before is None else before)
 
 
 @dataclass(frozen=True, kw_only=True)

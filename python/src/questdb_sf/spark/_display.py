@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 
 _MAX_EXECUTORS = 8
 _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z")
-_IN_SUMMARY = frozenset({"rows_written", "undelivered_rows", "oldest_unacked_millis"})
+_WATCHED = ("undelivered_rows", "oldest_unacked_millis")
+_IN_SUMMARY = frozenset({"rows_written", *_WATCHED})
 _HTML_COLOURS = {"good": "green", "warning": "darkorange", "bad": "crimson"}
 
 
@@ -28,14 +29,13 @@ def render(
     state, kind, cause = _state(now)
     lines = [f"questdb-sf {now.at:%H:%M:%S} UTC  {paint(state, kind, colours)}{_commit(now)}"]
     lines += textwrap.wrap(cause, width, initial_indent="  ", subsequent_indent="  ")
+    lines += [f"  {name:23}{value}" for name, value in _watched(now)]
     lines += [f"  {name:13}{value}" for name, value in _summary(now, before)]
     head, rows, zeros = _cells(now, before)
     if rows:
         lines += [f"  {line}" for line in aligned([head, *rows], numbers=True)]
     if zeros:
-        text = f"{len(zeros)} more are 0: {', '.join(zeros)}"
-        folded = textwrap.wrap(text, width, initial_indent="  ", subsequent_indent="  ")
-        lines += [paint(line, "faint", colours) for line in folded]
+        lines.append(paint(f"  {len(zeros)} more are 0", "faint", colours))
     return "\n".join(lines)
 
 
@@ -52,7 +52,7 @@ def render_html(now: Counters, before: Counters | None = None) -> str:
     return (
         f'<div><p>questdb-sf {now.at:%H:%M:%S} UTC <b style="color:{_HTML_COLOURS[kind]}">{html.escape(state)}</b>'
         f"{html.escape(_commit(now))}<br>{html.escape(cause)}</p>"
-        f"<table><tbody>{html_rows(_summary(now, before))}</tbody></table>"
+        f"<table><tbody>{html_rows(_watched(now) + _summary(now, before))}</tbody></table>"
         f"<table><thead><tr>{top}</tr></thead><tbody>{html_rows(rows)}</tbody></table>{folded}</div>"
     )
 
@@ -79,6 +79,11 @@ def _readable(text: str, now: datetime) -> str:
     return _INSTANT.sub(clock, text)
 
 
+def _watched(now: Counters) -> list[tuple[str, str]]:
+    """What tells, beside the health, whether rows arrive."""
+    return [(name, f"{getattr(now, name):,}") for name in _WATCHED]
+
+
 def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
     """Rows in and acknowledged, and the lag."""
     acknowledged = now.rows_written - now.undelivered_rows
@@ -90,7 +95,7 @@ def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
     behind = "nothing pending"
     if now.unacked_frames:
         behind = (
-            f"{times.duration(now.oldest_unacked_millis / 1000)}   {now.unacked_frames:,} frames, "
+            f"{times.duration(now.oldest_unacked_millis / 1000)}, with {now.unacked_frames:,} frames and "
             f"{now.unacked_bytes:,} bytes pending"
         )
     elif now.oldest_unacked_millis:
@@ -98,7 +103,7 @@ def _summary(now: Counters, before: Counters | None) -> list[tuple[str, str]]:
         what = "a micro-batch waits on the driver"
         if now.undelivered_rows:
             what = f"{now.undelivered_rows:,} rows in orphaned slots"
-        behind = f"{waited}   {what}"
+        behind = f"{waited}: {what}"
     return [
         ("rows in", f"{now.rows_written:,}{rate}"),
         ("acknowledged", f"{acknowledged:,}{rate_acked}"),
