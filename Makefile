@@ -1,7 +1,7 @@
 # Each target builds its prerequisites and skips those that are up to date. Run `make` to list the targets.
 .DEFAULT_GOAL := help
 .PHONY: help setup build server test test-slow test-all lint test-versions conformance mistakes demo docker docker-pull docker-stop integration kills soak drops fit reads interop torture hostile \
-  clusters crowd far aged reruns proofs selftest audit bench docs screenshots reference format clean distclean
+  clusters crowd ui far aged reruns proofs selftest audit bench docs screenshots reference format clean distclean
 SHELL := /bin/bash
 ARGS ?=
 # The server to run against: testserver, or real (the QuestDB in QUESTDB_JAR or QUESTDB_IMAGE).
@@ -73,6 +73,10 @@ clusters: build ## run the manual's command lines on Kafka, YARN, Kubernetes, an
 crowd: build ## run more lanes than the server accepts connections; SERVER=real; ARGS="executors" or "lanes"
 	@.venv/bin/python -m integration.crowd.run $(ARGS)
 
+ui: build ## watch the tab in Spark's UI through an outage, in Chromium; SERVER=real; ARGS="--spark 4.3 --plain"
+	@tools/setup.sh browser spark 3.5 wheel 3.5
+	@.venv/bin/python -m integration.ui.run $(ARGS)
+
 far: build ## count requests and compare values behind a relay of 80 ms; SERVER=real; ARGS="--only flush --tables 20"
 	@.venv/bin/python -m integration.far.run $(ARGS)
 
@@ -128,8 +132,8 @@ scale: setup ## measure the cost of many lanes, tables and symbols, and of recov
 docs: setup ## build the HTML docs in build/docs; warnings are errors
 	@.venv/bin/python -m sphinx -W --keep-going -q -b html docs build/docs && echo build/docs/index.html
 
-screenshots: build docs ## regenerate the screenshots in docs/images; needs chromium, prometheus and grafana
-	@.venv/bin/python -m pip install -q -r tools/requirements-screenshots.txt
+screenshots: build docs ## regenerate the screenshots in docs/images; needs prometheus and grafana
+	@tools/setup.sh browser
 	@.venv/bin/python tools/screenshots.py
 
 reference: setup ## regenerate the reference pages and Python tables from the code

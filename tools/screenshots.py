@@ -1,4 +1,4 @@
-"""``make screenshots``: pictures of the docs, a notebook, the SQL tab and the dashboard, in ``docs/images``.
+"""``make screenshots``: pictures of the docs, a notebook and the dashboard, in ``docs/images``.
 
 Needs ``chromium`` and ``prometheus`` on the path, and Grafana on the path or in ``GRAFANA_HOME``. Without Grafana the
 dashboard is skipped. Fails if a page cuts code off, a dashboard query shows nothing, or Grafana refuses a request.
@@ -77,24 +77,6 @@ def notebook(page: Any, work: Path) -> None:
     page.goto((work / "notebook.html").as_uri())
     page.add_style_tag(content="[data-mime-type$=stderr] {display: none}")  # Spark's log
     page.locator(".jp-CodeCell", has_text="= watch(").screenshot(path=IMAGES / "notebook.png")
-
-
-def sql_tab(page: Any, ui: str) -> None:
-    """Captures the plan of the micro-batch that reported the reconnect."""
-    (application,) = requests.get(f"{ui}/api/v1/applications", timeout=60).json()
-    url = f"{ui}/api/v1/applications/{application['id']}/sql?length=10000"
-    batch = next(
-        execution["id"]
-        for execution in requests.get(url, timeout=60).json()
-        for node in execution["nodes"]
-        for metric in node["metrics"]
-        if metric["name"] == "reconnected" and metric["value"] != "0"
-    )
-    page.set_viewport_size({"width": 1100, "height": 1000})
-    page.goto(f"{ui}/SQL/execution/?id={batch}")
-    page.locator("#plan-viz-graph svg").get_by_text("WriteToDataSourceV2").first.click()
-    page.add_style_tag(content=".tooltip {display: none}")  # the click leaves the pointer there
-    page.screenshot(path=IMAGES / "sql-tab.png")
 
 
 def dashboard(page: Any, url: str, start: float, end: float) -> None:
@@ -195,7 +177,6 @@ def outage(page: Any, server: Any, work: Path, home: Path | None) -> None:
             step()
         time.sleep(PHASE_SECONDS)
         end = time.time()
-        sql_tab(page, f"http://127.0.0.1:{port}")
         if home:
             with grafana(home, work / "grafana", prometheus) as url:
                 dashboard(page, url, start, end)

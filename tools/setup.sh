@@ -1,9 +1,10 @@
 #!/bin/bash
-# setup.sh [system] [maven] [gradle] [network] [python] [venv] [delta] [spark VERSION | wheel VERSION]...
+# setup.sh [system] [maven] [gradle] [network] [browser] [python] [venv] [delta] [spark VERSION | wheel VERSION]...
 # Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17 and Python's venv (apt), and the wrapper's Gradle or else Maven
 #   maven, gradle  the system's Maven or Gradle, for the tests that install the package with each (apt)
 #   network        iproute2 and iptables, for the soak and the clusters (apt)
+#   browser        Chromium (apt), and Playwright in .venv
 #   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
 #   delta          build/venvs/4.2 with delta-spark, which accepts no later Spark
@@ -133,6 +134,10 @@ while [ $# -gt 0 ]; do
     maven) command -v mvn >/dev/null || apt_install maven ;;
     gradle) command -v gradle >/dev/null || apt_install gradle ;;
     network) { command -v ip && command -v iptables; } >/dev/null || apt_install iproute2 iptables ;;
+    browser)
+      command -v chromium >/dev/null || apt_install chromium fonts-dejavu-core
+      tools/install.sh .venv/bin/python -r tools/requirements-screenshots.txt
+      ;;
     python) empty_venv .venv ;;
     venv) main_venv ;;
     delta) spark_venv 4.2; tools/install.sh build/venvs/4.2/bin/python pyspark==4.2.0 delta-spark==4.4.1 ;;

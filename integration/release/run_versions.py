@@ -2,7 +2,8 @@
 
 Run it with `make test-versions`. Each version uses the wheel in ``build/venvs/VERSION``, and all must use an identical
 jar. Every value is read back over SQL and through Spark, and compared with the source. Each version also pushes a
-filter and uses the catalog. The Spark of ``.venv`` then reads and uses the catalog over Spark Connect.
+filter, uses the catalog and shows the tab in its UI. The Spark of ``.venv`` then reads and uses the catalog over
+Spark Connect.
 
 Prints a table to stderr. Prints ``N passed, N failed`` and then one JSON line to stdout.
 """
@@ -161,6 +162,8 @@ def one(outcome: Outcome, server: ServerProcess, total: int, work: Path) -> None
     outcome.refusals = said["refusals"]
     if said["refusals"] != int(scriptable()) or said["counted"] != total:
         outcome.problems.append(f"handlers and counters: {said}")
+    if said["shown"] != [total, True]:
+        outcome.problems.append(f"Spark's UI: {said}")
     for way, table in tables.items():
         found = differences(server, table, COLUMNS, total)
         outcome.rows[way] = server.count(table)
@@ -196,7 +199,16 @@ def write(task: dict[str, str]) -> None:
     counted = counters(query).rows_written
     # Only the test server can be told to refuse a frame.
     refusals = refuse_once(spark, task) if scriptable() else 0
-    conclude(spark, task, refusals=refusals, counted=counted)
+    conclude(spark, task, refusals=refusals, counted=counted, shown=shown_in_ui(spark, query))
+
+
+def shown_in_ui(spark: Any, query: Any) -> list[int]:
+    """The stream's rows in the tab "QuestDB", and whether the SQL tab has the driver's count of frames."""
+    from tests.harness import tab
+    from tests.harness.spark import sql_tab, sql_tab_total
+
+    rows = tab.fetch(spark).writes[str(query.id)].values["rows_written"]
+    return [rows, sql_tab_total(sql_tab(spark, -1), "frames acknowledged") > 0]
 
 
 def refuse_once(spark: Any, task: dict[str, str]) -> int:
@@ -226,7 +238,7 @@ def connect(task: dict[str, str]) -> None:
     conclude(configure(SparkSession.builder.remote("local[2]")).getOrCreate(), task)
 
 
-def conclude(spark: Any, task: dict[str, str], **more: int) -> None:
+def conclude(spark: Any, task: dict[str, str], **more: Any) -> None:
     """Reads, uses the catalog and stops the session. Prints the problems, and the version and jar used."""
     import pyspark
 

@@ -73,6 +73,7 @@ def test_the_first_commands_of_the_readme_are_those_that_other_tests_run() -> No
     """test_installing.py and test_trial.py run the first three. `make demo` takes minutes."""
     lines = (block(README, "pip install") + block(README, "make demo")).splitlines()
     assert [line.partition("#")[0].strip() for line in lines] == [
+        "python3 -m venv env && . env/bin/activate",
         *('pip install ".[spark]"', "questdb-sf server", "questdb-sf demo"),
         *("make demo", "make build", "make test"),
     ]

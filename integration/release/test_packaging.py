@@ -295,6 +295,16 @@ def test_sources_and_javadoc_are_published(artifact: str, source: str, page: str
     assert any(name.endswith(f"org/questdbsf/{page}") for name in pages)
 
 
+def test_what_spark_loads_for_any_job_is_compiled_for_java_8() -> None:
+    with zipfile.ZipFile(BUNDLE) as jar:
+        services = [name for name in jar.namelist() if "services/org.apache.spark" in name]
+        loaded = [name for service in services for name in jar.read(service).decode().split()]
+        assert len(loaded) == 3
+        loaded += ["org.questdbsf.spark.SfPlugin", "org.questdbsf.spark.internals.Rules"]
+        versions = {name: jar.read(f"{name.replace('.', '/')}.class")[7] for name in loaded}
+    assert versions == dict.fromkeys(loaded, 52)
+
+
 @pytest.mark.parametrize("artifact", ["engine", "spark"])
 @pytest.mark.parametrize("kind", ["", "-sources", "-javadoc"])
 def test_jars_without_libraries_carry_licence_and_notice(artifact: str, kind: str) -> None:

@@ -56,6 +56,7 @@ OTHERS = {
         "statements_per_batch",
     ),  # of make aged
     *("small_read_bytes_grown_vs_empty", "heap_end_vs_warm", "threads_end_vs_warm"),
+    *("console_errors", "seconds_to_show_outage", "history_of_day"),  # of make ui and the tab
     *("touched_outside", "tables_left"),  # of make reruns
     *("tpch_loaded", "tpch_equal"),  # of make reads
     *("tpcds_equal", "tpcds_empty", "worst_vs_no_pushdown", "sql_tests", "by_spark"),

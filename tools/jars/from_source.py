@@ -23,6 +23,7 @@ NAMES = ("bundle", "standalone", "testserver")
 
 _MODULES = ("engine", "testserver", "spark")
 _QUICK = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+_JAVA_8 = ("-source", "8", "-target", "8")
 _LIST = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:list"
 _OF_ENGINE = (
     "net.java.dev.jna:jna:${jnaVersion} org.hdrhistogram:HdrHistogram:${hdrHistogramVersion} "
@@ -94,10 +95,16 @@ def build(work: Path) -> list[Path]:
     wanted = {name: SETTINGS[f"{name}.libraries"] for name in (*NAMES, "packer")}
     libraries = _resolve(jdk, work, {**wanted, "javac": f"{_OF_ENGINE} {_SPARK}"}, _NOT_OF_SPARK)
     classes = {module: work / "classes" / module for module in _MODULES}
+    class_path: list[str | Path] = [classes["engine"], *libraries["javac"].values()]
     for module, target in classes.items():
-        _compile(
-            f"{module}/src/main", target, [classes["engine"], *libraries["javac"].values()], jdk
-        )
+        _compile(f"{module}/src/main", target, class_path, jdk)
+    sources = [f"{name}.java" for name in SETTINGS["spark.forJava8"].split()]
+    _run(
+        "javac",
+        [*_javac(jdk, classes["spark"], [classes["spark"], *class_path]), *_JAVA_8, *sources],
+        jdk,
+        REPO / "jvm/spark/src/main/java/org/questdbsf/spark",
+    )
     packer = [f"{jdk}/bin/java", *_QUICK, "-cp", os.pathsep.join(libraries["packer"].values())]
     for name in NAMES:
         parts = [f"own={classes[module]}" for module in SETTINGS[f"{name}.modules"].split()]
@@ -234,10 +241,14 @@ def _compile(sources: str, target: Path, class_path: Sequence[str | Path], jdk: 
     listing = target.with_suffix(".txt")
     names = sorted(file.relative_to(folder).as_posix() for file in folder.glob("java/**/*.java"))
     listing.write_text("\n".join(names), encoding="utf-8")
-    options = [f"-J{option}" for option in _QUICK]
-    options += ["-g", "-proc:none", "-encoding", "UTF-8", "--release", SETTINGS["javaRelease"]]
+    release = ["--release", SETTINGS["javaRelease"]]
+    _run("javac", [*_javac(jdk, target, class_path), *release, f"@{listing}"], jdk, folder)
+
+
+def _javac(jdk: Path, target: Path, class_path: Sequence[str | Path]) -> list[str]:
+    options = [*(f"-J{option}" for option in _QUICK), "-g", "-proc:none", "-encoding", "UTF-8"]
     options += ["-cp", os.pathsep.join(map(str, class_path)), "-d", str(target)]
-    _run("javac", [jdk / "bin/javac", *options, f"@{listing}"], jdk, folder)
+    return [f"{jdk}/bin/javac", *options]
 
 
 def _classes(module: str, source_set: str = "main") -> Path:

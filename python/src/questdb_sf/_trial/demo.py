@@ -24,7 +24,7 @@ from questdb_sf._text.output import aligned
 from questdb_sf._trial import progress, session, signals
 from questdb_sf._trial.progress import say
 from questdb_sf._trial.rows import Difference, Source
-from questdb_sf._trial.server import DESCRIPTION, LocalServer, free_port
+from questdb_sf._trial.server import DESCRIPTION, LOOPBACK, LocalServer, free_port
 from questdb_sf.errors import ErrorCode, QuestDBSfError, TableError, UseError
 from questdb_sf.spark import FORMAT, counters, failure
 
@@ -176,6 +176,8 @@ class _Run:
         source = self._source
         (work / "source").mkdir()
         say(f"streaming to {self._keyed}, which has deduplication keys, and {self._plain}")
+        port = spark.sparkContext.uiWebUrl.rpartition(":")[2]
+        say(f"watch it in Spark's UI at http://{LOOPBACK}:{port}/questdb/")
         options = {
             "connect_string": connect_string,
             "timestamp": source.keys[0],

@@ -39,7 +39,7 @@ def running(configured: Any, work: Path) -> Iterator[Any]:
     java += ["-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=256m", "-XX:-UsePerfData"]
     for name, value in (
         ("spark.driver.extraJavaOptions", " ".join(java)),
-        ("spark.ui.enabled", "false"),
+        ("spark.ui.killEnabled", "false"),
         ("spark.ui.showConsoleProgress", "false"),
         ("spark.sql.session.timeZone", "UTC"),
     ):

@@ -489,6 +489,11 @@ class MetricFields:
     ack_wait_millis: int = 0
     """Total time that tasks waited for acknowledgements before committing. (milliseconds)"""
 
+    driver_wait_millis: int = 0
+    """Total time that micro-batches waited on the driver through an outage, before their tasks
+    began. (milliseconds)
+    """
+
     connection_wait_millis: int = 0
     """Total time that lanes with rows waited for a connection, because their executor had used
     its share of max_connections. (milliseconds)
@@ -496,6 +501,9 @@ class MetricFields:
 
     frames_replayed: int = 0
     """Frames sent again after a reconnect. (frames)"""
+
+    rows_replayed: int = 0
+    """Rows in the frames that were sent again. (rows)"""
 
     frames_missing: int = 0
     """Frames that were missing when a slot was opened, because of a power cut or another client.

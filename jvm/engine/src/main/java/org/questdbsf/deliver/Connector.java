@@ -54,6 +54,7 @@ final class Connector {
   private final HostTracker hosts;
   private final Backoff backoff;
   private final Turn turn;
+  private final boolean hadWorked; // a host, for this process, before this loop began
 
   /** The probe's explanation for each host that hung up at the first attempt. */
   private final Map<Endpoint, ConnectFailure> probed = new HashMap<>();
@@ -93,6 +94,8 @@ final class Connector {
     long max = context.config().reconnectMaxBackoffMillis();
     this.backoff = new Backoff(initial, max, new SplittableRandom());
     this.turn = turn;
+    this.hadWorked =
+        settings.endpoints().stream().anyMatch(one -> context.server().host(one).hasWorked());
     this.lostAt = clock.nanoTime() - DAYS.toNanos(1);
   }
 
@@ -281,7 +284,9 @@ final class Connector {
   }
 
   private void connected(int next, AdmittedConnection admitted) {
-    boolean again = context.progress().connectedOnce();
+    // A lane that opens during an outage stands in for those that have lost their connection.
+    boolean again =
+        context.progress().connectedOnce() || turn.isShared() && number > 1 && hadWorked;
     outages.over();
     turn.connected();
     host = next;

@@ -142,6 +142,10 @@ public final class Delivery implements AutoCloseable {
     return ring.backpressureStalls();
   }
 
+  public boolean waitsForTurn() {
+    return context.progress().waitsForTurn();
+  }
+
   /**
    * The send loop's state, unless the ring takes no frames: FAILED if it never will again, and
    * BACKPRESSURE if the loop is well and frames have to wait.

@@ -15,6 +15,7 @@ import org.questdbsf.reject.TableActivity;
 import org.questdbsf.replay.SymbolEpochs;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.slot.log.SegmentRing;
+import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.TerminalFailure;
 import org.questdbsf.table.AdmissionDenied;
 import org.questdbsf.table.TableWatch;
@@ -42,9 +43,8 @@ final class FrameTransmitter {
   private static final int DEFAULT_DICTIONARY_CAP = 64 * 1024;
 
   /** The connection counts as unhealthy after this long without an acknowledgement. */
-  private static final long UNANSWERED_NANOS = TimeUnit.SECONDS.toNanos(5);
-
   private final SendLoopContext context;
+
   private final Clock clock;
   private final SegmentRing ring;
   private final Mailbox mailbox;
@@ -392,6 +392,7 @@ final class FrameTransmitter {
     context.counters().framesSent.increment();
     if (fsn <= highestSent) {
       context.counters().framesReplayed.increment();
+      context.counters().rowsReplayed.add(peek.rows());
     } else {
       highestSent = fsn;
     }
@@ -480,7 +481,7 @@ final class FrameTransmitter {
       }
       case NOTHING -> {}
     }
-    if (waited >= UNANSWERED_NANOS) {
+    if (waited >= DeliveryProgress.UNANSWERED_NANOS) {
       context.progress().unanswered(waited, admitted.host());
     }
     long nanos = keepalive.nanosToNextCheck(now, pending);

@@ -219,7 +219,13 @@ final class UndecidedOks {
    */
   private Decision decide(long since, boolean columns, boolean last) throws InterruptedException {
     Query query = new Query(since, columns, audit.suspects());
-    Lookup lookup = stopSignal.interruptibly(() -> watch.lookUp(query));
+    Lookup lookup;
+    context.progress().looksUp(true);
+    try {
+      lookup = stopSignal.interruptibly(() -> watch.lookUp(query));
+    } finally {
+      context.progress().looksUp(false);
+    }
     long now = context.clock().nanoTime();
     lookupFailed = lookup.failure() != null || lookup.result() == LookupResult.UNKNOWN;
     loginRefused = lookup.failure() != null && lookup.failure().kind() == Obstacle.Kind.LOGIN;

@@ -157,7 +157,8 @@ public final class Server {
       return paths.contains(path);
     }
 
-    boolean hasWorked() {
+    /** Whether QuestDB itself has answered here, at any path. */
+    public boolean hasWorked() {
       return !paths.isEmpty();
     }
 

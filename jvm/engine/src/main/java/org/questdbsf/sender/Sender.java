@@ -387,6 +387,11 @@ public final class Sender implements AutoCloseable {
     return delivery.state();
   }
 
+  /** Whether it is without a connection by choice, as only the sink's lanes are. Any thread. */
+  public boolean waitsForTurn() {
+    return delivery.waitsForTurn();
+  }
+
   /** The terminal error, if any. Any thread. */
   public Optional<SenderError> terminalError() {
     return delivery.terminalError();

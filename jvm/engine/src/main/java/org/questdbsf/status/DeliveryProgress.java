@@ -19,6 +19,9 @@ public final class DeliveryProgress {
   /** The cause until the first attempt has ended. */
   public static final String NOT_CONNECTED_YET = "not connected yet";
 
+  /** After so long without an answer, a connected server counts as silent. */
+  public static final long UNANSWERED_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   private final String name;
   private final Clock clock;
   private final Object lock = new Object();
@@ -31,6 +34,7 @@ public final class DeliveryProgress {
   private SenderState degraded; // applies until frames are acknowledged; loop's thread only
   private volatile SenderState state;
   private volatile long unverifiedFsn = -1;
+  private volatile Instant lookupBegan; // null outside a lookup
 
   public DeliveryProgress(String name, Clock clock) {
     this.name = name;
@@ -83,6 +87,11 @@ public final class DeliveryProgress {
   /** Records that frames or their OKs have waited for {@code nanos} because of a lookup. */
   public void waitsForLookup(long nanos, String cause, String host) {
     degraded(Kind.UNANSWERED, clock.now().minusNanos(nanos), cause, host);
+  }
+
+  /** Records that a lookup begins or has ended. Meanwhile the loop cannot report a silence. */
+  public void looksUp(boolean begins) {
+    lookupBegan = begins ? clock.now() : null;
   }
 
   /** Records the last frame whose OK waits for a lookup; −1 when none does any more. */
@@ -198,7 +207,15 @@ public final class DeliveryProgress {
   }
 
   public SenderState state() {
-    return state;
+    SenderState now = state;
+    Instant began = lookupBegan;
+    if (now.kind() == Kind.OK
+        && began != null
+        && began.plusNanos(UNANSWERED_NANOS).isBefore(clock.now())) {
+      return new SenderState(
+          Kind.UNANSWERED, began, "the lookup of a table has no answer yet", now.host(), 0);
+    }
+    return now;
   }
 
   public Optional<SenderError> terminalError() {

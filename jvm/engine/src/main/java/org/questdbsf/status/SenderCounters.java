@@ -18,6 +18,7 @@ public final class SenderCounters {
   public final LongAdder reconnectsSucceeded = new LongAdder();
   public final LongAdder framesSent = new LongAdder();
   public final LongAdder framesReplayed = new LongAdder();
+  public final LongAdder rowsReplayed = new LongAdder();
   public final LongAdder framesAcked = new LongAdder();
   public final LongAdder acksRejected = new LongAdder();
   public final LongAdder framesDropped = new LongAdder();
@@ -71,6 +72,11 @@ public final class SenderCounters {
   /** Frames that were resent. */
   public long framesReplayed() {
     return framesReplayed.sum();
+  }
+
+  /** The rows of the frames that were resent. */
+  public long rowsReplayed() {
+    return rowsReplayed.sum();
   }
 
   /** Frames that the server acknowledged, durably if requested. */

@@ -97,6 +97,20 @@ class TurnsTest implements ScriptServer.Script {
   }
 
   @Test
+  void aLaneThatOpensDuringAnOutageCountsAReconnect() throws Exception {
+    Sender first = sender("");
+    first.awaitAcked(Senders.publish(first, "first", 0, 1));
+    first.close();
+    down = true;
+    Sender late = sender("initial_connect_retry=async;");
+    long fsn = Senders.publish(late, "second", 0, 1);
+    assertTrueEventually(() -> late.counters().reconnectAttempts() > 0, "it tries again");
+    down = false;
+    late.awaitAcked(fsn);
+    assertEquals(1, late.counters().reconnectsSucceeded());
+  }
+
+  @Test
   void waitingIsCountedAndIsNoOutage() throws Exception {
     holds = true;
     Sender holder = sender("");

@@ -14,6 +14,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.fixture.Logs;
 import org.questdbsf.sender.Sender;
+import org.questdbsf.status.DeliveryProgress;
 import org.questdbsf.status.SenderState;
 import org.questdbsf.testserver.Release;
 
@@ -50,6 +51,18 @@ class RefusedLookupsTest extends WithOwnClock {
       assertEquals(SenderState.Kind.OK, sender.state().kind());
     }
     assertOnce(table, 3);
+  }
+
+  @Test
+  void aLookupWithoutAnAnswerShowsBeforeItsTimeOut() {
+    DeliveryProgress progress = new DeliveryProgress("s", clock);
+    progress.connected("db:9000");
+    progress.looksUp(true);
+    assertEquals(SenderState.Kind.OK, progress.state().kind());
+    clock.skipSeconds(6);
+    assertEquals(SenderState.Kind.UNANSWERED, progress.state().kind());
+    progress.looksUp(false);
+    assertEquals(SenderState.Kind.OK, progress.state().kind());
   }
 
   @Test

@@ -11,6 +11,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 import org.questdbsf.Stable;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.internals.Redaction;
+import org.questdbsf.spark.options.JavaRelease;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.read.ReadTable;
 
@@ -31,7 +32,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   /** Asks a server. Spark calls it only for reads, and then asks for the table. */
   @Override
   public StructType inferSchema(CaseInsensitiveStringMap options) {
-
+    JavaRelease.require();
     loaded = SinkException.raised(() -> ReadTable.of(options, SinkException::of));
     return loaded.schema();
   }
@@ -46,6 +47,7 @@ public class QuestDbSfProvider implements TableProvider, DataSourceRegister {
   @Override
   public Table getTable(
       StructType schema, Transform[] partitioning, Map<String, String> properties) {
+    JavaRelease.require();
     Redaction.ofOptions(properties);
     if (properties.containsKey(TableCatalog.PROP_PROVIDER)) {
       throw SinkException.of(OptionRules.catalog());

@@ -16,6 +16,7 @@ import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.internals.Redaction;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.Reporter;
+import org.questdbsf.spark.options.JavaRelease;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
 
@@ -30,12 +31,12 @@ public final class SfPlugin implements SparkPlugin {
 
   @Override
   public DriverPlugin driverPlugin() {
-    return new Driver();
+    return JavaRelease.isSupported() ? new Driver() : null;
   }
 
   @Override
   public ExecutorPlugin executorPlugin() {
-    return new Executor();
+    return JavaRelease.isSupported() ? new Executor() : null;
   }
 
   private static void register(MetricRegistry registry, ToLongFunction<SfMetric> value) {
@@ -65,9 +66,10 @@ public final class SfPlugin implements SparkPlugin {
 
     /** Messages are one-way, so there is no reply. */
     @Override
+    @SuppressWarnings("PatternMatchingInstanceof") // this class is also compiled for Java 8
     public Object receive(Object message) {
-      if (message instanceof TaskReport report) {
-        QueryRegistry.shared().receive(report);
+      if (message instanceof TaskReport) {
+        QueryRegistry.shared().receive((TaskReport) message);
       }
       return null;
     }

@@ -76,8 +76,8 @@ class OutageTest {
   }
 
   /**
-   * Spark stops polling a task's metrics before the commit, which here writes the only frame. So
-   * this fails on a Spark whose accumulators {@code TaskMetrics.show} cannot set.
+   * The driver reports these. So this fails on a Spark that takes no metrics from {@code
+   * Accumulators.showOfDriver}.
    */
   @Test
   void theSqlTabCountsTheFramesOfTheCommit() throws Exception {

@@ -21,15 +21,17 @@ class PackagesTest {
       """
       options
       internals  options
+      internals.ui internals
       read       internals options
       deadletter internals options
       plan       deadletter options
       encode     internals options plan
       json       encode options plan
       report
-      lane       deadletter encode internals json options plan report
-      driver     deadletter internals options plan report
-      write      deadletter driver encode internals json lane options plan read report
+      lane       deadletter encode json options plan report
+      driver     deadletter internals internals.ui options plan report
+      ui         driver internals.ui report
+      write      deadletter driver encode internals json lane options plan read report ui
       catalog    driver internals options plan read report write
       top        catalog driver internals lane options read report write
       """;
@@ -102,7 +104,7 @@ class PackagesTest {
         ".*(Row|SpecializedGetters|ArrayData|MapData|Exception|SupportsStreamingUpdateAsAppend)";
     noClasses()
         .that()
-        .resideOutsideOfPackage(TOP + ".internals")
+        .resideOutsideOfPackage(TOP + ".internals..")
         .should()
         .dependOnClassesThat()
         .haveNameMatching("(?!" + ofInterfaces + "$)(" + internal + ")")

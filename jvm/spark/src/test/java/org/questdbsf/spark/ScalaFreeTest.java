@@ -16,18 +16,20 @@ import org.questdbsf.spark.write.SfTable;
 /** Only {@code internals} may name Scala's types, and only those that 2.12 and 2.13 share. */
 class ScalaFreeTest {
   private static final String SHARED =
-      "scala/(Function1|Option|Product|runtime/BoxedUnit|collection/Itera(ble|tor))\\b";
+      "scala/(Function[01]|Option|Product|Tuple2|runtime/(BoxedUnit|AbstractFunction[01])"
+          + "|collection/(Itera(ble|tor)|immutable/Nil)|xml/Unparsed)\\b";
 
   @Test
   void onlyInternalsReferToScala() throws Exception {
     Path root = Path.of(SfTable.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    Path internals = root.resolve("org/questdbsf/spark/internals");
     List<String> found = new ArrayList<>();
     int classes = 0;
     try (Stream<Path> files = Files.walk(root)) {
       for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
         classes++;
         for (String text : texts(file)) {
-          String rest = file.getParent().endsWith("internals") ? text.replaceAll(SHARED, "") : text;
+          String rest = file.startsWith(internals) ? text.replaceAll(SHARED, "") : text;
           if (rest.contains("scala/") || text.startsWith("scala.")) {
             found.add(file.getFileName() + ": " + text);
           }

@@ -1,10 +1,13 @@
 package org.questdbsf.spark.driver;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -16,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.spark.report.ExecutorId;
+import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
@@ -286,6 +290,37 @@ final class Backlog {
     Map<String, Long> bySlot = new TreeMap<>();
     waiting.forEach((slot, lanes) -> bySlot.put(slot.host() + ":" + slot.slot(), rows(lanes)));
     return bySlot;
+  }
+
+  /** Lists an executor's open lanes, and the other slots in which it has left rows. */
+  synchronized void describe(ExecutorId executor, List<LaneReport> open, ArrayNode json) {
+    Map<String, ObjectNode> bySlot = new TreeMap<>();
+    for (LaneReport lane : open) {
+      String connection = lane.connection().name().toLowerCase(Locale.ROOT);
+      bySlot.put(
+          lane.slot(), lane(lane.slot(), connection).put("unacked_frames", lane.unackedFrames()));
+    }
+    waiting.forEach(
+        (slot, lanes) ->
+            lanes.forEach(
+                (incarnation, lane) -> {
+                  if (lane.executor.equals(executor)) {
+                    boolean orphan =
+                        orphans.containsKey(new LaneKey(slot.host(), slot.slot(), incarnation));
+                    ObjectNode one =
+                        bySlot.computeIfAbsent(
+                            slot.slot(), key -> lane(key, orphan ? "orphaned" : "closed"));
+                    one.put("undelivered_rows", one.get("undelivered_rows").asLong() + lane.rows);
+                  }
+                }));
+    json.addAll(bySlot.values());
+  }
+
+  private static ObjectNode lane(String slot, String connection) {
+    return Json.object()
+        .put("slot", slot)
+        .put("connection", connection)
+        .put("undelivered_rows", 0L);
   }
 
   private static long rows(Map<Long, Waiting> lanes) {

@@ -93,6 +93,7 @@ public final class BatchJob {
   /** Reports success, after all tasks have committed. */
   public void committed(List<TaskReport> reports) {
     run.ledger().commit(reports);
+    registry.showInSqlTab(context, run);
     ended();
     context.removeSparkListener(listener);
     WriteSummary summary = summary();
@@ -104,6 +105,7 @@ public final class BatchJob {
   /** Reports the job's failure once Spark has given the reason. Never throws. */
   public void aborted(List<TaskReport> reports) {
     run.ledger().commit(reports);
+    registry.showInSqlTab(context, run);
     ended();
     WriteSummary summary = summary();
     if (staged != null) {

@@ -31,6 +31,7 @@ import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot;
+import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.status.SenderState;
 import org.slf4j.Logger;
@@ -65,6 +66,7 @@ public final class DriverLedger {
         new TreeMap<>(Comparator.comparingLong(SeriesKey::series));
     Health health = healthAtStart;
     long newestNumber;
+    List<LaneReport> lanes = List.of();
     Health newestHealth; // may be an "ok" that is not believed yet
     Instant outageSince; // of the newest outage in which rows waited
     long answersBeforeOutage = -1;
@@ -105,9 +107,11 @@ public final class DriverLedger {
   /** What the driver last found while rows waited; OK once a server has answered. */
   private Health onDriver = Health.OK;
 
-  private boolean driverWaiting;
+  private Instant waitingSince; // null unless a micro-batch is held back
   private long driverAttempts;
   private long driverReconnects;
+  private long driverWaitMillis;
+  private final MetricValues shown = new MetricValues(); // in the SQL tab
   private Consumer<String> healthListener = health -> {};
 
   DriverLedger(RunId run, SfOptions options, Clock clock, HandlerList handlers) {
@@ -135,9 +139,11 @@ public final class DriverLedger {
     if (onDriver.isOk()) {
       emitHealth(null, null, health);
     }
-    driverWaiting = true;
+    waitingSince = health.since();
     driverAttempts++;
-    onDriver = health;
+    // The watch may have found the outage long before this micro-batch.
+    Instant since = onDriver.isOk() ? health.since() : onDriver.since();
+    onDriver = new Health(health.kind(), since, health.cause(), health.host(), health.attempts());
     showHealth();
   }
 
@@ -152,18 +158,19 @@ public final class DriverLedger {
   }
 
   /** Records that no micro-batch is held back any more, whatever the reason. */
-  synchronized void driverStoppedWaiting() {
-    driverWaiting = false;
+  synchronized void driverStoppedWaiting(long waitedMillis) {
+    driverWaitMillis += waitedMillis;
+    waitingSince = null;
   }
 
   /** Records that the driver, or an executor that it asked, has reached a server. */
   synchronized void serverAnswered() {
     boolean changed = !onDriver.isOk() || !healthAtStart.isOk();
-    driverReconnects += driverWaiting && !onDriver.isOk() && healthAtStart.isOk() ? 1 : 0;
+    driverReconnects += waitingSince != null && !onDriver.isOk() && healthAtStart.isOk() ? 1 : 0;
     for (ExecutorState state : executors.values()) {
       state.health = state.health.equals(healthAtStart) ? Health.OK : state.health;
     }
-    driverWaiting = false;
+    waitingSince = null;
     onDriver = Health.OK;
     healthAtStart = Health.OK;
     if (changed) {
@@ -244,6 +251,7 @@ public final class DriverLedger {
       if (snapshot.number() >= state.newestNumber) {
         state.newestNumber = snapshot.number();
         state.newestHealth = snapshot.health();
+        state.lanes = snapshot.lanes().stream().filter(LaneReport::isOpen).toList();
         noteOutage(state, snapshot);
       }
       if (!isUnproven(state)) {
@@ -413,15 +421,32 @@ public final class DriverLedger {
             case ERROR_NOTIFICATIONS_DROPPED -> notificationsDropped.sum();
             case RECONNECT_ATTEMPTS -> driverAttempts;
             case RECONNECTS_SUCCEEDED -> driverReconnects;
+            case DRIVER_WAIT_MILLIS -> driverWaitMillis;
             default -> 0;
           };
       return own + executors.values().stream().mapToLong(state -> state.counter(metric)).sum();
     }
-    if (metric == SfMetric.OLDEST_UNACKED_MILLIS && driverWaiting) {
-      long waited = Duration.between(onDriver.since(), clock.now()).toMillis();
+    if (metric == SfMetric.OLDEST_UNACKED_MILLIS && waitingSince != null) {
+      long waited = Duration.between(waitingSince, clock.now()).toMillis();
       return Math.max(waited, backlog.gauge(metric));
     }
     return backlog.gauge(metric);
+  }
+
+  /** Returns all counters. */
+  synchronized MetricValues counters() {
+    MetricValues counters = new MetricValues();
+    for (SfMetric metric : SfMetric.values()) {
+      counters.add(metric, metric.kind() == SfMetric.Kind.COUNTER ? value(metric) : 0);
+    }
+    return counters;
+  }
+
+  /** Returns what the counters have gained since the last call. */
+  synchronized MetricValues takeUnshown() {
+    MetricValues gained = counters().since(shown);
+    shown.add(gained);
+    return gained;
   }
 
   /**
@@ -455,6 +480,7 @@ public final class DriverLedger {
         (executor, state) -> {
           if (executor.id().equals(executorId)) {
             state.health = Health.OK;
+            state.lanes = List.of();
           }
         });
     showHealth();
@@ -479,7 +505,7 @@ public final class DriverLedger {
    *
    * @param earlier counters to be added to the total
    */
-  synchronized String json(MetricValues earlier) {
+  synchronized ObjectNode json(MetricValues earlier) {
     ObjectNode json = Json.object();
     ObjectNode total = json.putObject("total");
     for (SfMetric metric : SfMetric.values()) {
@@ -490,6 +516,8 @@ public final class DriverLedger {
         (executor, state) -> {
           ObjectNode one = each.putObject(executor.id()).put("host", executor.host());
           one.put("health", state.health.text());
+          one.put("removed", removedExecutors.contains(executor.id()));
+          backlog.describe(executor, state.lanes, one.putArray("lanes"));
           for (SfMetric metric : SfMetric.values()) {
             if (metric.kind() == SfMetric.Kind.COUNTER) {
               one.put(metric.key(), state.counter(metric));
@@ -500,7 +528,7 @@ public final class DriverLedger {
         });
     ObjectNode bySlot = json.put("health", health()).putObject("undelivered_rows_by_slot");
     undeliveredBySlot().forEach(bySlot::put);
-    return Json.text(json.put("commit_on", commitOn.text()));
+    return json.put("commit_on", commitOn.text());
   }
 
   /**

@@ -17,8 +17,8 @@ import org.questdbsf.net.Backoff;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.LogContext;
 import org.questdbsf.spark.driver.ServerProbe.Unreachable;
-import org.questdbsf.spark.internals.QueryStatus;
 import org.questdbsf.spark.internals.Sessions;
+import org.questdbsf.spark.internals.ui.QueryStatus;
 import org.questdbsf.spark.report.Health;
 import org.questdbsf.status.OutageNote;
 import org.questdbsf.status.SenderState;
@@ -74,6 +74,10 @@ public final class OutageGate implements AutoCloseable {
     this.status = new QueryStatus(session, streamId);
     this.phaseBegan = clock.nanoTime();
     run.ledger().onHealth(this::show);
+  }
+
+  QueryStatus status() {
+    return status;
   }
 
   /** Watches the server between micro-batches, until {@link #close}. */
@@ -158,6 +162,7 @@ public final class OutageGate implements AutoCloseable {
     run.refresh();
     boolean suspect = (lost && !routeless) || run.ledger().isReconnecting();
     if (suspect && !run.options().commitOn().onDisk()) {
+      long began = clock.nanoTime();
       try (var scope = LogContext.ofQuery(streamId, null).open();
           OutageNote note = new OutageNote()) {
         awaitServer(note);
@@ -167,7 +172,7 @@ public final class OutageGate implements AutoCloseable {
         throw new UncheckedIOException(
             SinkException.interrupted(e, "interrupted while waiting for QuestDB"));
       } finally {
-        run.ledger().driverStoppedWaiting();
+        run.ledger().driverStoppedWaiting(NANOSECONDS.toMillis(clock.nanoTime() - began));
       }
     }
     synchronized (this) {

@@ -1,26 +1,40 @@
 package org.questdbsf.spark.driver;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerEvent;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.connector.read.streaming.ReportsSinkMetrics;
 import org.apache.spark.sql.streaming.StreamingQueryListener;
 import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
 import org.questdbsf.runtime.EngineContext;
 import org.questdbsf.runtime.LogContext;
@@ -30,10 +44,12 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.Health;
+import org.questdbsf.spark.report.Json;
 import org.questdbsf.spark.report.MetricSum;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.Parcel;
 import org.questdbsf.spark.report.RunId;
+import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskReport;
@@ -52,6 +68,11 @@ public final class QueryRegistry implements AutoCloseable {
   /** The number of ended runs whose metrics are kept, and of streams whose older writes count. */
   private static final int MAX_ENDED = 256;
 
+  /** The number of ended writes that the UI lists. */
+  private static final int MAX_ENDED_VIEWS = 20;
+
+  private record Refused(String application, WriteView view) {}
+
   private final Clock clock;
   private final HandlerList handlers;
   private final AtomicLong runNumbers = new AtomicLong();
@@ -62,6 +83,7 @@ public final class QueryRegistry implements AutoCloseable {
   // Guarded by this. Keys are query ids, oldest first.
   private final Map<String, WriteRun> runs = new LinkedHashMap<>();
   private final Set<String> ended = new LinkedHashSet<>();
+  private final Deque<Refused> refused = new ArrayDeque<>(); // newest first
   private final MetricValues evicted = new MetricValues();
   private final Map<String, MetricValues> evictedByStream = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -119,6 +141,7 @@ public final class QueryRegistry implements AutoCloseable {
 
   /** Registers a run, replacing any earlier run with the same query id. */
   public void begin(WriteRun run) {
+    run.began(handlers.application(), clock.now());
     synchronized (this) {
       Optional<WriteRun> previous = Optional.ofNullable(runs.get(run.queryId()));
       previous.ifPresent(earlier -> run.ledger().follow(earlier.ledger()));
@@ -127,6 +150,7 @@ public final class QueryRegistry implements AutoCloseable {
           .findAny()
           .or(() -> previous) // restarted with other options
           .ifPresent(earlier -> run.ledger().share(earlier.ledger().backlog()));
+      refused.removeIf(earlier -> earlier.view.id().equals(run.queryId()));
       evict(run.queryId());
       runs.put(run.queryId(), run);
     }
@@ -141,7 +165,11 @@ public final class QueryRegistry implements AutoCloseable {
   }
 
   private void fire(SfEvent.Kind kind, WriteRun run, String message, WriteSummary write) {
-    handlers.fire(new SfEvent(kind, clock.now(), run.queryId(), null, null, message, null, write));
+    SfEvent event = new SfEvent(kind, clock.now(), run.queryId(), null, null, message, null, write);
+    if (kind == SfEvent.Kind.ENDED || kind == SfEvent.Kind.FAILED) {
+      run.ended(event);
+    }
+    handlers.fire(event);
   }
 
   /** Returns the run that an earlier micro-batch of this stream began, if any. */
@@ -189,11 +217,7 @@ public final class QueryRegistry implements AutoCloseable {
   }
 
   private static void add(MetricValues counters, WriteRun run) {
-    for (SfMetric metric : SfMetric.values()) {
-      if (metric.kind() == SfMetric.Kind.COUNTER) {
-        counters.add(metric, run.ledger().value(metric));
-      }
-    }
+    counters.add(run.ledger().counters());
   }
 
   /**
@@ -264,6 +288,21 @@ public final class QueryRegistry implements AutoCloseable {
           .forEach(QueryRegistry.this::receive);
     }
 
+    /** The writes of a {@code foreachBatch} do not tell how their stream has ended. */
+    @Override
+    public void onOtherEvent(SparkListenerEvent event) {
+      if (event instanceof StreamingQueryListener.QueryTerminatedEvent end) {
+        String id = end.id().toString();
+        String trace = FailureCause.trace(end.json());
+        SfEvent.Kind kind = trace.isEmpty() ? SfEvent.Kind.ENDED : SfEvent.Kind.FAILED;
+        var how =
+            new SfEvent(kind, clock.now(), id, null, null, FailureCause.of(trace), null, null);
+        all().stream()
+            .filter(run -> id.equals(run.enclosingStream()))
+            .forEach(run -> run.streamEnded(how));
+      }
+    }
+
     @Override
     public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
       List<WriteRun> known = all();
@@ -299,9 +338,14 @@ public final class QueryRegistry implements AutoCloseable {
    * Returns a query's current metrics as a JSON object with {@code total}, {@code executors} by id,
    * {@code health}, {@code undelivered_rows_by_slot} and {@code commit_on}; null for an unknown
    * query. For a query that writes in {@code foreachBatch}, the total counters cover all its
-   * writes, and everything else comes from the last write.
+   * writes. The rest comes from the last write, and from those whose rows still wait elsewhere.
    */
   String json(String queryId) {
+    ObjectNode json = tree(queryId, true);
+    return json == null ? null : Json.text(json);
+  }
+
+  private ObjectNode tree(String queryId, boolean refresh) {
     WriteRun run;
     MetricValues earlier = new MetricValues();
     synchronized (this) {
@@ -310,8 +354,174 @@ public final class QueryRegistry implements AutoCloseable {
     if (run == null) {
       return null;
     }
-    run.refresh();
-    return run.ledger().json(earlier);
+    if (refresh) {
+      run.refresh();
+    }
+    ObjectNode json = run.ledger().json(earlier);
+    for (WriteRun other : pending(queryId, run)) {
+      if (refresh) {
+        other.refresh();
+      }
+      addBacklog(json, other.ledger().json(new MetricValues()));
+    }
+    return json;
+  }
+
+  /** The newest run on each set of lanes, to which they report. */
+  private List<WriteRun> laneOwners() {
+    Map<Backlog, WriteRun> owners = new LinkedHashMap<>();
+    all().forEach(run -> owners.put(run.ledger().backlog(), run));
+    return List.copyOf(owners.values());
+  }
+
+  /** A stream's writes to other tables than its last write's, as far as their rows wait. */
+  private List<WriteRun> pending(String streamId, WriteRun last) {
+    return laneOwners().stream()
+        .filter(run -> streamId.equals(run.enclosingStream()) && !run.equals(last))
+        .filter(
+            run ->
+                Stream.of(
+                        SfMetric.UNDELIVERED_ROWS,
+                        SfMetric.UNACKED_FRAMES,
+                        SfMetric.SUSPENDED_TABLES)
+                    .anyMatch(metric -> run.ledger().value(metric) > 0))
+        .toList();
+  }
+
+  private static void addBacklog(ObjectNode json, ObjectNode other) {
+    ObjectNode total = (ObjectNode) json.get("total");
+    for (SfMetric metric : SfMetric.values()) {
+      if (metric.kind() == SfMetric.Kind.GAUGE) {
+        MetricSum sum = new MetricSum(metric).add("", total.get(metric.key()).asLong());
+        total.put(metric.key(), sum.add("", other.get("total").get(metric.key()).asLong()).value());
+      }
+    }
+    ObjectNode slots = (ObjectNode) other.get("undelivered_rows_by_slot");
+    ((ObjectNode) json.get("undelivered_rows_by_slot")).setAll(slots);
+    if (json.get("health").asText().equals(Health.OK.text())) {
+      json.set("health", other.get("health"));
+    }
+    ObjectNode executors = (ObjectNode) json.get("executors");
+    other
+        .get("executors")
+        .fieldNames()
+        .forEachRemaining(
+            id -> {
+              JsonNode more = other.get("executors").get(id);
+              if (executors.putIfAbsent(id, more) instanceof ObjectNode own) {
+                ((ArrayNode) own.get("lanes")).addAll((ArrayNode) more.get("lanes"));
+                if (own.get("health").asText().equals(Health.OK.text())) {
+                  own.set("health", more.get("health"));
+                }
+              }
+            });
+  }
+
+  /**
+   * The application's active and recently ended writes, the newest first.
+   *
+   * @param refresh whether to read the lanes of this JVM, whose last report is some seconds old
+   */
+  public List<WriteView> views(boolean refresh) {
+    String application = handlers.application();
+    Map<String, List<WriteRun>> writes = new LinkedHashMap<>();
+    for (WriteRun run : all()) {
+      if (run.belongsTo(application)) {
+        List<WriteRun> ofStream =
+            Objects.requireNonNullElseGet(writes.remove(run.shownAs()), ArrayList::new);
+        ofStream.add(run);
+        writes.put(run.shownAs(), ofStream);
+      }
+    }
+    List<List<WriteRun>> newestFirst = new ArrayList<>(writes.values());
+    Collections.reverse(newestFirst);
+    Set<WriteRun> owners = Set.copyOf(laneOwners());
+    List<WriteView> views = new ArrayList<>();
+    synchronized (this) {
+      refused.stream()
+          .filter(one -> Objects.equals(application, one.application))
+          .forEach(one -> views.add(one.view));
+    }
+    Set<String> ids = views.stream().map(WriteView::id).collect(Collectors.toSet());
+    int room = MAX_ENDED_VIEWS;
+    for (List<WriteRun> ofStream : newestFirst) {
+      WriteRun last = ofStream.get(ofStream.size() - 1);
+      boolean active =
+          last.isRunning()
+              || ofStream.stream()
+                  .anyMatch(run -> owners.contains(run) && run.ledger().undeliveredRows() > 0);
+      if (active || !ids.contains(last.shownAs()) && (last.isFailedStream() || room-- > 0)) {
+        // An ended run would take the counts of the one that has its lanes now.
+        ObjectNode counters = tree(last.shownAs(), refresh && active && owners.contains(last));
+        if (counters != null) { // or it was just evicted
+          views.removeIf(view -> view.id().equals(last.shownAs()));
+          views.add(last.view(ofStream, counters, !active && !owners.contains(last)));
+        }
+      }
+    }
+    views.sort(Comparator.comparing(WriteView::began).reversed());
+    return views;
+  }
+
+  /**
+   * Keeps a write that was refused at its start, for the UI alone: its caller gets the error, and
+   * handlers hear only of writes that have begun.
+   */
+  public void refused(String queryId, boolean isStream, SfOptions options, SfException error) {
+    Instant now = clock.now();
+    var end =
+        new SfEvent(SfEvent.Kind.FAILED, now, queryId, null, null, error.getMessage(), null, null);
+    ObjectNode none = ledger(new RunId(queryId, 0), options).json(new MetricValues());
+    handlers.keep(end);
+    synchronized (this) {
+      refused.removeIf(earlier -> earlier.view.id().equals(queryId));
+      refused.addFirst(
+          new Refused(
+              handlers.application(),
+              new WriteView(
+                  queryId, isStream, null, options.target(), null, now, false, end, false, none)));
+      if (refused.size() > MAX_ENDED_VIEWS) {
+        refused.removeLast();
+      }
+    }
+  }
+
+  /**
+   * The application's latest errors, warnings and changes of health, the newest first. Those of a
+   * write in {@code foreachBatch} have the id of its stream.
+   */
+  public List<SfEvent> events() {
+    Map<String, String> ids = new HashMap<>();
+    all().forEach(run -> ids.put(run.queryId(), run.shownAs()));
+    return handlers.latest().stream()
+        .map(
+            e ->
+                new SfEvent(
+                    e.kind(),
+                    e.at(),
+                    ids.getOrDefault(e.queryId(), e.queryId()),
+                    e.executorId(),
+                    e.host(),
+                    e.message(),
+                    e.error(),
+                    e.write()))
+        .toList();
+  }
+
+  /**
+   * Gives the batch that this thread ends what its query has counted since the batch before, and
+   * the backlog. In {@code foreachBatch}, an earlier write's lanes may have counted some of that.
+   */
+  public void showInSqlTab(SparkContext context, WriteRun run) {
+    MetricValues values = run.ledger().takeUnshown();
+    all().stream()
+        .filter(
+            other ->
+                run.enclosingStream() != null
+                    && run.enclosingStream().equals(other.enclosingStream()))
+        .forEach(other -> values.add(other.ledger().takeUnshown()));
+    values.add(SfMetric.UNDELIVERED_ROWS, run.ledger().undeliveredRows());
+    Accumulators.showOfDriver(context, SfCustomMetrics.byClass(values, false));
   }
 
   /** Returns a stream's last write, or null. Adds the other writes' counters to {@code earlier}. */

@@ -1,7 +1,10 @@
 package org.questdbsf.spark.driver;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.spark.sql.SparkSession;
@@ -17,6 +20,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.TaskSlots;
+import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.TableDigests;
 import org.slf4j.Logger;
@@ -27,6 +31,8 @@ import org.slf4j.Logger;
  */
 public final class WriteRun {
   private static final Logger LOG = EscapingLogger.of(WriteRun.class);
+
+  private static final int MOST_NAMES = 5;
 
   /**
    * How the micro-batches of a stream find their run.
@@ -52,6 +58,11 @@ public final class WriteRun {
   private volatile int maxConnections; // 0 until it is known
   private volatile String enclosingStream;
   private volatile OutageGate gate; // null outside a stream
+  private volatile String streamName;
+  private volatile String application;
+  private volatile Instant began;
+  private volatile SfEvent end;
+  private volatile SfEvent streamEnd;
 
   WriteRun(LaneSettings settings, Stream stream, DriverLedger ledger, LocalLanes local) {
     this.settings = settings;
@@ -158,6 +169,83 @@ public final class WriteRun {
     return enclosingStream;
   }
 
+  /** The id under which users ask for its counters. */
+  String shownAs() {
+    return enclosingStream == null ? queryId() : enclosingStream;
+  }
+
+  void began(String applicationId, Instant at) {
+    application = applicationId;
+    began = at;
+  }
+
+  boolean belongsTo(String applicationId) {
+    return Objects.equals(application, applicationId);
+  }
+
+  void ended(SfEvent how) {
+    end = how;
+  }
+
+  /** Whether it runs, or else the stream whose {@code foreachBatch} has made it. */
+  boolean isRunning() {
+    return end == null || enclosingStream != null && gate != null && gate.status().runs();
+  }
+
+  /**
+   * Records the end of the stream whose {@code foreachBatch} has made it, unless that runs anew.
+   */
+  void streamEnded(SfEvent how) {
+    if (streamEnd == null && (gate == null || !gate.status().runs())) {
+      streamEnd = how;
+    }
+  }
+
+  /** How it has ended for its user; null if it has not, or if that is not known yet. */
+  private SfEvent outcome() {
+    return isRunning() ? null : enclosingStream == null ? end : streamEnd;
+  }
+
+  private boolean isStream() {
+    return stream != null || enclosingStream != null;
+  }
+
+  boolean isFailedStream() {
+    SfEvent outcome = outcome();
+    return isStream() && outcome != null && outcome.kind() == SfEvent.Kind.FAILED;
+  }
+
+  /**
+   * Describes it with these counters; see {@link WriteView}.
+   *
+   * @param writes itself, after the earlier writes of its {@code foreachBatch}
+   */
+  WriteView view(List<WriteRun> writes, ObjectNode counters, boolean superseded) {
+    return new WriteView(
+        shownAs(),
+        isStream(),
+        streamName,
+        some(writes.stream().map(run -> run.options().target()).distinct().toList(), ", "),
+        some(
+            writes.stream()
+                .flatMap(run -> run.settings.config().endpoints().stream())
+                .map(Endpoint::toString)
+                .distinct()
+                .toList(),
+            ","),
+        writes.get(0).began,
+        isRunning(),
+        outcome(),
+        superseded,
+        counters);
+  }
+
+  private static String some(List<String> names, String separator) {
+    int shown = Math.min(names.size(), MOST_NAMES);
+    String rest = shown == names.size() ? "" : " and " + (names.size() - shown) + " more";
+    return String.join(separator, names.subList(0, shown)) + rest;
+  }
+
   /** In local mode, reads the lanes' current state into the ledger. */
   void refresh() {
     local.report(settings).ifPresent(ledger::merge);
@@ -165,6 +253,7 @@ public final class WriteRun {
 
   OutageGate openGate(SparkSession session, String streamId, Clock clock) {
     gate = new OutageGate(session, this, streamId, clock);
+    streamName = gate.status().name();
     return gate;
   }
 

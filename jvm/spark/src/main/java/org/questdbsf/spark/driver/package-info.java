@@ -7,12 +7,12 @@
  * {@link org.questdbsf.spark.driver.QueryRegistry} (the queries of this driver), {@link
  * org.questdbsf.spark.driver.WriteRun} (one run: its settings and its ledger) and {@link
  * org.questdbsf.spark.driver.DriverLedger} (its counters and health, with the {@code Backlog}
- * behind {@code undelivered_rows}); {@link org.questdbsf.spark.driver.BatchJob} (the job of a batch
- * write, with {@code FailureCause} for why it failed); {@link
- * org.questdbsf.spark.driver.SfHandlers}, {@code HandlerList} and {@link
- * org.questdbsf.spark.driver.SfRegistration}, which call users' handlers; {@link
- * org.questdbsf.spark.driver.SinkException}, errors as Spark's callers see them. Python calls
- * {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers} by name.
+ * behind {@code undelivered_rows}), of which a {@link org.questdbsf.spark.driver.WriteView} is a
+ * snapshot for the UI; {@link org.questdbsf.spark.driver.BatchJob} (the job of a batch write, with
+ * {@code FailureCause} for why it failed); {@link org.questdbsf.spark.driver.SfHandlers}, {@code
+ * HandlerList} and {@link org.questdbsf.spark.driver.SfRegistration}, which call users' handlers;
+ * {@link org.questdbsf.spark.driver.SinkException}, errors as Spark's callers see them. Python
+ * calls {@code QueryRegistry}, {@code PlanPreview} and {@code SfHandlers} by name.
  *
  * <p>All state that outlives a run is in the {@code QueryRegistry}.
  *

@@ -9,11 +9,16 @@ import org.apache.spark.TaskContext;
 import org.apache.spark.TaskEndReason;
 import org.apache.spark.TaskKilled;
 import org.apache.spark.sql.connector.metric.CustomMetric;
+import org.apache.spark.sql.execution.QueryExecution;
+import org.apache.spark.sql.execution.SQLExecution;
 import org.apache.spark.sql.execution.metric.SQLMetric;
+import org.apache.spark.sql.execution.metric.SQLMetrics$;
 import org.apache.spark.util.CollectionAccumulator;
 import scala.Option;
+import scala.Tuple2;
+import scala.collection.immutable.Nil$;
 
-/** A task's accumulators: the custom metrics of the SQL tab, and what it leaves if it fails. */
+/** The custom metrics of the SQL tab, and what a task leaves in accumulators if it fails. */
 public final class Accumulators {
   private Accumulators() {}
 
@@ -24,7 +29,7 @@ public final class Accumulators {
           for (Object accumulator :
               Scala.list(Scala.call(task.taskMetrics(), "accumulators"), Object.class)) {
             if (accumulator instanceof SQLMetric metric) {
-              Long value = values.get(metric.metricType().replace("v2Custom_", ""));
+              Long value = values.get(classOf(metric));
               if (value != null) {
                 metric.set(value);
               }
@@ -32,6 +37,36 @@ public final class Accumulators {
           }
           return null;
         });
+  }
+
+  /**
+   * As {@link #show}, on the driver's thread that commits a write. Spark adds these values to those
+   * of the tasks. Its public way to do so covers neither Spark 3.5 nor streams.
+   */
+  public static void showOfDriver(SparkContext context, Map<String, Long> values) {
+    Hook.DISPLAY.attempt(
+        () -> {
+          String id = context.getLocalProperty(SQLExecution.EXECUTION_ID_KEY());
+          QueryExecution running =
+              id == null ? null : SQLExecution.getQueryExecution(Long.parseLong(id));
+          if (running == null) {
+            return null;
+          }
+          Object updates = Nil$.MODULE$;
+          Object metrics = Scala.call(Scala.call(running.executedPlan(), "metrics"), "values");
+          for (SQLMetric metric : Scala.list(metrics, SQLMetric.class)) {
+            Long value = values.get(classOf(metric));
+            if (value != null) {
+              updates = Scala.call(updates, "$colon$colon", new Tuple2<>(metric.id(), value));
+            }
+          }
+          return Scala.call(
+              SQLMetrics$.MODULE$, "postDriverMetricsUpdatedByValue", context, id, updates);
+        });
+  }
+
+  private static String classOf(SQLMetric metric) {
+    return metric.metricType().replace("v2Custom_", "");
   }
 
   /** The tab loads the class of each metric, and warns again and again if it cannot. */

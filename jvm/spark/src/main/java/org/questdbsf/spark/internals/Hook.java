@@ -10,7 +10,7 @@ import org.questdbsf.runtime.EngineContext;
 import org.slf4j.Logger;
 
 /** A use of Spark's internals that another Spark may lack. */
-enum Hook {
+public enum Hook {
   /** The extension's rules for writes and names. */
   PLAN,
   /** The extension's rule for the optimizer. */
@@ -26,7 +26,9 @@ enum Hook {
   /** The cache's entries by the name of their table. */
   CACHE,
   /** A stream's status, a task's last metrics, and the origin of the jar. */
-  DISPLAY;
+  DISPLAY,
+  /** A tab in the UI. */
+  UI;
 
   /** The session's setting that lists the hooks that are to fail. */
   private static final String DISABLED = "spark.questdb.disabledHooks";
@@ -35,12 +37,13 @@ enum Hook {
 
   /** Calls Spark; returns null if Spark has no answer. */
   @FunctionalInterface
-  interface Use<T> {
+  public interface Use<T> {
+    /** Makes the calls. */
     T get() throws ReflectiveOperationException;
   }
 
   /** Returns empty if the answer is unknown. The connector's own errors pass. */
-  <T> Optional<T> attempt(Use<T> use) {
+  public <T> Optional<T> attempt(Use<T> use) {
     String name = name().toLowerCase(Locale.ROOT);
     try {
       if (Stream.of(SQLConf.get().getConfString(DISABLED, "").split(","))
@@ -55,10 +58,11 @@ enum Hook {
         | IllegalStateException e) {
       if (EngineContext.shared().warnOnce().isFirst(Hook.class, List.of(this, e.getClass()))) {
         LOG.warn(
-            "The hook '{}' into Spark does not work ({}). Results stay the same, but some work is"
-                + " slower or refused; see `questdb-sf manual deployment`.",
+            "The hook '{}' into Spark does not work ({}). Results stay the same, but {}; see"
+                + " `questdb-sf manual deployment`.",
             name,
-            e.toString());
+            e.toString(),
+            this == UI ? "Spark's UI has no tab for QuestDB" : "some work is slower or refused");
       }
       return Optional.empty();
     }

@@ -1,81 +1,17 @@
 package org.questdbsf.spark.internals;
 
-import java.util.Collections;
-import java.util.Set;
-import java.util.WeakHashMap;
-import java.util.function.UnaryOperator;
 import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.SparkSessionExtensionsProvider;
-import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.MergeIntoTable;
-import org.apache.spark.sql.catalyst.plans.logical.UpdateTable;
-import org.apache.spark.sql.catalyst.plans.logical.WithCTE;
-import org.apache.spark.sql.catalyst.rules.Rule;
-import org.questdbsf.runtime.EngineContext;
-import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.options.JavaRelease;
 import scala.runtime.BoxedUnit;
 
-/** Registers the connector's rules with a session that is being built. */
+/** Registers the connector's rules with a session that is being built. See {@link JavaRelease}. */
 public abstract class Rules implements SparkSessionExtensionsProvider {
-  /** Spark may meet the extension twice: in its settings, and in the jar's service file. */
-  private static final PerContext<Set<Object>> EXTENDED =
-      PerContext.of(
-          () -> Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>())));
-
   @Override
   public final BoxedUnit apply(SparkSessionExtensions extensions) {
-    if (EXTENDED.in(EngineContext.shared()).add(extensions)) {
-      extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, Rules::refuseRowChanges));
-      extensions.injectResolutionRule(session -> new Guarded(Hook.PLAN, TableNames::qualify));
-      extensions.injectPlanNormalizationRule(
-          session -> new Guarded(Hook.PLAN, TableNames::uncache));
-      extensions.injectPostHocResolutionRule(
-          session -> new Guarded(Hook.PLAN, plan -> MultiInsert.ordered(plan)));
-      extensions.injectPlanNormalizationRule(
-          session -> new Guarded(Hook.PLAN, plan -> PlanRule.apply(session, plan)));
-      extensions.injectPreCBORule(
-          session -> new Guarded(Hook.PUSHDOWN, plan -> PushdownRule.rewrite(plan)));
+    if (JavaRelease.isSupported()) {
+      SessionRules.addTo(extensions);
     }
     return BoxedUnit.UNIT;
-  }
-
-  /** Spark would blame a column, because it resolves none for a table that takes any schema. */
-  private static LogicalPlan refuseRowChanges(LogicalPlan plan) {
-    if (plan instanceof MergeIntoTable merge) {
-      refuse("MERGE", merge.targetTable());
-    } else if (plan instanceof UpdateTable update) {
-      refuse("UPDATE", update.table());
-    } else if (plan instanceof WithCTE with) {
-      refuseRowChanges(with.plan());
-    }
-    return plan;
-  }
-
-  private static void refuse(String statement, LogicalPlan target) {
-    for (LogicalPlan node : Trees.nodes(target)) {
-      PlanRule.tableOf(node)
-          .ifPresent(
-              table -> {
-                throw table.unsupported(
-                    "Cannot run %s on %s. Give the table dedup_keys and use INSERT INTO: a row then replaces the one with its time and keys."
-                        .formatted(statement, table.name()));
-              });
-    }
-  }
-
-  /** Leaves a plan as it is if this Spark lacks what the change needs. */
-  private static final class Guarded extends Rule<LogicalPlan> {
-    private final Hook hook;
-    private final UnaryOperator<LogicalPlan> change;
-
-    Guarded(Hook hook, UnaryOperator<LogicalPlan> change) {
-      this.hook = hook;
-      this.change = change;
-    }
-
-    @Override
-    public LogicalPlan apply(LogicalPlan plan) {
-      return hook.attempt(() -> change.apply(plan)).orElse(plan);
-    }
   }
 }

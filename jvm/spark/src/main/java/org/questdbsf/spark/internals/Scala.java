@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import scala.Product;
 
 /** Bridges the differences between Scala 2.12 and 2.13, whose sequences are different classes. */
-final class Scala {
+public final class Scala {
   private Scala() {}
 
   /** Copies any collection of Scala. */
@@ -27,7 +27,7 @@ final class Scala {
   }
 
   /** Calls a public method that cannot be linked: it names a sequence, or its class has moved. */
-  static Object call(Object target, String name, Object... arguments)
+  public static Object call(Object target, String name, Object... arguments)
       throws ReflectiveOperationException {
     for (Method method : target.getClass().getMethods()) {
       if (method.getName().equals(name) && method.getParameterCount() == arguments.length) {

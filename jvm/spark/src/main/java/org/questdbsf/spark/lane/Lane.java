@@ -11,6 +11,7 @@ import org.questdbsf.sender.Sender;
 import org.questdbsf.slot.dir.Slot;
 import org.questdbsf.spark.report.MetricValues;
 import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.report.Snapshot.Connection;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.status.SenderCounters;
 import org.questdbsf.status.SenderState;
@@ -191,7 +192,12 @@ public final class Lane {
 
   LaneReport report() {
     long acked = sender.ackedFsn(); // read first, so that acked <= published
-    return new LaneReport(slot, incarnation, sender.publishedFsn(), acked);
+    Connection connection =
+        switch (sender.state().kind()) {
+          case RECONNECTING, FAILED -> Connection.DISCONNECTED;
+          default -> sender.waitsForTurn() ? Connection.IDLE : Connection.CONNECTED;
+        };
+    return new LaneReport(slot, incarnation, sender.publishedFsn(), acked, connection);
   }
 
   public long incarnation() {
@@ -205,6 +211,7 @@ public final class Lane {
     totals.add(SfMetric.FRAMES_SENT, counts.framesSent() - counts.framesReplayed());
     totals.add(SfMetric.FRAMES_ACKED, counts.framesAcked());
     totals.add(SfMetric.FRAMES_REPLAYED, counts.framesReplayed());
+    totals.add(SfMetric.ROWS_REPLAYED, counts.rowsReplayed());
     totals.add(SfMetric.FRAMES_MISSING, counts.framesMissing());
     totals.add(SfMetric.ACKS_REJECTED, counts.acksRejected());
     totals.add(SfMetric.RECONNECT_ATTEMPTS, counts.reconnectAttempts());

@@ -38,8 +38,7 @@ final class MeteredPool {
   private final PoolHistory history = new PoolHistory();
   private final HaltedSlots halted;
   private final EventQueue<SfEvent> events = new EventQueue<>();
-  private final CounterDeltas sqlTab = new CounterDeltas();
-  private final CounterDeltas runs = new CounterDeltas();
+  private final MetricValues assigned = new MetricValues(); // guarded by the reporter
   private volatile RunId user;
 
   /**
@@ -133,14 +132,11 @@ final class MeteredPool {
     return events;
   }
 
-  /** Divides the counters among the tasks, for the SQL tab. */
-  CounterDeltas sqlTab() {
-    return sqlTab;
-  }
-
   /** Returns the counts that no run has yet: batch writes and restarts share a pool. */
   MetricValues takeUnassigned() {
-    return runs.claim(totals());
+    MetricValues growth = totals().since(assigned);
+    assigned.add(growth);
+    return growth;
   }
 
   /** Removes the queued events: the pool's, then the adopter's, each oldest first. */

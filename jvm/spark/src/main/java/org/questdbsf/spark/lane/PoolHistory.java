@@ -36,7 +36,7 @@ final class PoolHistory implements LanePool.Listener {
   @Override
   public synchronized void closed(Lane lane) {
     lane.addTo(counters);
-    closed.addLast(lane.report());
+    closed.addLast(lane.report().closed());
     if (closed.size() > MAX_CLOSED) {
       closed.removeFirst();
     }

@@ -2,7 +2,6 @@ package org.questdbsf.spark.lane;
 
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.questdbsf.error.SfException;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.report.SfErrorEvent;
@@ -10,16 +9,14 @@ import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.TaskReport;
 
 /**
- * A task's use of its pool: one lane at a time, the task's metrics and its reports. If the pool has
- * closed when the task borrows, all of these move to the new one. Not thread-safe, except for
- * {@link #release}.
+ * A task's use of its pool: one lane at a time, and the task's reports. If the pool has closed when
+ * the task borrows, all of these move to the new one. Not thread-safe, except for {@link #release}.
  */
 public final class TaskLanes {
   private record Loan(LanePool pool, Lane lane) {}
 
   private final LanePools pools;
   private final LaneSettings settings;
-  private final TaskMetrics metrics = new TaskMetrics();
   private final AtomicReference<Loan> loan = new AtomicReference<>();
   private MeteredPool pool;
   private TaskReport.Output counted = TaskReport.Output.NONE;
@@ -70,7 +67,7 @@ public final class TaskLanes {
 
   /**
    * Moves what the task has written so far into the pool's counters, which reach the driver between
-   * commits. Reports and metrics of the task then hold only the rest.
+   * commits. Reports of the task then hold only the rest.
    */
   public void count(TaskReport.Output output) {
     pool.history().wrote(output.since(counted));
@@ -96,16 +93,6 @@ public final class TaskLanes {
   /** Builds the report of a task that commits. */
   public TaskReport report(TaskReport.Output output) {
     return pools.reporter().report(MeteredPool.run(settings), pool, output.since(counted));
-  }
-
-  /** The values for the SQL tab, given what the task has written so far. */
-  public CustomTaskMetric[] metrics(TaskReport.Output output) {
-    return metrics.values(pool, output.since(counted));
-  }
-
-  /** Leaves the lanes' counts in the SQL tab to other tasks, because this one was aborted. */
-  public void abortMetrics() {
-    metrics.abort(pool);
   }
 
   /** The report of a failed task; empty if its errors reach the driver anyway. */

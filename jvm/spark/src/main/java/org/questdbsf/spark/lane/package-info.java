@@ -7,10 +7,8 @@
  * executor), {@code LanePool}, {@link org.questdbsf.spark.lane.Lane}; {@code LaneOpener} with
  * {@code ConnectionBudgets}; {@code UpdateModeGuard}; {@code Adopter} (orphaned slots), {@code
  * Adopters}, {@code EmptySlots} and {@code DiskId}. Reporting: {@code MeteredPool} with {@code
- * PoolHistory}, {@code EventQueue} and {@code CounterDeltas}; {@link
- * org.questdbsf.spark.lane.Reporter} for the driver and {@link
- * org.questdbsf.spark.lane.TaskMetrics} for the SQL tab. Dead letters: {@link
- * org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
+ * PoolHistory} and {@code EventQueue}; {@link org.questdbsf.spark.lane.Reporter} for the driver.
+ * Dead letters: {@link org.questdbsf.spark.lane.RowDeadLetters} and {@code FrameDeadLetters}.
  *
  * <p>The classes form no cycle: a lower one calls back through an interface of its own.
  *

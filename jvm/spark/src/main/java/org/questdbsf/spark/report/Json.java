@@ -16,6 +16,11 @@ public final class Json {
     return MAPPER.createObjectNode();
   }
 
+  /** An event as {@link SfEvent#toJson} gives it. */
+  public static ObjectNode of(SfEvent event) {
+    return event.json();
+  }
+
   /** Goes through bytes, because only then does Jackson escape a lone surrogate. */
   public static String text(ObjectNode json) {
     try {

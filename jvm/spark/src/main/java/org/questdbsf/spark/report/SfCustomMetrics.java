@@ -2,12 +2,19 @@ package org.questdbsf.spark.report;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.spark.sql.connector.metric.CustomMetric;
 import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 
 /**
  * The metrics of the SQL tab, with labels and units. Spark instantiates them by class name in the
  * process that shows them, so each needs a public class and constructor.
+ *
+ * <p>Tasks report only their rows and bytes, which so grow while a batch runs. Lanes also count
+ * between tasks, and the driver counts too. So all the rest comes from the driver's ledger when a
+ * batch ends, and the batches add up to its counters.
  */
 public final class SfCustomMetrics {
   private static final List<TabMetric> ALL =
@@ -24,7 +31,13 @@ public final class SfCustomMetrics {
           new ReconnectsSucceeded(),
           new ServerErrors(),
           new BackpressureStalls(),
-          new RowsDropped());
+          new RowsDropped(),
+          new RowsReplayed(),
+          new DriverWaitMillis(),
+          new UndeliveredRows());
+
+  private static final Set<SfMetric> OF_TASKS =
+      Set.of(SfMetric.ROWS_WRITTEN, SfMetric.BYTES_WRITTEN);
 
   private SfCustomMetrics() {}
 
@@ -34,10 +47,20 @@ public final class SfCustomMetrics {
   }
 
   /** The values that a task reports. */
-  public static CustomTaskMetric[] values(MetricValues values) {
+  public static CustomTaskMetric[] ofTask(MetricValues values) {
     return ALL.stream()
+        .filter(shown -> OF_TASKS.contains(shown.metric))
         .map(shown -> new Value(shown.name, values.get(shown.metric)))
         .toArray(CustomTaskMetric[]::new);
+  }
+
+  /** The values of a task, or else those of the driver, by the class name of their metric. */
+  public static Map<String, Long> byClass(MetricValues values, boolean ofTask) {
+    return ALL.stream()
+        .filter(shown -> OF_TASKS.contains(shown.metric) == ofTask)
+        .collect(
+            Collectors.toMap(
+                shown -> shown.getClass().getName(), shown -> values.get(shown.metric)));
   }
 
   private record Value(String name, long value) implements CustomTaskMetric {}
@@ -162,6 +185,27 @@ public final class SfCustomMetrics {
   public static final class RowsDropped extends TabMetric {
     public RowsDropped() {
       super(SfMetric.ROWS_DROPPED, "rows_dropped79");
+    }
+  }
+
+  /** {@link SfMetric#ROWS_REPLAYED}. */
+  public static final class RowsReplayed extends TabMetric {
+    public RowsReplayed() {
+      super(SfMetric.ROWS_REPLAYED, "rows_replayed65");
+    }
+  }
+
+  /** {@link SfMetric#DRIVER_WAIT_MILLIS}. */
+  public static final class DriverWaitMillis extends TabMetric {
+    public DriverWaitMillis() {
+      super(SfMetric.DRIVER_WAIT_MILLIS, "driver_wait_millis5");
+    }
+  }
+
+  /** {@link SfMetric#UNDELIVERED_ROWS}. */
+  public static final class UndeliveredRows extends TabMetric {
+    public UndeliveredRows() {
+      super(SfMetric.UNDELIVERED_ROWS, "undelivered_rows2");
     }
   }
 }

@@ -90,6 +90,10 @@ public record SfEvent(
 
   /** Returns the event as a JSON object with snake_case names. */
   public String toJson() {
+    return Json.text(json());
+  }
+
+  ObjectNode json() {
     ObjectNode json = Json.object();
     json.put("kind", kind.name().toLowerCase(Locale.ROOT)).put("at", at.toString());
     json.put("query_id", queryId).put("executor", executorId).put("host", host);
@@ -100,6 +104,6 @@ public record SfEvent(
     if (write != null) {
       json.set("write", write.json());
     }
-    return Json.text(json);
+    return json;
   }
 }

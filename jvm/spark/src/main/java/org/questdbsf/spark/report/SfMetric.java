@@ -20,6 +20,12 @@ public enum SfMetric {
       Kind.COUNTER,
       "time waiting for acknowledgements",
       "Total time that tasks waited for acknowledgements before committing."),
+  DRIVER_WAIT_MILLIS(
+      "milliseconds",
+      Kind.COUNTER,
+      "time waiting on the driver for QuestDB",
+      "Total time that micro-batches waited on the driver through an outage, before their tasks"
+          + " began."),
   CONNECTION_WAIT_MILLIS(
       "milliseconds",
       Kind.COUNTER,
@@ -27,6 +33,8 @@ public enum SfMetric {
           + " its share of max_connections."),
   FRAMES_REPLAYED(
       "frames", Kind.COUNTER, "frames sent again", "Frames sent again after a reconnect."),
+  ROWS_REPLAYED(
+      "rows", Kind.COUNTER, "rows sent again", "Rows in the frames that were sent again."),
   FRAMES_MISSING(
       "frames",
       Kind.COUNTER,
@@ -81,6 +89,7 @@ public enum SfMetric {
   UNDELIVERED_ROWS(
       "rows",
       Kind.GAUGE,
+      "rows waiting on disk at the end",
       "Rows committed with commit_on=store and not yet acknowledged, as of the last report."),
   FAILED_SLOTS("slots", Kind.GAUGE, "Slots marked .failed, which need an operator."),
   STRANDED_SLOTS("slots", Kind.GAUGE, "Slots with rows for a different or unknown server."),

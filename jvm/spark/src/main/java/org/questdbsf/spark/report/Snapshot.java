@@ -28,6 +28,14 @@ public record Snapshot(
     String disk)
     implements Serializable {
 
+  /** The state of a lane's WebSocket. An idle lane is without one by choice. */
+  public enum Connection {
+    CONNECTED,
+    IDLE,
+    DISCONNECTED,
+    CLOSED
+  }
+
   /**
    * A lane's progress.
    *
@@ -36,8 +44,22 @@ public record Snapshot(
    * @param publishedFsn newest frame in the ring, −1 for none
    * @param ackedFsn newest acknowledged frame, −1 for none
    */
-  public record LaneReport(String slot, long incarnation, long publishedFsn, long ackedFsn)
+  public record LaneReport(
+      String slot, long incarnation, long publishedFsn, long ackedFsn, Connection connection)
       implements Serializable {
+    /** Of a slot that has no open lane. */
+    public LaneReport(String slot, long incarnation, long publishedFsn, long ackedFsn) {
+      this(slot, incarnation, publishedFsn, ackedFsn, Connection.CLOSED);
+    }
+
+    public LaneReport closed() {
+      return new LaneReport(slot, incarnation, publishedFsn, ackedFsn);
+    }
+
+    public boolean isOpen() {
+      return connection != Connection.CLOSED;
+    }
+
     public long unackedFrames() {
       return publishedFsn - ackedFsn;
     }

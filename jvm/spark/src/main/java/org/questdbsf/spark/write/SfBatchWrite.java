@@ -14,6 +14,7 @@ import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.options.SfOption;
+import org.questdbsf.spark.ui.QuestDbTab;
 import org.slf4j.Logger;
 
 /** One batch write on the driver. */
@@ -49,6 +50,7 @@ final class SfBatchWrite implements BatchWrite {
   @Override
   public DataWriterFactory createBatchWriterFactory(PhysicalWriteInfo info) {
     job = BatchJob.begin(session.sparkContext(), registry, run, staged);
+    QuestDbTab.show(session.sparkContext(), registry);
     job.awaitServer(session);
     if (staged != null) {
       job.stage();

@@ -24,18 +24,21 @@ import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.encode.StagedRows;
+import org.questdbsf.spark.internals.Accumulators;
 import org.questdbsf.spark.json.MessageRows;
 import org.questdbsf.spark.lane.Lane;
 import org.questdbsf.spark.lane.LanePools;
 import org.questdbsf.spark.lane.RowDeadLetters;
 import org.questdbsf.spark.lane.TaskLanes;
-import org.questdbsf.spark.lane.TaskMetrics;
 import org.questdbsf.spark.lane.TaskRows;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.FlatSchema;
 import org.questdbsf.spark.plan.LaneSettings;
+import org.questdbsf.spark.report.MetricValues;
+import org.questdbsf.spark.report.SfCustomMetrics;
 import org.questdbsf.spark.report.SfErrorEvent;
 import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.TaskRef;
 import org.questdbsf.spark.report.TaskReport;
 import org.questdbsf.table.TableDigests;
@@ -279,7 +282,14 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private SfException withRowNumber(SfException error) {
     SfException e = settings.forUser(error);
     lanes.reportError(SfErrorEvent.of(e, task, settings.forUser(settings.plan().table()), seen));
-    return new SfException(e.code(), currentRow() + " cannot be written: " + e.detail(), e);
+    return brief(e.code(), currentRow() + " cannot be written: " + e.detail());
+  }
+
+  /** Omits the stack trace and causes. They add nothing, and Spark logs them three times a task. */
+  private static SfException brief(ErrorCode code, String message) {
+    SfException brief = new SfException(code, message);
+    brief.setStackTrace(new StackTraceElement[0]);
+    return brief;
   }
 
   private String currentRow() {
@@ -296,12 +306,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (!settings.streaming() && settings.staged() == null && rows.partlyAcknowledged()) {
       where += " Some rows of this task are in the table already.";
     }
-    if (e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
-      // Omit the stack trace and causes. They add nothing, and Spark logs them three times per
-      // task.
-      SfException brief = new SfException(e.code(), sentence(e.detail()) + where);
-      brief.setStackTrace(new StackTraceElement[0]);
-      return brief;
+    if (isRowError(e)
+        || e.code() == ErrorCode.TABLE_MISMATCH
+        || e.code() == ErrorCode.OUTAGE_BUDGET_EXHAUSTED) {
+      return brief(e.code(), sentence(e.detail()) + where);
     }
     return where.isEmpty() ? e : new SfException(e.code(), sentence(e.detail()) + where, e);
   }
@@ -338,7 +346,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   /** Updates Spark's output metrics and the SQL tab with the final counts. */
   private void updateSparkMetrics() {
     if (context != null) {
-      TaskMetrics.show(context, currentMetricsValues());
+      // Spark last asks for them before the commit.
+      Accumulators.show(context, SfCustomMetrics.byClass(counts(), true));
       context.taskMetrics().outputMetrics().setRecordsWritten(written);
       context.taskMetrics().outputMetrics().setBytesWritten(bytes());
     }
@@ -359,7 +368,6 @@ final class SfDataWriter implements DataWriter<InternalRow> {
     if (context != null && settings.queryId().equals(context.getLocalProperty(BatchJob.COUNTED))) {
       quietly(this::reportStored);
     }
-    quietly(lanes::abortMetrics);
     if (deadLetters != null) {
       quietly(deadLetters::abort);
     }
@@ -390,8 +398,8 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   }
 
   /**
-   * Called by Spark before the first row, every 100 rows, and after the last; and by commit. Adding
-   * up the lanes costs as much as many rows, so most calls leave Spark with the values it has.
+   * Called by Spark before the first row, every 100 rows, and after the last. An update costs as
+   * much as many rows, so most calls leave Spark with the values it has.
    */
   @Override
   public CustomTaskMetric[] currentMetricsValues() {
@@ -400,7 +408,13 @@ final class SfDataWriter implements DataWriter<InternalRow> {
       return UNCHANGED;
     }
     metricsDue = now + METRICS_INTERVAL_NANOS;
-    return lanes.metrics(output());
+    return SfCustomMetrics.ofTask(counts());
+  }
+
+  private MetricValues counts() {
+    return new MetricValues()
+        .add(SfMetric.ROWS_WRITTEN, written)
+        .add(SfMetric.BYTES_WRITTEN, bytes());
   }
 
   @Override

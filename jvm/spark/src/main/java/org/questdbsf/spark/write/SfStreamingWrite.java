@@ -1,6 +1,7 @@
 package org.questdbsf.spark.write;
 
 import java.util.List;
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.connector.write.PhysicalWriteInfo;
 import org.apache.spark.sql.connector.write.WriterCommitMessage;
 import org.apache.spark.sql.connector.write.streaming.StreamingDataWriterFactory;
@@ -8,13 +9,14 @@ import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.net.ConnectionBudget;
+import org.questdbsf.spark.driver.QueryRegistry;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.WriteRun;
 import org.questdbsf.spark.report.TaskReport;
 import org.slf4j.Logger;
 
 /** One micro-batch on the driver. The tasks' commits do all the work of storing its rows. */
-record SfStreamingWrite(WriteRun run, StructType schema, TaskResults results)
+record SfStreamingWrite(SparkContext context, WriteRun run, StructType schema, TaskResults results)
     implements StreamingWrite {
   private static final Logger LOG = EscapingLogger.of(SfStreamingWrite.class);
 
@@ -48,6 +50,7 @@ record SfStreamingWrite(WriteRun run, StructType schema, TaskResults results)
     run.lookup().wrote(messages.stream().map(SfCommitMessage::tables).toList());
     List<TaskReport> reports = SfCommitMessage.reports(messages);
     run.ledger().commit(reports);
+    QueryRegistry.shared().showInSqlTab(context, run);
     return reports;
   }
 

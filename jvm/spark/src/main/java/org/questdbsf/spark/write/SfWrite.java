@@ -8,6 +8,7 @@ import org.apache.spark.sql.connector.write.Write;
 import org.apache.spark.sql.connector.write.streaming.StreamingWrite;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.types.StructType;
+import org.questdbsf.error.SfException;
 import org.questdbsf.overwrite.Replaced;
 import org.questdbsf.overwrite.StagedWrite;
 import org.questdbsf.runtime.LogContext;
@@ -24,6 +25,7 @@ import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.plan.LaneSettings;
 import org.questdbsf.spark.plan.RowPlan;
 import org.questdbsf.spark.report.SfCustomMetrics;
+import org.questdbsf.spark.ui.QuestDbTab;
 
 /** One write: a batch write, or one micro-batch of a stream. */
 public final class SfWrite implements Write {
@@ -76,6 +78,7 @@ public final class SfWrite implements Write {
   @Override
   public StreamingWrite toStreaming() {
     return new SfStreamingWrite(
+        table.session().sparkContext(),
         SinkException.raisedInQuery(this::stream),
         schema,
         new TaskResults(table.session().sparkContext()));
@@ -128,6 +131,7 @@ public final class SfWrite implements Write {
     check.keysWarning(plan.stream()).ifPresent(warning -> registry.warn(run, warning));
     check.connectFailure().ifPresent(run.ledger()::unreachableAtStart);
     registry.listenForEnd(table.session(), run);
+    QuestDbTab.show(table.session().sparkContext(), registry);
     return run;
   }
 
@@ -145,6 +149,10 @@ public final class SfWrite implements Write {
       return registry.newRun(isStaged() ? stage(checked) : checked, stream, pools::report);
     } catch (InterruptedException e) {
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
+    } catch (SfException e) {
+      registry.refused(queryId, stream != null, table.options(), e);
+      QuestDbTab.show(context, registry);
+      throw e;
     }
   }
 

@@ -8,17 +8,22 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.questdbsf.spark.Await;
 import org.questdbsf.spark.plan.Planned;
+import org.questdbsf.spark.report.Health;
 import org.questdbsf.spark.report.RunId;
 import org.questdbsf.spark.report.SfEvent;
 import org.questdbsf.spark.report.SfMetric;
 import org.questdbsf.spark.report.Snapshot.LaneReport;
 import org.questdbsf.spark.report.TaskReport;
+import org.questdbsf.status.SenderState;
 
 /** Which runs the driver knows, and what a restart carries over. */
 @Timeout(Await.SECONDS)
@@ -35,6 +40,37 @@ class QueryRegistryTest {
 
   private WriteRun restart(String... options) {
     return driver.begin(Planned.run(true, new RunId("q", 2), options));
+  }
+
+  @Test
+  void theViewsAreBoundedButKeepAnOrphanedSlot() {
+    WriteRun first = driver.begin(Planned.stream("q", STORE));
+    acked(-1).wrote(37, new TaskReport.Part("slot", 1, 9, 37)).to(first.ledger());
+    first.ledger().executorRemoved("1");
+    driver.end(first);
+    for (int i = 0; i < 50; i++) {
+      driver.end(driver.begin(Planned.stream("later " + i)));
+    }
+    List<WriteView> views = registry.views(false);
+    assertEquals(21, views.size());
+    WriteView oldest = views.get(20);
+    assertEquals(
+        List.of("q", true, false), List.of(oldest.id(), oldest.isActive(), oldest.running()));
+    assertEquals(
+        "[{\"slot\":\"slot\",\"connection\":\"orphaned\",\"undelivered_rows\":37}]",
+        oldest.counters().at("/executors/1/lanes").toString());
+  }
+
+  @Test
+  void anOutageKeepsItsStartWhenAMicroBatchBeginsToWait() {
+    DriverLedger ledger = driver.begin(Planned.stream("q")).ledger();
+    Instant lost = driver.clock.now();
+    ledger.driverFails(new Health(SenderState.Kind.RECONNECTING, lost, "why", "db", 1));
+    driver.clock.pass(TimeUnit.MINUTES.toNanos(5));
+    ledger.driverWaits(
+        new Health(SenderState.Kind.RECONNECTING, driver.clock.now(), "why", "db", 1));
+    assertEquals(0, ledger.value(SfMetric.OLDEST_UNACKED_MILLIS));
+    assertEquals("reconnecting since " + lost, ledger.health().split(",")[0]);
   }
 
   @Test

@@ -11,11 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.UnsafeProjection;
-import org.apache.spark.sql.connector.metric.CustomTaskMetric;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
 import org.junit.jupiter.api.Test;
@@ -76,12 +74,6 @@ class SfDataWriterTest {
     TaskReport report = commit(writer);
     assertEquals(1, report.snapshot().metrics().get(SfMetric.FRAMES_WRITTEN));
     assertEquals(report.output().parts().get(0).slot(), report.snapshot().lanes().get(0).slot());
-    List<Long> frames =
-        Stream.of(writer.currentMetricsValues())
-            .filter(metric -> metric.name().startsWith(SfMetric.FRAMES_WRITTEN.key()))
-            .map(CustomTaskMetric::value)
-            .toList();
-    assertEquals(List.of(1L), frames, "in the SQL tab");
   }
 
   /** The slot's target is written whole, so a write for each table would grow with their square. */

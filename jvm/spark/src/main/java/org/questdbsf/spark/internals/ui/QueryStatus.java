@@ -1,10 +1,13 @@
-package org.questdbsf.spark.internals;
+package org.questdbsf.spark.internals.ui;
 
 import java.lang.ref.WeakReference;
 import java.util.LinkedHashMap;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.streaming.StreamingQuery;
 import org.apache.spark.sql.streaming.StreamingQueryProgress;
+import org.questdbsf.spark.internals.Hook;
+import org.questdbsf.spark.internals.Scala;
+import org.questdbsf.spark.internals.Streams;
 
 /**
  * The message of {@code query.status}. Spark has no API to set it, so this uses reflection; on a
@@ -20,6 +23,17 @@ public final class QueryStatus {
   /** Looks in all sessions, because {@code foreachBatch} runs in a copy of the query's. */
   public QueryStatus(SparkSession session, String queryId) {
     this.found = Streams.find(session, queryId).map(WeakReference::new).orElse(null);
+  }
+
+  /** The query's name; null if it has none, or has ended. */
+  public String name() {
+    StreamingQuery execution = running();
+    return execution == null ? null : execution.name();
+  }
+
+  /** Whether the query is known to run. */
+  public boolean runs() {
+    return running() != null;
   }
 
   /** Whether the query is known to have been stopped. */

@@ -1,0 +1,1 @@
+"""``make ui``: a browser watches the tab "QuestDB" through an outage."""

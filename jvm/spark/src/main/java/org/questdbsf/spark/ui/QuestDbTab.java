@@ -1,0 +1,121 @@
+package org.questdbsf.spark.ui;
+
+import java.lang.ref.WeakReference;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkContext;
+import org.questdbsf.error.EscapingLogger;
+import org.questdbsf.runtime.Clock;
+import org.questdbsf.runtime.EngineContext;
+import org.questdbsf.runtime.PerContext;
+import org.questdbsf.spark.driver.QueryRegistry;
+import org.questdbsf.spark.driver.WriteView;
+import org.questdbsf.spark.internals.ui.SparkTab;
+import org.slf4j.Logger;
+
+/** The tab of one Spark application, and the history of its writes. Thread-safe. */
+public final class QuestDbTab {
+  private static final Logger LOG = EscapingLogger.of(QuestDbTab.class);
+  private static final PerContext<AtomicReference<QuestDbTab>> CURRENT =
+      PerContext.of(AtomicReference::new);
+
+  private final WeakReference<SparkContext> application;
+  private final QueryRegistry registry;
+  private final Clock clock = EngineContext.shared().clock();
+  private final Map<String, Timeline> timelines = new ConcurrentHashMap<>();
+  private final boolean attached;
+  private boolean sampling; // guarded by this
+  private boolean woken; // since the last sample began; guarded by this
+
+  private QuestDbTab(SparkContext context, QueryRegistry registry) {
+    this.application = new WeakReference<>(context);
+    this.registry = registry;
+    this.attached =
+        SparkTab.attach(
+            context,
+            "questdb",
+            "QuestDB",
+            () ->
+                new TabPage(
+                        shown(), registry.events(), new Times(clock.now(), ZoneId.systemDefault()))
+                    .draw(),
+            List.of(
+                new SparkTab.Resource(
+                    "json",
+                    "application/json",
+                    () -> TabJson.of(shown(), registry.events(), clock.now())),
+                new SparkTab.Resource("script", "text/javascript", () -> TabPage.SCRIPT)));
+  }
+
+  /** Call it when a write has begun. The application's first one attaches the tab. */
+  public static void show(SparkContext context, QueryRegistry registry) {
+    AtomicReference<QuestDbTab> current = CURRENT.in(EngineContext.shared());
+    synchronized (current) {
+      if (current.get() == null || !context.equals(current.get().application.get())) {
+        current.set(new QuestDbTab(context, registry));
+      }
+      current.get().wake();
+    }
+  }
+
+  private synchronized void wake() {
+    woken = true;
+    if (attached && !sampling) {
+      sampling = true;
+      Thread thread = new Thread(this::sampleWhileActive, "questdb-sf-ui");
+      thread.setDaemon(true);
+      thread.start();
+    }
+  }
+
+  private void sampleWhileActive() {
+    try {
+      while (goesOn(sample())) {
+        Thread.sleep(Timeline.STEP_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      LOG.warn("The charts in Spark's UI stand still until the next write begins.", e);
+      stopSampling();
+    }
+  }
+
+  /** Returns whether a write is active. */
+  private boolean sample() {
+    List<WriteView> writes = registry.views(false);
+    timelines.keySet().retainAll(writes.stream().map(WriteView::id).collect(Collectors.toSet()));
+    writes.stream().filter(WriteView::isActive).forEach(this::sample);
+    return writes.stream().anyMatch(WriteView::isActive);
+  }
+
+  private void sample(WriteView write) {
+    timelines
+        .computeIfAbsent(write.id(), id -> new Timeline())
+        .add(Timeline.Sample.of(write, clock.epochMillis()));
+  }
+
+  private synchronized boolean goesOn(boolean active) {
+    SparkContext context = application.get();
+    sampling = (active || woken) && context != null && !context.isStopped();
+    woken = false;
+    return sampling;
+  }
+
+  private synchronized void stopSampling() {
+    sampling = false;
+  }
+
+  private List<Shown> shown() {
+    return registry.views(true).stream()
+        .map(
+            write ->
+                new Shown(
+                    write, Condition.of(write), timelines.getOrDefault(write.id(), new Timeline())))
+        .toList();
+  }
+}

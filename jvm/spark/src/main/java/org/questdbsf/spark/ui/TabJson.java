@@ -1,0 +1,50 @@
+package org.questdbsf.spark.ui;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import org.questdbsf.spark.driver.WriteView;
+import org.questdbsf.spark.report.Json;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.ui.Timeline.Sample;
+
+/** The tab's figures as JSON. docs/monitoring.md lists the keys. */
+final class TabJson {
+  private TabJson() {}
+
+  static String of(List<Shown> writes, List<SfEvent> events, Instant now) {
+    ObjectNode json = Json.object().put("at", now.toString());
+    ArrayNode all = json.putArray("writes");
+    writes.forEach(one -> fill(all.addObject(), one));
+    ArrayNode latest = json.putArray("events");
+    events.forEach(event -> latest.add(Json.of(event).put("code", TabTables.code(event))));
+    return Json.text(json);
+  }
+
+  private static void fill(ObjectNode json, Shown shown) {
+    WriteView write = shown.write();
+    Condition condition = shown.condition();
+    json.put("id", write.id()).put("kind", write.isStream() ? "stream" : "batch");
+    json.put("name", write.name()).put("target", write.target()).put("servers", write.servers());
+    json.put("began", write.began().toString()).put("running", write.running());
+    json.put("state", condition.state()).put("since", Objects.toString(condition.since(), null));
+    json.put("cause", condition.cause()).put("advice", condition.advice());
+    json.set("counters", write.counters());
+    fill(json.putArray("history"), shown.timeline().recent());
+    fill(json.putArray("history_of_day"), shown.timeline().day());
+  }
+
+  private static void fill(ArrayNode json, List<Sample> samples) {
+    for (Sample sample : samples) {
+      json.addObject()
+          .put("at", Instant.ofEpochMilli(sample.at()).toString())
+          .put(SfMetric.ROWS_WRITTEN.key(), sample.written())
+          .put(SfMetric.UNDELIVERED_ROWS.key(), sample.waiting())
+          .put(SfMetric.OLDEST_UNACKED_MILLIS.key(), sample.oldestMillis())
+          .put("healthy", sample.healthy());
+    }
+  }
+}

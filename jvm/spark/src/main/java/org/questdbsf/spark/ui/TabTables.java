@@ -1,0 +1,168 @@
+package org.questdbsf.spark.ui;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.spark.report.Amounts;
+import org.questdbsf.spark.report.SfEvent;
+import org.questdbsf.spark.report.SfMetric;
+
+/** Draws the tables below the cards: ended writes, executors and events. */
+record TabTables(List<Shown> writes, Times times) {
+  private static final int MOST_EXECUTORS = 100;
+
+  /** An executor's part in a write. */
+  private record Part(Shown of, String id, JsonNode executor) {
+    boolean isOrphaned() {
+      return executor.path("removed").asBoolean();
+    }
+
+    boolean isOk() {
+      return !isOrphaned() && executor.path("health").asText().equals("ok");
+    }
+  }
+
+  /** The code of an error, or else the kind of event. */
+  static String code(SfEvent event) {
+    if (event.error() != null) {
+      return event.error().category();
+    }
+    return Stream.of(ErrorCode.values())
+        .map(ErrorCode::name)
+        .filter(
+            code -> event.kind() != SfEvent.Kind.HEALTH && event.message().contains(code + ": "))
+        .min(Comparator.comparingInt(event.message()::indexOf))
+        .orElse(event.kind().name());
+  }
+
+  Html ended(List<Shown> ended) {
+    return table(
+        "Recent writes",
+        List.of("Write", "Began", "Outcome", "Rows written", "Sent again", "Dropped", "Reconnects"),
+        ended.stream().map(this::ended).toList());
+  }
+
+  private Html ended(Shown one) {
+    Condition outcome = one.condition();
+    return Html.of(
+        "<tr data-write=\"%s\"><td title=\"%1$s\">%s</td><td>%s</td><td class=\"%s\"><span"
+            + " class=\"sf-badge\" data-state>%s</span> %s</td>%s</tr>",
+        one.write().id(),
+        one.title(),
+        times.clock(one.write().began()),
+        outcome.level().css(),
+        outcome.state(),
+        outcome.cause() != null
+            ? outcome.cause()
+            : outcome.since() == null ? null : "at " + times.clock(outcome.since()),
+        Html.join(
+            Stream.of(
+                    SfMetric.ROWS_WRITTEN,
+                    SfMetric.ROWS_REPLAYED,
+                    SfMetric.ROWS_DROPPED,
+                    SfMetric.RECONNECTS_SUCCEEDED)
+                .map(
+                    metric ->
+                        Html.of(
+                            "<td data-metric=\"%s\" data-value=\"%s\">%s</td>",
+                            metric.key(), one.get(metric), Amounts.count(one.get(metric))))));
+  }
+
+  /** Those of the active writes, the unhealthy first. A removed one shows while it has rows. */
+  Html executors() {
+    List<Part> parts = new ArrayList<>();
+    for (Shown one : writes) {
+      if (one.write().isActive()) {
+        JsonNode all = one.write().counters().path("executors");
+        all.fieldNames().forEachRemaining(id -> parts.add(new Part(one, id, all.get(id))));
+      }
+    }
+    parts.removeIf(part -> part.isOrphaned() && part.executor.path("lanes").isEmpty());
+    parts.sort(Comparator.comparing(Part::isOk));
+    return table(
+        parts.size() > MOST_EXECUTORS
+            ? "Executors (%s of %s; the JSON has all)".formatted(MOST_EXECUTORS, parts.size())
+            : "Executors",
+        List.of(
+            "Executor",
+            "Host",
+            "Write",
+            "Health",
+            "Rows written",
+            "Reconnects",
+            "Connections and slots"),
+        parts.stream().limit(MOST_EXECUTORS).map(TabTables::executor).toList());
+  }
+
+  private static Html executor(Part part) {
+    JsonNode executor = part.executor;
+    List<Html> lanes = new ArrayList<>();
+    executor.path("lanes").forEach(lane -> lanes.add(lane(lane, part.of.write().stores())));
+    String health = executor.path("health").asText();
+    boolean idle = part.isOk() && lanes.isEmpty(); // which says nothing about the server
+    return Html.of(
+        "<tr data-executor=\"%s\"><td>%1$s</td><td>%s</td><td>%s</td><td class=\"%s\""
+            + " title=\"%s\"><span"
+            + " class=\"sf-badge\">%s</span></td><td>%s</td><td>%s</td><td>%s</td></tr>",
+        part.id,
+        executor.path("host").asText(),
+        part.of.title(),
+        (idle ? Condition.Level.QUIET : part.isOk() ? Condition.Level.GOOD : Condition.Level.BAD)
+            .css(),
+        health,
+        part.isOrphaned() ? "removed" : idle ? "idle" : health.split(" ", 2)[0],
+        Amounts.count(executor.path(SfMetric.ROWS_WRITTEN.key()).asLong()),
+        Amounts.count(executor.path(SfMetric.RECONNECTS_SUCCEEDED.key()).asLong()),
+        lanes.isEmpty() ? Html.of("none open") : Html.join(lanes.stream()));
+  }
+
+  private static Html lane(JsonNode lane, boolean onDisk) {
+    long waiting = lane.path(onDisk ? "undelivered_rows" : "unacked_frames").asLong();
+    return Html.of(
+        "<div><b>%s</b>%s: <code>%s</code></div>",
+        lane.path("connection").asText(),
+        waiting == 0
+            ? ""
+            : ", " + Amounts.count(waiting) + (onDisk ? " rows waiting" : " frames waiting"),
+        lane.path("slot").asText());
+  }
+
+  /** Takes the events with the newest first. */
+  Html events(List<SfEvent> events) {
+    Map<String, String> titles = new HashMap<>();
+    writes.forEach(one -> titles.put(one.write().id(), one.title()));
+    return table(
+        "Latest errors, warnings and changes of health",
+        List.of("Time", "Code", "Write", "Executor", "Message"),
+        events.stream()
+            .map(
+                event ->
+                    Html.of(
+                        "<tr data-event><td class=\"text-nowrap\">%s</td><td"
+                            + " class=\"text-nowrap\"><code>%s</code></td><td>%s</td><td>%s</td><td"
+                            + " class=\"sf-text\">%s</td></tr>",
+                        times.clock(event.at()),
+                        code(event),
+                        titles.getOrDefault(event.queryId(), event.queryId()),
+                        Objects.toString(event.executorId(), "driver"),
+                        times.localized(event.message())))
+            .toList());
+  }
+
+  private static Html table(String title, List<String> columns, List<Html> rows) {
+    return rows.isEmpty()
+        ? Html.NONE
+        : Html.of(
+            "<h4>%s</h4><table class=\"table table-bordered table-sm"
+                + " table-striped\"><thead><tr>%s</tr></thead><tbody>%s</tbody></table>",
+            title,
+            Html.join(columns.stream().map(name -> Html.of("<th>%s</th>", name))),
+            Html.join(rows.stream()));
+  }
+}

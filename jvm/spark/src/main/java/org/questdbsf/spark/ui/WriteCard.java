@@ -1,0 +1,133 @@
+package org.questdbsf.spark.ui;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.questdbsf.spark.driver.WriteView;
+import org.questdbsf.spark.report.Amounts;
+import org.questdbsf.spark.report.SfMetric;
+import org.questdbsf.spark.ui.Timeline.Sample;
+
+/** Draws one write: what is wrong and what to do, its figures, and its charts. */
+record WriteCard(Shown shown, Times times) {
+  Html draw() {
+    Condition condition = shown.condition();
+    WriteView write = shown.write();
+    return Html.of(
+        """
+        <section class="sf-card %s" data-write="%s">
+        <div class="sf-head"><span class="sf-badge" data-state>%s</span>
+        <b class="sf-headline"><span data-name title="%2$s">%s</span>: %s</b>%s</div>
+        <div class="sf-about">It writes to <b>%s</b>%s with commit_on=%s, and began at %s.</div>
+        %s<div class="sf-tiles">%s</div>%s</section>
+        """,
+        condition.level().css(),
+        write.id(),
+        condition.state(),
+        shown.title(),
+        condition.headline(),
+        condition.since() == null
+            ? Html.NONE
+            : Html.of(
+                "<span class=\"sf-since\">since %s (%s ago)</span>",
+                times.clock(condition.since()), times.since(condition.since())),
+        write.target(),
+        write.servers() == null ? Html.NONE : Html.of(" on <b>%s</b>", write.servers()),
+        write.counters().path("commit_on").asText(),
+        times.clock(write.began()),
+        condition.cause() == null
+            ? Html.NONE
+            : Html.of(
+                "<dl class=\"sf-why\"><dt>Cause</dt><dd data-cause>%s</dd><dt>What to"
+                    + " do</dt><dd>%s</dd></dl>",
+                times.localized(condition.cause()), condition.advice()),
+        tiles(),
+        charts());
+  }
+
+  private Html tiles() {
+    boolean ill = shown.condition().needsAttention();
+    long oldest = shown.get(SfMetric.OLDEST_UNACKED_MILLIS);
+    String attempts = Amounts.count(shown.get(SfMetric.RECONNECT_ATTEMPTS));
+    return Html.join(
+        Stream.of(
+            tile(SfMetric.ROWS_WRITTEN, "rows written", false),
+            waiting(ill),
+            tile(
+                SfMetric.OLDEST_UNACKED_MILLIS,
+                oldest == 0 ? "none" : Times.duration(oldest),
+                Html.of("oldest waiting row"),
+                ill),
+            tile(SfMetric.ROWS_REPLAYED, "rows sent again", false),
+            tile(SfMetric.ROWS_DROPPED, "rows dropped", true),
+            tile(
+                SfMetric.RECONNECTS_SUCCEEDED,
+                Amounts.count(shown.get(SfMetric.RECONNECTS_SUCCEEDED)),
+                Html.of(
+                    "reconnects (<span data-metric=\"%s\" data-value=\"%s\">%s</span> tries)",
+                    SfMetric.RECONNECT_ATTEMPTS.key(),
+                    shown.get(SfMetric.RECONNECT_ATTEMPTS),
+                    attempts),
+                false),
+            ifAny(SfMetric.INVISIBLE_ROWS, "rows acknowledged, not yet visible"),
+            ifAny(SfMetric.FAILED_SLOTS, "failed slots"),
+            ifAny(SfMetric.STRANDED_SLOTS, "slots for another server"),
+            ifAny(SfMetric.FRAMES_MISSING, "frames missing from slots")));
+  }
+
+  /** Without {@code store}, rows wait uncommitted in their tasks or their source, and uncounted. */
+  private Html waiting(boolean ill) {
+    WriteView write = shown.write();
+    boolean hasRows = !write.isStream() || shown.get(SfMetric.OLDEST_UNACKED_MILLIS) > 0;
+    boolean held = ill && write.running() && !write.stores() && hasRows;
+    return held
+        ? Html.of(
+            "<div class=\"sf-tile sf-alarm\"><b>%s</b>waits uncommitted</div>",
+            shown.write().isStream() ? "a micro-batch" : "the batch")
+        : tile(
+            SfMetric.UNDELIVERED_ROWS,
+            shown.write().stores() ? "rows waiting on disk" : "rows waiting",
+            ill);
+  }
+
+  private Html ifAny(SfMetric metric, String label) {
+    return shown.get(metric) == 0 ? Html.NONE : tile(metric, label, true);
+  }
+
+  private Html tile(SfMetric metric, String label, boolean alarms) {
+    return tile(metric, Amounts.count(shown.get(metric)), Html.of("%s", label), alarms);
+  }
+
+  private Html tile(SfMetric metric, String value, Html label, boolean alarms) {
+    return Html.of(
+        "<div class=\"sf-tile%s\" title=\"%s: %s\"><b data-metric=\"%2$s\""
+            + " data-value=\"%s\">%s</b>%s</div>",
+        alarms && shown.get(metric) > 0 ? " sf-alarm" : "",
+        metric.key(),
+        metric.doc(),
+        shown.get(metric),
+        value,
+        label);
+  }
+
+  private Html charts() {
+    List<Sample> day = shown.timeline().day();
+    return Html.of(
+        "%s%s",
+        charts(shown.timeline().recent()),
+        day.isEmpty()
+            ? Html.NONE
+            : Html.of(
+                "<details id=\"sf-day-%s\"><summary>The last 24 hours</summary>%s</details>",
+                shown.write().id(), charts(day)));
+  }
+
+  private Html charts(List<Sample> samples) {
+    if (samples.isEmpty()) {
+      return Html.NONE;
+    }
+    Chart chart = new Chart(samples, times);
+    return Html.of(
+        "<div class=\"sf-charts\">%s%s%s</div>",
+        shown.write().stores() ? chart.waiting() : Html.NONE, chart.age(), chart.rate());
+  }
+}
