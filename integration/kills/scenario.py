@@ -1,7 +1,8 @@
 """One kill run: two queries write a feed while a process is repeatedly killed. SQL then verifies the tables.
 
 The seed determines all random choices: the kill times, the ack delay, whether the server is unreachable during a kill
-(so the slots hold the only copy), and whether it is frozen before it is killed (so in-flight frames are lost).
+(so the slots hold the only copy), and whether it is frozen before it is killed. A sender looks its tables up before it
+sends to a frozen server, and so would have nothing in flight. A gateway therefore swallows some frames first.
 :mod:`integration.kills.server` describes which of these need the test server.
 
 Each kill waits until data is in flight, and records how much. With ``commit_on=store``, that means frames above a
@@ -21,6 +22,7 @@ import random
 import signal
 import time
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
@@ -28,6 +30,7 @@ from typing import Any
 from integration.kills.server import reach
 from integration.rows import Verdict, add_files, await_rows, make_feed, unacked_ids
 from tests.harness.driver import Driver, DriverEnded
+from tests.harness.gateway import Gateway
 from tests.harness.server import ServerProcess
 from tests.harness.spark import files_logged
 
@@ -161,6 +164,7 @@ class _Run:
         self.plan = plan
         self.server = server
         self.reach = reach(server, plan.ack_delay_millis)
+        self.gateway = Gateway(server) if any(blow.pause for blow in plan.blows) else None
         self.slots = work / "slots"
         self.outcome = Outcome(plan.scenario, plan.mode, plan.seed)
         self.patience = patience
@@ -185,7 +189,7 @@ class _Run:
 
     def _options(self, kind: str) -> dict[str, str]:
         options = {
-            "addr": self.server.addr,
+            "addr": (self.gateway or self.server).addr,
             "table": self.tables[kind],
             "timestamp": "ts",
             "symbols": "sym",
@@ -208,7 +212,7 @@ class _Run:
         for table in self.tables.values():
             self.server.sql(f"DROP TABLE IF EXISTS '{table}'")
         self.reach.heal()
-        with self.victim:
+        with self.gateway or nullcontext(), self.victim:
             try:
                 self._start()
                 for blow in self.plan.blows:
@@ -294,6 +298,7 @@ class _Run:
 
     def _kill_server(self, blow: Blow) -> None:
         if blow.pause:
+            self._lose_frames()
             self.server.pause()
             time.sleep(blow.pause)
             self._await_more(blow)
@@ -305,6 +310,19 @@ class _Run:
         if self.plan.mode == "ack":
             self.outcome.kills[-1]["frames"] = frames_of(self.reach.rows_unacked_when_killed())
         self.reach.heal()
+
+    def _lose_frames(self) -> None:
+        """Returns when frames with rows have been sent that no server will get, or when all files are written."""
+        gateway, before = self.gateway, self.gateway.swallowed_frames
+
+        def look() -> bool:
+            if self._all_committed():
+                self._feed(min(self.fed + 1, FILES))
+            return gateway.swallowed_frames > before or self._committed(PLAIN) == FILES
+
+        gateway.swallows_frames = True
+        self._await("frames are lost on their way", look)
+        gateway.swallows_frames = False
 
     def _note(self, at_server: int | None) -> None:
         """Records the in-flight data right after a kill."""

@@ -68,7 +68,7 @@ def kill(scenario: str, mode: str, cut: float = 0, pause: float = 0, more: int =
     return Plan(scenario, mode, 0, 0, (blow,), 0)
 
 
-# Frames sent to the frozen server are lost when it is killed.
+# Frames are lost on their way before the server is frozen and killed.
 SERVER_KILLED = kill("server", "ack", pause=1.0)
 SERVER_KILLED_LATE = kill("server", "store", pause=0.5, more=4)
 # Rows written while the server is unreachable exist only in the slots.

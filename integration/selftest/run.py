@@ -279,6 +279,8 @@ def variant(classes: Path) -> Path:
     for kind in ("bundle", "standalone"):
         (jar,) = (PACKAGE / "jars").glob(f"questdb-sf-{kind}-*.jar")
         replace_classes(jar, faulty, jars / jar.name)
+    (server,) = (PACKAGE / "jars").glob("questdb-sf-testserver-*.jar")
+    (jars / server.name).symlink_to(server)  # the demo starts it
     return package
 
 

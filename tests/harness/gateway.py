@@ -38,6 +38,10 @@ class Gateway(Relay):
         """A new request with one of these gets 401. An open WebSocket stays, as on a server."""
         self.share_commits = False
         """Whether frames that arrive together get one transaction, whatever the server would do."""
+        self.swallows_frames = False
+        """While set, a WebSocket that sends something passes nothing on, then and for good. SQL still works."""
+        self.swallowed_frames = 0
+        """How many of those had rows."""
         self.requests: list[str] = []
         """Each HTTP request, upgrades included, in the form ``GET /exec?query=SELECT 1``."""
         self.messages: list[bytes] = []
@@ -121,7 +125,7 @@ class _Inbound:
     def __init__(self, gateway: Gateway) -> None:
         self._gateway = gateway
         self._held = bytearray()
-        self.upgraded = False
+        self.upgraded = self._deaf = False
         self.refusal: int | None = None
 
     def take(self, data: bytes) -> bytes:
@@ -130,7 +134,7 @@ class _Inbound:
         end = self._pass_frames() if self.upgraded else self._pass_requests()
         passed = bytes(self._held[:end])
         del self._held[:end]
-        return passed
+        return b"" if self._deaf else passed
 
     def _pass_requests(self) -> int:
         start = 0
@@ -165,7 +169,12 @@ class _Inbound:
                 held[committing + _FLAGS_AT] ^= _DEFER_COMMIT
             committing = begin if commits else None
             start = end
-        self._gateway.messages.extend([_head(held, *bounds) for bounds in payloads])
+        heads = [_head(held, *bounds) for bounds in payloads]
+        self._deaf |= self._gateway.swallows_frames
+        if self._deaf:
+            self._gateway.swallowed_frames += sum(map(_has_rows, heads))
+        else:
+            self._gateway.messages.extend(heads)
         return start
 
 
