@@ -206,6 +206,7 @@ public final class DeliveryProgress {
     return connectedOnce;
   }
 
+  /** The last recorded state, or UNANSWERED while a lookup drags on. */
   public SenderState state() {
     SenderState now = state;
     Instant began = lookupBegan;
