@@ -150,6 +150,7 @@ def test_the_pages_with_spark(reader: Reader, server: ServerProcess) -> None:
     server.assert_count("events", 1000)
     server.assert_count("watched", 10)
     server.assert_rows("prices", "Item, Price_USD", [["tea", 4.25]])
+    server.assert_rows("purchases", "item, price", [["tea", 4.0]])
     server.await_count("readings", 100)
     server.settle("means")
     assert server.sql("SELECT DISTINCT sensor FROM means WHERE avg_value >= 0 ORDER BY 1") == [
