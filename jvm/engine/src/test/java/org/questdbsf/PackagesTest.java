@@ -43,7 +43,8 @@ class PackagesTest {
       config         error net qwp runtime slot.log
       metadata       error net net.sql qwp runtime
       table          error convert metadata net net.sql qwp qwp.encode qwp.frame runtime
-      overwrite      error metadata net net.sql qwp runtime
+      overwrite.server error metadata net net.sql qwp runtime
+      overwrite      error metadata net net.sql overwrite.server qwp runtime
       read           config error convert metadata net net.query net.sql qwp qwp.result runtime
       check          config error metadata net net.sql net.ws runtime table
       target         config error convert metadata net qwp slot.dir slot.io table

@@ -46,7 +46,7 @@ public record ReadOnlyPartitions(NavigableMap<Long, Long> ends, long unknownBefo
   }
 
   /** Reads names such as {@code 2026-01-05}. A split partition's name goes on after that. */
-  static ReadOnlyPartitions of(List<String> names, String partitionBy, long unknownBefore) {
+  public static ReadOnlyPartitions of(List<String> names, String partitionBy, long unknownBefore) {
     NavigableMap<Long, Long> ends = new TreeMap<>();
     for (String name : names) {
       LocalDateTime start =

@@ -34,6 +34,10 @@ record RecordedEntry(String column, String columnType, RecordedType type) {
       "concat(table_id,'/',table_name),concat(table_directory,'/',column_name,'/',column_type,'/',spark_type,'/',ntz_zone),spark_type"
           + " IS NOT NULL";
 
+  /** Says that the catalog chose the table's time. No column has this name, so none applies it. */
+  static final RecordedEntry GUESS =
+      new RecordedEntry(".", "NONE", new RecordedType("GUESSED_TIME", "UTC"));
+
   RecordedEntry {
     column = Names.fold(column);
     columnType = stored(columnType);

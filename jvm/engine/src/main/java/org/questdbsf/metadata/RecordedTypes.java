@@ -267,6 +267,26 @@ public final class RecordedTypes {
     }
   }
 
+  /** Notes that nobody has named a table's designated timestamp, or that somebody has. */
+  public static void recordGuess(ServerTables server, TableDescription table, boolean guessed) {
+    if (guessed) {
+      change(
+          server,
+          "Table %s may not say that the time of the new table was guessed, so a dynamic overwrite may not warn of that"
+              .formatted(TABLE),
+          entries -> entries.put(table, table.name(), List.of(RecordedEntry.GUESS), true));
+    } else if (table.besideRecord()) {
+      forget(server, table, List.of(RecordedEntry.GUESS.column()));
+    }
+  }
+
+  /** Whether {@link #recordGuess} has noted a guess. */
+  public static boolean isTimeGuessed(SqlOverHttp sql, Endpoint host, TableDescription table)
+      throws SqlFailure, InterruptedException {
+    return table.besideRecord()
+        && recent(new RecordedEntries(sql, host), table).contains(RecordedEntry.GUESS);
+  }
+
   /** Moves the entry of a column that was renamed. A stale entry of the new name is forgotten. */
   public static void renameColumn(
       ServerTables server, TableDescription table, String from, String to) {

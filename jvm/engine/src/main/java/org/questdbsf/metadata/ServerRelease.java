@@ -47,6 +47,11 @@ public record ServerRelease(int number, boolean mayHavePolicies) {
     return number >= 10_002_000;
   }
 
+  /** Whether a table may have DEDUP SKIP KEYS. */
+  public boolean maySkipKeys() {
+    return number == 0 || number >= 10_002_000;
+  }
+
   /** Whether it treats a table as missing for a login that has no grant on it, as 4.1 does. */
   public boolean hidesTables() {
     return mayHavePolicies && number >= 10_001_000;

@@ -2,6 +2,7 @@ package org.questdbsf.metadata;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.net.ConnectFailure;
@@ -23,6 +24,8 @@ import org.questdbsf.net.sql.SqlResult;
 public final class ServerTables {
   /** How long a server may apply nothing of a table's log, by default. */
   public static final long TIMEOUT_MILLIS = 60_000;
+
+  private static final Pattern SKIP_KEYS = Pattern.compile("\\bDEDUP\\s+SKIP\\s+KEYS\\s*\\(");
 
   /** Queries that belong together on one server. They may run again on another. */
   public interface Work<T> {
@@ -125,6 +128,28 @@ public final class ServerTables {
         ErrorCode.TABLE_SUSPENDED,
         "table '%s' on %s has acknowledged changes that are not visible yet, and %s."
             .formatted(table, host, state));
+  }
+
+  /** A table's CREATE TABLE statement; empty if this login may not see it. */
+  public static String definition(SqlOverHttp sql, Endpoint host, String table)
+      throws SqlFailure, InterruptedException {
+    try {
+      return sql.query(host, "SHOW CREATE TABLE " + Sql.identifier(table))
+          .rows()
+          .get(0)
+          .get(0)
+          .toString();
+    } catch (SqlFailure e) {
+      if (e.isPermanent()) {
+        return "";
+      }
+      throw e;
+    }
+  }
+
+  /** Whether a {@link #definition} keeps the first row of a key. Nothing else shows that mode. */
+  public static boolean skipsKeys(String definition) {
+    return SKIP_KEYS.matcher(definition).find();
   }
 
   /** Does the work on the first server that answers all of it. */

@@ -1,16 +1,16 @@
 package org.questdbsf.overwrite;
 
 import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
-import org.questdbsf.net.Endpoint;
-import org.questdbsf.net.Retry;
+import org.questdbsf.error.SfException;
 import org.questdbsf.net.sql.SqlFailure;
-import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.overwrite.server.Statements;
 import org.slf4j.Logger;
 
 /**
@@ -27,9 +27,7 @@ final class Heartbeat {
   private final CountDownLatch stopped = new CountDownLatch(1);
 
   void start(Statements db, String staging) {
-    Thread thread =
-        new Thread(
-            () -> beat(db.sql().with(Retry.NEVER), db.host(), staging), "questdb-sf-heartbeat");
+    Thread thread = new Thread(() -> run(db.once(), staging), "questdb-sf-heartbeat");
     thread.setDaemon(true);
     thread.start();
   }
@@ -38,21 +36,29 @@ final class Heartbeat {
     stopped.countDown();
   }
 
-  private void beat(SqlOverHttp sql, Endpoint host, String staging) {
+  /** Beats once, and returns the server's time just before that. */
+  static long beat(Statements db, String staging) throws SqlFailure, InterruptedException {
+    List<List<Object>> own =
+        db.rows(
+            "SELECT cast(now() AS long), maxUncommittedRows FROM tables() WHERE table_name = "
+                + literal(staging));
+    if (own.isEmpty()) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          "this write was silent for so long that another has dropped its table '%s'. Unless that was its retry, run it again."
+              .formatted(staging));
+    }
+    db.repeatable(
+        statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + own.get(0).get(1));
+    return (Long) own.get(0).get(0);
+  }
+
+  private void run(Statements db, String staging) {
     try {
       while (!stopped.await(BEAT_MILLIS, TimeUnit.MILLISECONDS)) {
         try {
-          for (List<Object> own :
-              sql.query(
-                      host,
-                      "SELECT maxUncommittedRows FROM tables() WHERE table_name = "
-                          + literal(staging))
-                  .rows()) {
-            sql.query(
-                host,
-                statement("ALTER TABLE %s SET PARAM maxUncommittedRows = ", staging) + own.get(0));
-          }
-        } catch (SqlFailure e) {
+          beat(db, staging);
+        } catch (SqlFailure | SfException e) {
           LOG.debug("No heartbeat for table '{}'.", staging, e);
         }
       }

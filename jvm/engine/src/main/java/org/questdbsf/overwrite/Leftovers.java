@@ -12,6 +12,9 @@ import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
+import org.questdbsf.overwrite.server.Views;
 import org.slf4j.Logger;
 
 /**
@@ -31,6 +34,9 @@ final class Leftovers {
   /** The claims of dead writes whose rows are kept. */
   private final Map<StagingTables, Claim> kept = new LinkedHashMap<>();
 
+  /** The writes whose claims were taken over and dropped. */
+  private final Set<StagingTables> dead = new HashSet<>();
+
   private boolean found;
 
   Leftovers(Statements db, StagingTables own) {
@@ -42,6 +48,16 @@ final class Leftovers {
    * Finishes what dead writes have begun to do to the table, and returns the claims of live ones.
    */
   List<Claim> recover() throws SqlFailure, InterruptedException {
+    while (true) {
+      Optional<List<Claim>> live = pass();
+      if (live.isPresent()) {
+        return live.get();
+      }
+    }
+  }
+
+  /** Empty if the tables have changed meanwhile, or while another write finishes a dead one. */
+  private Optional<List<Claim>> pass() throws SqlFailure, InterruptedException {
     Set<String> tables = list();
     found |= !tables.isEmpty();
     List<Claim> live = new ArrayList<>();
@@ -49,25 +65,23 @@ final class Leftovers {
       if (!seen.containsKey(other)) {
         seen.put(other, look(other));
       }
-      if (tables.contains(other.taken())) {
-        awaitTaker(other);
-        return recover();
-      } else if (tables.contains(other.ready())) {
-        if (isDead(other, other.ready())) {
-          takeOver(other);
-          return recover();
+      String held = other.claimIn(tables).orElse(null);
+      if (held != null) {
+        if (isDead(other, held)) {
+          takeOver(other, held);
+          return Optional.empty();
         }
         seen.put(other, look(other));
         Optional<Claim> claim = Claim.load(db, other.ready(), other.staging());
-        if (claim.isEmpty()) { // it has ended, or another write has taken it over
-          return recover();
+        if (claim.isEmpty()) {
+          return Optional.empty();
         }
         live.add(claim.get());
       } else if (tables.contains(other.kept()) && !kept.containsKey(other)) {
         load(other);
       }
     }
-    return live;
+    return Optional.of(live);
   }
 
   private Set<String> list() throws SqlFailure, InterruptedException {
@@ -113,16 +127,6 @@ final class Leftovers {
     }
   }
 
-  /** Waits while another write finishes a dead one, and frees the claim if that one dies too. */
-  private void awaitTaker(StagingTables other) throws SqlFailure, InterruptedException {
-    while (db.find(other.taken()).isPresent()) {
-      seen.put(other, look(other));
-      if (isDead(other, other.taken())) {
-        rename(other.taken(), other.ready());
-      }
-    }
-  }
-
   /** Of several writes that try this, only one gets true. */
   private boolean rename(String claim, String to) throws SqlFailure, InterruptedException {
     try {
@@ -137,19 +141,30 @@ final class Leftovers {
     }
   }
 
-  private void takeOver(StagingTables other) throws SqlFailure, InterruptedException {
-    if (!rename(other.ready(), other.taken())) {
+  private void takeOver(StagingTables other, String held) throws SqlFailure, InterruptedException {
+    String taken = other.takenFrom(held);
+    db.awaitInsertsFrom(other.staging()); // they read the claim, which keeps it from being renamed
+    if (!rename(held, taken)) {
       return;
     }
+    boolean hasWoken = db.logged(other.staging()) != seen.get(other).logged;
     Heartbeat heartbeat = new Heartbeat();
     heartbeat.start(db, other.staging());
     try {
-      db.awaitInsertsFrom(other.staging());
-      Optional<Claim> claim = Claim.load(db, other.taken(), other.staging());
-      if (claim.filter(Claim::removes).isPresent() && db.find(other.staging()).isPresent()) {
-        finish(other, claim.get());
+      if (hasWoken) { // it may have a deadline that has not passed
+        Thread.sleep(Heartbeat.SILENCE_MILLIS);
       }
-      rename(other.taken(), other.kept());
+      db.awaitInsertsFrom(other.staging());
+      Claim claim = Claim.load(db, taken, other.staging()).orElse(null);
+      if (claim != null && claim.removes()) {
+        finish(other, claim, taken);
+      }
+      if (claim != null && claim.removes() && (!claim.begun() || claim.rows().count() == 0)) {
+        db.drop(taken); // the table lacks nothing that this write has
+        dead.add(other);
+      } else {
+        rename(taken, other.kept());
+      }
     } finally {
       heartbeat.stop();
     }
@@ -159,34 +174,49 @@ final class Leftovers {
    * Inserts the rows of a dead write where it has left the table empty. It removes nothing, because
    * others may have written there since.
    */
-  private void finish(StagingTables other, Claim claim) throws SqlFailure, InterruptedException {
-    TableDescription table = db.require(own.table());
-    if (!claim.identity().equals(table.identity())) {
+  private void finish(StagingTables other, Claim claim, String taken)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = db.find(own.table()).orElse(null);
+    if (table == null) {
       return;
     }
-    long present = db.count(table, claim.times());
-    if ((present == 0 || present != claim.before())
-        && db.require(other.staging()).keepsColumnsOf(table)) {
-      for (TimeRanges part : claim.rows().parts(claim.times())) {
-        if (db.count(table, part) == 0) {
-          LOG.warn(
-              "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
-              table.name(),
-              part);
-          claim.rows().fill(db, table, part);
-        }
+    if (claim.begun()
+        && claim.identity().equals(table.identity())
+        && db.find(other.staging()).filter(staging -> staging.keepsColumnsOf(table)).isPresent()) {
+      long present = db.count(table, claim.times());
+      if (present == 0 || present != claim.before()) {
+        fill(table, claim, taken);
       }
       if (present == 0 && db.awaitApplied(table.name())) {
+        db.discard(other.backup());
         db.discard(other.staging());
       }
     }
-    new Views(db, table).refresh(claim.views());
+    if (!claim.views().isEmpty()) {
+      boolean changed = claim.begun() || !claim.identity().equals(table.identity());
+      new Views(db, table.name(), text -> LOG.warn("{}", text))
+          .revive(claim.views(), changed ? claim.times() : TimeRanges.none());
+    }
   }
 
-  /** Refuses to let a write read a table that a dead one has left with a part of its rows. */
-  void requireWhole(Target target) throws SqlFailure, InterruptedException {
+  private void fill(TableDescription table, Claim claim, String taken)
+      throws SqlFailure, InterruptedException {
+    for (TimeRanges part : claim.rows().parts(claim.times())) {
+      if (db.count(table, part) == 0) {
+        LOG.warn(
+            "An earlier write left table '{}' without rows {}; its new rows are inserted now.",
+            table.name(),
+            part);
+        claim.rows().fill(db, table, part, taken);
+      }
+    }
+  }
+
+  /** Refuses to let a write read times that a dead one has left with a part of their rows. */
+  void requireWhole(Target target, TimeRanges read) throws SqlFailure, InterruptedException {
     for (Claim claim : kept.values()) {
       if (claim.removes()
+          && claim.times().overlaps(read)
           && !List.of(claim.before(), claim.rows().count())
               .contains(db.count(target.table(), claim.times()))) {
         throw target.unchanged(
@@ -241,15 +271,14 @@ final class Leftovers {
         }
         continue;
       }
-      for (String name : List.of(other.old(), other.copy(), other.staging())) {
+      for (String name : List.of(other.old(), other.backup(), other.copy(), other.staging())) {
         if (!tables.contains(name)
-            || tables.contains(other.ready())
-            || tables.contains(other.taken())
+            || other.claimIn(tables).isPresent()
             || tables.contains(other.kept())
             || !isObsolete(name, replaced)) {
           continue;
         }
-        if (isDead(other, name)) {
+        if (dead.contains(other) || isDead(other, name)) {
           LOG.warn(
               "Dropping table '{}', which a dead write to table '{}' has left.", name, own.table());
           db.discard(name);
@@ -276,6 +305,9 @@ final class Leftovers {
   }
 
   private void drop(StagingTables other) throws SqlFailure, InterruptedException {
+    if (kept.containsKey(other)) {
+      db.discard(other.backup());
+    }
     db.discard(other.staging());
     db.drop(other.kept());
     kept.remove(other);

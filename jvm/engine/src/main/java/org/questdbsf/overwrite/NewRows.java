@@ -1,15 +1,16 @@
 package org.questdbsf.overwrite;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
 
 /**
  * The rows of a staging table that count.
@@ -22,6 +23,10 @@ import org.questdbsf.net.sql.SqlFailure;
  */
 record NewRows(
     String staging, List<Long> attempts, boolean restamped, long count, List<Instant> cuts) {
+  static NewRows none(String staging) {
+    return new NewRows(staging, List.of(), false, 0, List.of());
+  }
+
   /** These rows within some times, for a FROM clause. */
   String from(TableDescription table, TimeRanges times) {
     String committed =
@@ -41,31 +46,30 @@ record NewRows(
 
   /** The times of each transaction. */
   List<TimeRanges> parts(TimeRanges times) {
-    return IntStream.range(0, count == 0 ? 0 : cuts.size() + 1)
-        .mapToObj(
-            i ->
-                times.and(
-                    TimeRanges.of(
-                        i == 0 ? null : cuts.get(i - 1), i == cuts.size() ? null : cuts.get(i))))
-        .toList();
+    return count == 0 ? List.of() : times.cutAt(cuts);
   }
 
-  /** The statement that copies these rows within some times. It must never run twice. */
-  String insert(TableDescription into, TimeRanges times) {
+  /**
+   * The statement that copies these rows within some times.
+   *
+   * @param claim the table without which it must fail; see {@link Turn}
+   */
+  String insert(TableDescription into, TimeRanges times, String claim) {
     List<String> columns = into.columns().keySet().stream().map(Sql::identifier).toList();
-    return "INSERT ATOMIC INTO %s (%s) SELECT s.%s FROM %s"
+    return "INSERT ATOMIC INTO %s (%s) SELECT s.%s FROM %s(SELECT * FROM %s) s"
         .formatted(
             identifier(into.name()),
             String.join(",", columns),
             String.join(",s.", columns),
+            claim == null ? "" : statement("(SELECT 1 FROM %s LIMIT 1) c CROSS JOIN ", claim),
             from(into, times));
   }
 
   /** Copies one part into times that are empty, which is how a lost answer is made up for. */
-  void fill(Statements db, TableDescription into, TimeRanges part)
+  void fill(Statements db, TableDescription into, TimeRanges part, String claim)
       throws SqlFailure, InterruptedException {
     try {
-      db.slow(insert(into, part));
+      db.slow(insert(into, part, claim));
     } catch (SqlFailure e) {
       if (!e.mayHaveRun()) {
         throw e;

@@ -1,123 +1,315 @@
 package org.questdbsf.overwrite;
 
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
+import java.time.ZoneId;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.overwrite.server.LogWindow;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
+import org.questdbsf.overwrite.server.Views;
 
 /**
- * Inserts staged rows into the table, after it has removed the partitions that they replace. These
- * are two transactions, so a {@link Claim} covers the time between them. An instance serves one
- * call.
+ * Changes the rows of a table within some times, in its {@link Turn}. It removes nothing unless it
+ * must: if the new rows have all keys of the old ones, one upsert replaces them. Otherwise it drops
+ * partitions and inserts, which are two transactions. An instance serves one write.
  */
 final class RangeCommit {
-  private static final long MAX_PAUSE_MILLIS = 2_000;
-
   private final Statements db;
   private final Target target;
   private final StagingTables names;
-  private final Staging staging;
-  private final Leftovers leftovers;
-  private boolean unfinished;
+  private final Turn turn;
+  private final ReadRows read;
+  private final Views views;
+  private final Consumer<String> notes;
+  private Claim claim;
+  private long before;
+  private LogWindow window; // null if no time is watched
+  private long logged;
+  private BooleanSupplier unfinished = () -> false;
 
   RangeCommit(
-      Statements db, Target target, StagingTables names, Staging staging, Leftovers leftovers) {
+      Statements db,
+      Target target,
+      StagingTables names,
+      Turn turn,
+      ReadRows read,
+      Views views,
+      Consumer<String> notes) {
     this.db = db;
     this.target = target;
     this.names = names;
-    this.staging = staging;
-    this.leftovers = leftovers;
+    this.turn = turn;
+    this.read = read;
+    this.views = views;
+    this.notes = notes;
   }
 
   /** Whether it has failed after it may have touched the table, so that its rows must be kept. */
   boolean isUnfinished() {
-    return unfinished;
+    return unfinished.getAsBoolean();
   }
 
-  void replace(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
-    requireWithin(times, rows);
-    Claim claim = claim(true, times, rows);
+  /**
+   * Waits for the turn to replace these times. Another write's gap would look like a view's
+   * history, and its transactions like a conflict, so a write that judges either runs alone.
+   */
+  Claim begin(TimeRanges times, NewRows rows) throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    boolean alone =
+        views.exist()
+            || !read.within(times).isEmpty()
+            || !target.partitions().cutBy(times).isEmpty();
+    claim = turn.take(() -> Claim.toReplace(table, times, rows, alone));
+    before = db.count(table, times);
+    return claim;
+  }
+
+  /** How many rows the times had when the turn began. */
+  long before() {
+    return before;
+  }
+
+  /** Replaces the rows by their keys if that leaves none of them, and says whether it did. */
+  boolean upsert(Staging staging) throws SqlFailure, InterruptedException {
+    TimeRanges times = claim.times();
+    NewRows rows = claim.rows();
+    if (before == 0
+        || !target.upserts()
+        || !new KeyCover(db, target.table(), staging.described(), rows).holds(times, before)
+        || target.partitions().readOnly().overlaps(staging.span())) {
+      return false;
+    }
+    staging.requireUnexpired(rows, times);
+    target.requireRunning();
+    watch(read.within(times));
     TableDescription table = staging.widenTarget();
-    Function<String, String> failure =
-        why ->
-            "table '%s' may lack rows %s, because replacing them failed: %s. The new rows are kept in table '%s'. Run the write again."
-                .formatted(table.name(), times, why, names.staging());
-    unfinished = true;
+    boolean once = sendUpsert(rows.insert(table, times, names.ready()));
+    LogWindow.Verdict verdict;
     try {
-      if (claim.before() > 0) {
-        remove(db, table, times);
-      }
-      for (TimeRanges part : rows.parts(times)) {
-        rows.fill(db, table, part);
-      }
-      verify(table, times, rows);
+      verdict =
+          window == null
+              ? LogWindow.Verdict.HARMLESS
+              : once ? window.afterUpsert(times, before, rows.count()) : LogWindow.Verdict.UNPROVEN;
+      verify(table, once ? 1 : 2);
     } catch (SqlFailure e) {
-      throw new SfException(Statements.code(e), failure.apply(e.describe()), e);
+      throw unverified(Statements.code(e), e.describe(), e);
     } catch (SfException e) {
-      throw new SfException(e.code(), failure.apply(e.detail()), e);
+      throw unverified(e.code(), e.detail(), e);
     }
-    unfinished = false;
-    new Views(db, table).refresh(claim.views());
+    views.follow();
+    report(verdict, read.within(times));
+    return true;
   }
 
-  private void requireWithin(TimeRanges times, NewRows rows)
-      throws SqlFailure, InterruptedException {
-    long outside =
-        times.covers(staging.span()) ? 0 : db.count(rows.from(target.table(), times.not()));
-    if (outside > 0) {
-      throw new SfException(
-          ErrorCode.VALUE_INVALID,
-          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
-                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
-              .formatted(outside, times, staging.span(), target.table().name()));
+  /** An upsert may run twice. Returns false if it may have. */
+  private boolean sendUpsert(String upsert) throws SqlFailure, InterruptedException {
+    try {
+      db.slow(upsert);
+      return true;
+    } catch (SqlFailure lost) {
+      if (!lost.mayHaveRun()) {
+        throw lost;
+      }
+    }
+    try {
+      db.awaitInsertsFrom(names.staging());
+      db.slow(upsert);
+      return false;
+    } catch (SqlFailure e) {
+      throw unverified(Statements.code(e), e.describe(), e);
     }
   }
 
-  private void verify(TableDescription table, TimeRanges times, NewRows rows)
+  private SfException unverified(ErrorCode code, String why, Exception cause) {
+    return new SfException(
+        code,
+        "the upsert of the rows %s of table '%s' is not confirmed: %s. No row was removed. Look at these rows, and run the write again if they are the old ones."
+            .formatted(claim.times(), target.name(), why.replaceFirst("\\.$", "")),
+        cause);
+  }
+
+  /** Throws if what was read has changed, and from then on notes the transactions of others. */
+  private void watch(TimeRanges watched) throws SqlFailure, InterruptedException {
+    if (watched.isEmpty()) {
+      logged = db.logged(target.name());
+      return;
+    }
+    window = new LogWindow(db, target.table(), read.began());
+    logged = window.opened();
+    read.requireSame(claim.times());
+  }
+
+  /**
+   * Drops the partitions that hold the old rows, and inserts the new ones.
+   *
+   * @param staging null if there are no new rows
+   * @param zone as for {@link Partitions#holding}
+   * @param refreshed chooses the views to refresh among those without history
+   * @param backup whether the old rows were copied to {@link StagingTables#backup}
+   */
+  void replace(Staging staging, ZoneId zone, ViewChoice refreshed, boolean backup)
       throws SqlFailure, InterruptedException {
-    long found = db.count(table, times);
+    TimeRanges times = claim.times();
+    TimeRanges partitions =
+        before == 0 ? TimeRanges.none() : target.partitions().holding(times, zone);
+    if (staging != null) {
+      staging.requireUnexpired(claim.rows(), times);
+      staging.requireWritable(claim.rows(), partitions);
+    }
+    target.requireRunning();
+    List<String> stale = before == 0 ? List.of() : refreshed.of(views.withoutHistory(times));
+    claim = claim.begun(before, stale);
+    TableDescription table = staging == null ? target.table() : staging.widenTarget();
+    TimeRanges beyond = partitions.and(times.not());
+    TimeRanges watched = read.within(times).or(beyond);
+    Removal removal = new Removal(db, table, partitions);
+    unfinished = removal::wasSent;
+    LogWindow.Verdict verdict = LogWindow.Verdict.HARMLESS;
+    try {
+      if (before == 0) {
+        logged = db.logged(table.name());
+        turn.announce(claim);
+      } else {
+        verdict = remove(removal, partitions, watched);
+      }
+      unfinished = () -> true;
+      for (TimeRanges part : claim.rows().parts(times)) {
+        claim.rows().fill(db, table, part, names.ready());
+      }
+      verify(table, claim.rows().parts(times).size() + (before == 0 ? 0 : 1));
+    } catch (SqlFailure e) {
+      if (!isUnfinished() || turn.wasLost()) {
+        throw e;
+      }
+      throw new SfException(Statements.code(e), failure(e.describe(), backup), e);
+    } catch (SfException e) {
+      if (turn.wasLost()) {
+        throw turn.lost(e);
+      }
+      throw isUnfinished() ? new SfException(e.code(), failure(e.detail(), backup), e) : e;
+    }
+    unfinished = () -> false;
+    if (before == 0) {
+      views.follow();
+    } else {
+      views.refresh(stale);
+      views.warnOfLive();
+    }
+    report(verdict, watched);
+  }
+
+  /** Narrows a list of views. */
+  interface ViewChoice {
+    List<String> of(List<String> views) throws InterruptedException;
+  }
+
+  private LogWindow.Verdict remove(Removal removal, TimeRanges partitions, TimeRanges watched)
+      throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    TimeRanges beyond = partitions.and(claim.times().not());
+    long[] dropped = {0};
+    removal.run(
+        wasLate -> {
+          watch(watched);
+          long rows = db.count(table, watched);
+          if (db.count(table, beyond) > 0) {
+            throw intruded(beyond);
+          }
+          dropped[0] = watched.isEmpty() ? 0 : db.count(table, partitions);
+          long deadline = turn.deadline(claim, wasLate);
+          // The last look waits for nothing, or a long log would use up the deadline.
+          if (!watched.isEmpty()
+              && db.count(statement("%s WHERE ", table.name()) + watched.sql(table)) != rows) {
+            throw beyond.isEmpty() ? target.unchanged(ReadRows.WRITTEN) : intruded(watched);
+          }
+          return deadline;
+        });
+    LogWindow.Verdict verdict =
+        window == null ? LogWindow.Verdict.HARMLESS : window.afterRemoval(watched, dropped[0]);
+    removal.confirm(logged);
+    return verdict;
+  }
+
+  private SfException intruded(TimeRanges times) {
+    return target.unchanged(
+        "another writer has just added rows %s, which would be removed too".formatted(times));
+  }
+
+  private String failure(String why, boolean backup) {
+    String cause = why.replaceFirst("\\.$", "");
+    if (claim.rows().count() == 0 && !backup) {
+      return "table '%s' may still have rows %s: %s. Run the statement again."
+          .formatted(target.name(), claim.times(), cause);
+    }
+    return "table '%s' may lack rows %s, because replacing them failed: %s. The new rows are kept in table '%s'%s. Run the write again."
+        .formatted(
+            target.name(),
+            claim.times(),
+            cause,
+            names.staging(),
+            backup ? ", and the old ones in table '%s'".formatted(names.backup()) : "");
+  }
+
+  /**
+   * A surplus is another writer's, if there is one.
+   *
+   * @param own how many transactions this write may have made since the last check
+   */
+  private void verify(TableDescription table, int own) throws SqlFailure, InterruptedException {
+    long sent = claim.rows().count();
+    long found = db.count(table, claim.times());
     boolean mayShrink = !table.dedupKeys().isEmpty() || table.ttl().isPresent();
-    if (found > rows.count()
-        || (found < rows.count() && !mayShrink)
+    if ((found > sent && db.logged(table.name()) - logged <= own)
+        || (found < sent && !mayShrink)
         || !db.require(table.name()).identity().equals(table.identity())) {
       throw new SfException(
           ErrorCode.TABLE_MISMATCH,
           "another writer has changed them meanwhile (%s rows were inserted, and %s are there)"
-              .formatted(rows.count(), found));
+              .formatted(sent, found));
     }
   }
 
-  /** Removes partitions. A second try could arrive after the new rows, so there is none. */
-  static void remove(Statements db, TableDescription table, TimeRanges times)
+  private void report(LogWindow.Verdict verdict, TimeRanges watched) {
+    if (verdict == LogWindow.Verdict.CONFLICT) {
+      throw new SfException(
+          ErrorCode.TABLE_MISMATCH,
+          ("table '%s' has the new rows %s, but another writer changed it between the last check"
+               + " and their replacement, and what it wrote %s may have been removed with the old"
+               + " rows. Let that writer send those rows again.")
+              .formatted(target.name(), claim.times(), watched));
+    } else if (verdict == LogWindow.Verdict.UNPROVEN) {
+      notes.accept(
+          ("Others wrote to table '%s' in the moment before its rows %s were replaced. Its counts"
+                  + " show no row of theirs in these times, but only a log that keeps each"
+                  + " transaction's times can prove that; see `questdb-sf manual rerunning`.")
+              .formatted(target.name(), watched));
+    }
+  }
+
+  void append(Staging staging, NewRows rows, Leftovers leftovers, boolean serverTime)
       throws SqlFailure, InterruptedException {
-    try {
-      db.slow(
-          times.equals(TimeRanges.all())
-              ? statement("TRUNCATE TABLE %s", table.name())
-              : statement("ALTER TABLE %s DROP PARTITION WHERE ", table.name()) + times.sql(table));
-    } catch (SqlFailure e) {
-      if (!e.mayHaveRun() || db.count(table, times) > 0) {
-        throw e;
-      }
-    }
-  }
-
-  void append(NewRows rows, boolean serverTime) throws SqlFailure, InterruptedException {
-    leftovers.requireFirst(claim(false, staging.span(), rows), target.table(), serverTime);
+    TableDescription found = target.table();
+    TimeRanges times = staging.span();
+    claim = turn.take(() -> Claim.toAppend(found, times, db.count(found, times), rows));
+    leftovers.requireFirst(claim, found, serverTime);
+    staging.requireUnexpired(rows, TimeRanges.none());
+    staging.requireWritable(rows, TimeRanges.none());
     TableDescription table = staging.widenTarget();
     try {
-      db.slow(rows.insert(table, TimeRanges.all()));
+      db.slow(rows.insert(table, TimeRanges.all(), names.ready()));
     } catch (SqlFailure | InterruptedException e) {
       if (e instanceof SqlFailure refused && !refused.mayHaveRun()) {
         throw refused;
       }
       Statements.keepInterrupt(e);
-      unfinished = true;
+      unfinished = () -> true;
       throw new SfException(
           ErrorCode.OUTCOME_UNKNOWN,
           ("the outcome of the atomic append to table '%s' is unknown, because its answer was lost"
@@ -127,32 +319,5 @@ final class RangeCommit {
               .formatted(table.name(), e.getMessage(), rows.count(), names.staging()),
           e);
     }
-  }
-
-  /** Each write stores its claim before it looks for others, so of two at least one gives way. */
-  private Claim claim(boolean removes, TimeRanges times, NewRows rows)
-      throws SqlFailure, InterruptedException {
-    TableDescription table = target.table();
-    for (long began = db.millis();
-        db.timeoutMillis() == 0 || db.millis() - began <= db.timeoutMillis(); ) {
-      long before = db.count(table, times);
-      Claim own =
-          new Claim(
-              table.identity(),
-              removes,
-              times,
-              before,
-              rows,
-              removes && before > 0 ? new Views(db, table).valid() : List.of());
-      own.store(db, names.ready());
-      if (leftovers.recover().stream().noneMatch(own::excludes)
-          && (!removes || before > 0 || db.count(table, times) == 0)) {
-        target.requireSame();
-        return own;
-      }
-      db.drop(names.ready());
-      Thread.sleep(ThreadLocalRandom.current().nextLong(MAX_PAUSE_MILLIS));
-    }
-    throw target.unchanged("another write is still replacing its rows " + times);
   }
 }

@@ -1,19 +1,20 @@
 package org.questdbsf.overwrite;
 
-import static org.questdbsf.metadata.Sql.literal;
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.util.UUID;
-import java.util.function.LongPredicate;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
- * Drops the table that a failed statement has created, unless another job may have written to it.
+ * Drops the table that a failed statement has created empty, unless another job has written to it.
  */
 public final class Rollback {
   private static final Logger LOG = EscapingLogger.of(Rollback.class);
@@ -28,15 +29,12 @@ public final class Rollback {
     this.name = created.name();
   }
 
-  /**
-   * Never throws, which would hide why the statement failed.
-   *
-   * @param areOwn whether the statement accounts for this many rows
-   */
-  public void run(LongPredicate areOwn) {
+  /** Never throws, which would hide why the statement failed. */
+  public void run() {
     try {
       if (server.describe(name).filter(now -> now.identity().equals(created.identity())).isPresent()
-          && !drop(areOwn)) {
+          && !server.run(
+              (sql, host) -> drop(new Statements(sql, host, ServerTables.TIMEOUT_MILLIS)))) {
         warn("it may have rows of another job");
       }
     } catch (SfException e) {
@@ -44,43 +42,20 @@ public final class Rollback {
     }
   }
 
-  private boolean drop(LongPredicate areOwn) {
-    long counted = transactions();
-    long rows = received();
-    if (rows > 0 && !areOwn.test(rows)) {
+  private boolean drop(Statements db) throws SqlFailure, InterruptedException {
+    long counted = db.logged(name);
+    if (db.count(created, TimeRanges.all()) > 0) {
       return false;
     }
     // No row can arrive under the new name, so none is lost between this check and the drop.
     rename("failed_" + UUID.randomUUID().toString().replace("-", ""));
-    if (transactions() > counted + 1) { // the rename is one
+    if (db.logged(name) > counted + 1) { // the rename is one
       rename(created.name());
       return false;
     }
     server.execute(statement("DROP TABLE %s", name));
     RecordedTypes.forget(server, created);
     return true;
-  }
-
-  private long transactions() {
-    return server.run((sql, host) -> new Statements(sql, host, 0).logged(name));
-  }
-
-  /** The table's rows, and those that its keys have merged since the server started. */
-  private long received() {
-    server.awaitApplied(name);
-    long rows = number(statement("SELECT count() FROM %s", name));
-    return rows == 0 || created.dedupKeys().isEmpty()
-        ? rows
-        : rows
-            + number(
-                "SELECT wal_dedup_row_count_since_start FROM tables() WHERE table_name = "
-                    + literal(name));
-  }
-
-  private long number(String query) {
-    return server.query(query).rows().stream()
-        .mapToLong(row -> row.get(0) instanceof Long n ? n : 0)
-        .sum();
   }
 
   private void rename(String to) {

@@ -1,23 +1,21 @@
 package org.questdbsf.overwrite;
 
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
-import org.questdbsf.metadata.HiddenTime;
-import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectFailure;
 import org.questdbsf.net.ConnectSettings;
@@ -25,6 +23,9 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.Retry;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
+import org.questdbsf.overwrite.server.Views;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.qwp.QwpLimits;
 import org.slf4j.Logger;
@@ -52,11 +53,22 @@ public final class StagedWrite {
   private Leftovers leftovers;
   private Target target;
   private Staging staging;
+  private ReadRows read;
+  private Views views;
+  private Turn turn;
+  private RangeCommit range;
+  private Consumer<String> warnings = text -> LOG.warn("{}", text);
+  private boolean creates;
+  private boolean ifAbsent;
+  private boolean redefines;
+  private boolean isLikeTarget;
   private Replaced replaced;
   private Numbering numbering = Numbering.NONE;
   private boolean refused;
   private boolean serverTime;
   private boolean committed;
+  private boolean inPlace;
+  private boolean releases; // whether the claim goes even if the other tables stay
   private boolean mayGetRows; // from tasks that were killed, or from lost connections
   private BooleanSupplier mustClean = () -> false;
 
@@ -73,6 +85,28 @@ public final class StagedWrite {
     this.names = StagingTables.fresh(table);
   }
 
+  /**
+   * A write that creates its table, with the statement that {@link #create} gets.
+   *
+   * @param ifAbsent whether it is no error if another writer creates the table first
+   */
+  public static StagedWrite creating(
+      ConnectSettings servers, String table, boolean ifAbsent, long timeoutMillis) {
+    StagedWrite write = new StagedWrite(servers, table, new Replaced.All(), timeoutMillis);
+    write.creates = true;
+    write.ifAbsent = ifAbsent;
+    return write;
+  }
+
+  /** Passes each later warning to a listener, instead of the log. */
+  public void warnThrough(Consumer<String> listener) {
+    warnings = listener;
+  }
+
+  public boolean creates() {
+    return creates;
+  }
+
   public String table() {
     return names.table();
   }
@@ -80,6 +114,14 @@ public final class StagedWrite {
   /** The table that the tasks write to. */
   public String staging() {
     return names.staging();
+  }
+
+  /** Puts the user's table in place of the staging table, if an error of a check names that. */
+  public SfException forUser(SfException error) {
+    return staging == null || !error.detail().contains(staging())
+        ? error
+        : new SfException(
+            error.code(), error.detail().replace(staging(), table()), error.getCause());
   }
 
   public Replaced replaced() {
@@ -103,16 +145,18 @@ public final class StagedWrite {
       TableOverwrite.recover(sql.with(Retry.NEVER), host, table()); // another host may be up
       db = new Statements(sql, host, timeoutMillis);
       if (hosts.size() > 1) { // replicas refuse this
-        db.create(
-            staging(),
-            statement("CREATE TABLE %s (LIKE %s)", staging(), db.require(table()).name()));
+        db.create(staging(), names.createBare());
         db.drop(staging());
       }
       leftovers = new Leftovers(db, names);
       leftovers.recover();
-      target = new Target(db, table());
-      names = new StagingTables(target.table().name(), staging());
-      if (replaced instanceof Replaced.Touched && isTimeless(target.table())) {
+      target = creates ? Target.absent(db, table()) : Target.existing(db, table());
+      names = new StagingTables(target.name(), staging());
+      read = new ReadRows(db, target);
+      views = new Views(db, table(), this::note);
+      turn = new Turn(db, target, names, leftovers);
+      range = new RangeCommit(db, target, names, turn, read, views, this::note);
+      if (replaced instanceof Replaced.Touched && DynamicMode.isTimeless(target.table())) {
         replaced = new Replaced.All();
       }
       checkEarly();
@@ -123,33 +167,12 @@ public final class StagedWrite {
     }
   }
 
-  /** Such a table is one partition to Spark, and has no days that a user could mean. */
-  private static boolean isTimeless(TableDescription table) {
-    return HiddenTime.hides(table.designated())
-        && table.columns().values().stream()
-                .filter(type -> type.matches("DATE|TIMESTAMP.*"))
-                .count()
-            == 1;
-  }
-
+  /** Without keys, bounds that cut other rows can be refused before any task runs. */
   private void checkEarly() throws SqlFailure, InterruptedException {
-    Partitions partitions = new Partitions(target.table());
-    if (replaced instanceof Replaced.Times times) {
-      partitions.requireEdges(times.ranges());
-    } else if (replaced instanceof Replaced.All) {
+    if (replaced instanceof Replaced.Times times && !target.upserts()) {
+      target.partitions().holding(times.ranges(), null);
+    } else if (replaced instanceof Replaced.All && !creates) {
       TableOverwrite.requireNoneDetached(db, table());
-    } else if (replaced instanceof Replaced.Touched touched) {
-      Instant now = sql.context().clock().now();
-      if (partitions.cutsAt(now.plus(182, ChronoUnit.DAYS), touched.days())) { // in either season
-        requireDays(partitions.around(now), touched.days());
-      }
-    }
-  }
-
-  /** An empty table has no other days to lose. */
-  private void requireDays(TimeRanges times, ZoneId zone) throws SqlFailure, InterruptedException {
-    if (db.count(target.table(), TimeRanges.all()) > 0) {
-      new Partitions(target.table()).requireDays(times, zone);
     }
   }
 
@@ -160,34 +183,43 @@ public final class StagedWrite {
              + " unchanged. This write needs a server that lets this user create, alter, rename and"
              + " drop tables; or use a plain mode(\"append\").")
             .formatted(
-                replaced instanceof Replaced.None ? "append to" : "overwrite", table(), why));
+                creates ? "create" : replaced instanceof Replaced.None ? "append to" : "overwrite",
+                table(),
+                why));
   }
 
   /**
-   * Makes the commit fail if the table changes from now on, because the write reads it.
+   * Makes the commit fail if rows that the write reads and replaces change from now on.
    *
+   * @param times those that it may read
    * @param earlier for reads that have run already, the fewest transactions that they have seen, by
    *     the table's identity
    */
-  public void readsTable(Map<String, Long> earlier) throws InterruptedException {
+  public void readsTable(TimeRanges times, Map<String, Long> earlier) throws InterruptedException {
     try {
-      leftovers.requireWhole(target);
-      target.isRead(earlier);
+      leftovers.requireWhole(target, times);
+      read.remember(replaced, replaced instanceof Replaced.All ? TimeRanges.all() : times, earlier);
     } catch (SqlFailure e) {
       throw unchanged(e);
     }
   }
 
   /**
-   * Creates the staging table, unless that is done.
+   * Creates the staging table of a write that replaces the table's definition with all its rows.
    *
-   * @param statement creates it with a new definition, for a write that replaces all rows; or null
+   * @param statement null if only the recorded types change
    */
   public void create(String statement) throws InterruptedException {
+    redefines = true;
+    createStaging(statement);
+  }
+
+  private void createStaging(String statement) throws InterruptedException {
     if (staging == null) {
       mustClean = () -> true;
       try {
         staging = new Staging(db, target, names, statement);
+        isLikeTarget = !redefines && replaced instanceof Replaced.All && target.isLike(staging());
       } catch (SqlFailure e) {
         throw notStaged(e.httpStatus() != 0, e.getMessage());
       }
@@ -224,7 +256,7 @@ public final class StagedWrite {
 
   /** Readies the staging table for the tasks. */
   public void open() throws InterruptedException {
-    create(null);
+    createStaging(null);
     mayGetRows = true;
     try {
       staging.number(numbering, serverTime);
@@ -238,69 +270,139 @@ public final class StagedWrite {
     mayGetRows = sent.repeated();
     try {
       NewRows rows = staging.rows(sent);
-      sweep(replaced instanceof Replaced.All ? swap(rows) : insert(rows));
+      mustClean = () -> !range.isUnfinished();
+      sweep(replaced instanceof Replaced.All ? replaceAll(rows) : insert(rows));
       committed = true;
     } catch (SqlFailure e) {
       throw unchanged(e);
     }
   }
 
-  private TimeRanges swap(NewRows rows) throws SqlFailure, InterruptedException {
-    TableOverwrite overwrite = new TableOverwrite(db, target, names, this::note);
-    mustClean = () -> !overwrite.isUnfinished();
+  /** A swap copies no row, but only an upsert or a replacement in place keeps the table itself. */
+  private TimeRanges replaceAll(NewRows rows) throws SqlFailure, InterruptedException {
+    TimeRanges all = TimeRanges.all();
+    if (creates) {
+      TableDescription finished = staging.finished(rows);
+      heartbeat.stop();
+      if (!TableCreation.commit(db, finished, table())) {
+        String why =
+            "table '%s' already exists: another writer created it while this statement ran, so nothing was written. To add the rows to it, use INSERT INTO or mode(\"append\")."
+                .formatted(table());
+        if (!ifAbsent) {
+          throw new SfException(ErrorCode.TABLE_MISMATCH, why);
+        }
+        note("The " + why);
+        return TimeRanges.none();
+      }
+      return all;
+    }
+    Claim claim = range.begin(all, rows);
+    if (!redefines && range.upsert(staging)) {
+      return all;
+    }
+    TableOverwrite overwrite = new TableOverwrite(db, target, read, names, this::note);
+    List<String> belongings = target.belongings(views);
+    inPlace = !redefines && !(isLikeTarget && belongings.isEmpty());
+    if (inPlace) {
+      overwrite.backUp();
+      range.replace(staging, null, stale -> stale, true);
+      return all;
+    }
     TableDescription finished = staging.finished(rows);
+    List<String> stale = views.withoutHistory(all);
+    turn.announce(claim.invalidating(stale));
     heartbeat.stop();
-    overwrite.commit(finished);
-    return TimeRanges.all();
+    releases = true;
+    mustClean = () -> !overwrite.isUnfinished();
+    overwrite.commit(finished, () -> views.refresh(stale));
+    if (!belongings.isEmpty()) {
+      note(
+          "Table '%s' has a new definition, so a new table has taken its name. That ends %s; set these up again."
+              .formatted(table(), String.join(" and ", belongings)));
+    }
+    return all;
   }
 
   /** Returns the times that it has replaced. */
   private TimeRanges insert(NewRows rows) throws SqlFailure, InterruptedException {
-    RangeCommit commit = new RangeCommit(db, target, names, staging, leftovers);
-    mustClean = () -> !commit.isUnfinished();
     TimeRanges times = TimeRanges.none();
     if (replaced instanceof Replaced.Times given) {
       times = given.ranges();
-      commit.replace(times, rows);
+      staging.requireWithin(rows, times);
+      replace(times, rows, null);
     } else if (rows.count() > 0 && replaced instanceof Replaced.Touched touched) {
-      Partitions partitions = new Partitions(target.table());
-      List<Instant> starts = staging.daysOrHours(rows);
-      times = starts.stream().map(partitions::around).reduce(times, TimeRanges::or);
-      requireDays(times, touched.days());
-      partitions.requireNoOtherDays(db, times, starts);
-      commit.replace(times, rows);
+      DynamicMode mode = new DynamicMode(db, target.table(), touched);
+      times = mode.times(rows.from(target.table(), staging.span()));
+      replace(times, rows, touched.days());
+      warnOfColumn(mode, times);
     } else if (rows.count() > 0) {
-      commit.append(rows, serverTime);
+      range.append(staging, rows, leftovers, serverTime);
     }
     return times;
   }
 
-  /** After {@link #prepare}, removes the rows of {@link Replaced.Times} without new ones. */
-  public void delete() throws InterruptedException {
-    TimeRanges times = ((Replaced.Times) replaced).ranges();
-    Views views = new Views(db, target.table());
-    try {
-      while (leftovers.recover().stream().anyMatch(live -> !live.times().and(times).isEmpty())) {
-        Thread.sleep(Statements.POLL_MILLIS);
-      }
-      if (db.count(target.table(), times) > 0) {
-        List<String> valid = views.valid();
-        RangeCommit.remove(db, target.table(), times);
-        ServerTables.awaitApplied(sql, db.host(), table(), timeoutMillis);
-        views.refresh(valid);
-      }
-    } catch (SqlFailure e) {
-      throw new SfException(
-          Statements.code(e),
-          "table '%s' may still have rows %s: %s. Run the statement again."
-              .formatted(table(), times, e.describe()),
-          e);
+  private void replace(TimeRanges times, NewRows rows, ZoneId zone)
+      throws SqlFailure, InterruptedException {
+    range.begin(times, rows);
+    if (!range.upsert(staging)) {
+      range.replace(staging, zone, stale -> stale, false);
     }
-    sweep(times);
   }
 
-  private SfException unchanged(SqlFailure e) {
-    return target.unchanged(Statements.code(e), e.describe(), e);
+  private void warnOfColumn(DynamicMode mode, TimeRanges times) throws InterruptedException {
+    try {
+      mode.warning(times, range.before()).ifPresent(this::note);
+    } catch (SqlFailure | SfException e) { // the write has succeeded
+      LOG.warn("Cannot tell who chose the time of table '{}': {}", table(), e.getMessage());
+    }
+  }
+
+  /**
+   * After {@link #prepare}, removes the rows of {@link Replaced.Times} without new ones.
+   *
+   * @param savesHistory whether to copy the views' rows first, if the times have no lower bound
+   */
+  public void delete(boolean savesHistory) throws InterruptedException {
+    TimeRanges times = ((Replaced.Times) replaced).ranges();
+    RangeCommit.ViewChoice saved =
+        stale -> savesHistory && times.contains(Instant.EPOCH) ? views.saved(stale, times) : stale;
+    try {
+      if (db.count(target.table(), times) > 0 || !leftovers.recover().isEmpty()) {
+        mustClean = () -> !range.isUnfinished();
+        if (target.table().walEnabled() && hasBareStaging()) {
+          heartbeat.start(db, staging());
+        } else {
+          mustClean = () -> false;
+          turn.doWithoutClaim();
+        }
+        range.begin(times, NewRows.none(staging()));
+        range.replace(null, null, saved, false);
+      }
+      sweep(times);
+      committed = true;
+    } catch (SqlFailure e) {
+      throw unchanged(e);
+    } finally {
+      close();
+    }
+  }
+
+  /** A DELETE must also work for a login that may create no table, and on a disk that is full. */
+  private boolean hasBareStaging() throws SqlFailure, InterruptedException {
+    try {
+      db.once().create(staging(), names.createBare());
+      return true;
+    } catch (SqlFailure e) {
+      if (e.httpStatus() == 0) {
+        throw e;
+      }
+      LOG.info("Deleting from table '{}' without a claim: {}", table(), e.describe());
+      return false;
+    }
+  }
+
+  private SfException unchanged(SqlFailure e) throws InterruptedException {
+    return turn.wasLost() ? turn.lost(e) : target.unchanged(Statements.code(e), e.describe(), e);
   }
 
   /** Never throws, because the write has succeeded. */
@@ -321,13 +423,13 @@ public final class StagedWrite {
     }
   }
 
-  /** What the user should know about tables that are left. Each note was logged as a warning. */
+  /** What the user should know about views, and about tables that are left. Each was a warning. */
   public List<String> notes() {
     return List.copyOf(notes);
   }
 
   private void note(String text) {
-    LOG.warn("{}", text);
+    warnings.accept(text);
     notes.add(text);
   }
 
@@ -337,21 +439,26 @@ public final class StagedWrite {
    */
   public void close() {
     heartbeat.stop();
-    if (!mustClean.getAsBoolean()) {
+    boolean cleans = mustClean.getAsBoolean();
+    if (!cleans && !releases) {
       return;
     }
     mustClean = () -> false;
+    releases = false;
     boolean interrupted = Thread.interrupted();
     // A claim that stays would put a known success in doubt, so a restart is waited out.
     Statements cleanup = committed && !interrupted ? db : db.briefly();
     try {
-      if (replaced instanceof Replaced.All) {
-        cleanup.discard(names.copy());
-      } else {
+      if (!creates) {
         cleanup.drop(names.ready());
       }
+      if (cleans && replaced instanceof Replaced.All) {
+        cleanup.discard(inPlace ? names.backup() : names.copy());
+      }
       // Drop repeatedly: the server recreates the table when it reads late frames of killed tasks.
-      for (int i = 0; i < DROP_ATTEMPTS && cleanup.discard(staging()) && mayGetRows; i++) {
+      for (int i = 0;
+          cleans && i < DROP_ATTEMPTS && cleanup.discard(staging()) && mayGetRows;
+          i++) {
         Thread.sleep(DROP_PAUSE_MILLIS);
       }
     } catch (SqlFailure | InterruptedException e) {

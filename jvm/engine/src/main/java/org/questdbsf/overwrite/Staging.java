@@ -1,11 +1,12 @@
 package org.questdbsf.overwrite;
 
 import static org.questdbsf.metadata.Sql.identifier;
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,10 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.questdbsf.error.ErrorCode;
+import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
 
 /** The staging table of a running write. One thread at a time. */
 final class Staging {
@@ -47,7 +52,12 @@ final class Staging {
             ? statement("CREATE TABLE %s (LIKE %s)", name, target.table().name())
             : create);
     this.created = db.require(name);
-    RecordedTypes.copy(db.server(), target.table(), name);
+    if (target.table() != null) {
+      RecordedTypes.copy(db.server(), target.table(), name);
+    }
+    if (create != null && target.skipsKeys()) {
+      setKeys(name, created.dedupKeys());
+    }
   }
 
   /** Adds the hidden column. */
@@ -68,9 +78,10 @@ final class Staging {
 
   private void setKeys(String of, Collection<String> keys) throws SqlFailure, InterruptedException {
     String list = keys.stream().map(Sql::identifier).collect(Collectors.joining(","));
+    String mode = target.skipsKeys() ? "SKIP" : "UPSERT";
     db.repeatable(
         statement("ALTER TABLE %s DEDUP ", of)
-            + (keys.isEmpty() ? "DISABLE" : "ENABLE UPSERT KEYS(" + list + ")"));
+            + (keys.isEmpty() ? "DISABLE" : "ENABLE %s KEYS(%s)".formatted(mode, list)));
   }
 
   private TableDescription requireApplied(String of) throws SqlFailure, InterruptedException {
@@ -130,18 +141,13 @@ final class Staging {
   }
 
   private List<Instant> cuts(long rows, long bytes) throws SqlFailure, InterruptedException {
-    List<Instant> cuts = new ArrayList<>();
     long step = rows / (bytes / TRANSACTION_BYTES + 1) + 1;
-    for (long row = step; row < rows; row += step) {
-      String query =
-          statement("SELECT cast(s.%s AS long) FROM %s s", table.designated().orElseThrow(), name)
-              + " LIMIT "
-              + row
-              + ","
-              + (row + 1);
-      cuts.add(TimeRanges.time((Long) db.slow(query).get(0).get(0), table));
-    }
-    return cuts.stream().distinct().filter(cut -> cut.isAfter(span.edges().get(0))).toList();
+    return db.slices(table, span, rows, step).stream().skip(1).map(TimeRanges::start).toList();
+  }
+
+  /** The table as it is after {@link #rows}. */
+  TableDescription described() {
+    return table;
   }
 
   TableDescription created() {
@@ -153,18 +159,60 @@ final class Staging {
     return span;
   }
 
-  /** The start of each day that has rows, or of each hour if the partitions are hours. */
-  List<Instant> daysOrHours(NewRows rows) throws SqlFailure, InterruptedException {
-    String query =
-        "SELECT cast(timestamp_floor('%s', s.%s) AS long), count() FROM %s"
-            .formatted(
-                table.partitionBy().equals("HOUR") ? "h" : "d",
-                identifier(table.designated().orElseThrow()),
-                rows.from(table, span));
-    return db.slow(query).stream()
-        .map(row -> TimeRanges.time((Long) row.get(0), table))
-        .sorted()
-        .toList();
+  /** Refuses rows that are not within the times which the write replaces. */
+  void requireWithin(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
+    long outside = countIn(rows, times.not());
+    if (outside > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are outside the range that this write replaces, which is %s; the rows run"
+                  + " %s. Table '%s' is unchanged. Filter the rows, or widen the condition.")
+              .formatted(outside, times, span, target.name()));
+    }
+  }
+
+  /** Refuses rows that the target would take and discard, unless their partitions go first. */
+  void requireWritable(NewRows rows, TimeRanges removed) throws SqlFailure, InterruptedException {
+    if (removed.covers(span)) {
+      return;
+    }
+    TimeRanges readOnly = target.partitions().readOnly().and(removed.not()).and(span);
+    long refused = countIn(rows, readOnly);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are in read-only partitions, %s: the server would acknowledge and discard"
+                  + " them. Table '%s' is unchanged. Filter such rows, or make the partitions"
+                  + " writable.")
+              .formatted(refused, readOnly, target.name()));
+    }
+  }
+
+  /**
+   * Refuses rows whose partitions the target's TTL would remove at once. Tasks see only their own.
+   */
+  void requireUnexpired(NewRows rows, TimeRanges replaced) throws SqlFailure, InterruptedException {
+    TableDescription into = target.table();
+    if (into.ttl().isEmpty() || span.isEmpty()) {
+      return;
+    }
+    Instant newest = db.newest(into, replaced.not()).orElse(Instant.EPOCH);
+    TimeRanges expired =
+        target
+            .partitions()
+            .expired(Collections.max(List.of(newest, span.edges().get(1).minusNanos(1))));
+    long refused = countIn(rows, expired);
+    if (refused > 0) {
+      throw new SfException(
+          ErrorCode.VALUE_INVALID,
+          ("%s new rows are older than the table's TTL allows, %s: the server would acknowledge and"
+                  + " discard them. Table '%s' is unchanged. Filter such rows, or raise the TTL.")
+              .formatted(refused, expired, target.name()));
+    }
+  }
+
+  private long countIn(NewRows rows, TimeRanges times) throws SqlFailure, InterruptedException {
+    return times.overlaps(span) ? db.count(rows.from(table, times)) : 0;
   }
 
   /** Gives the target the columns that the rows have added, and describes it. */
@@ -205,7 +253,7 @@ final class Staging {
     TableDescription copy = unnumbered(names.copy());
     recordTypes(copy.name());
     for (TimeRanges part : rows.parts(TimeRanges.all())) {
-      rows.fill(db, copy, part);
+      rows.fill(db, copy, part, null);
     }
     requireApplied(copy.name());
     db.discard(name);

@@ -1,6 +1,7 @@
 package org.questdbsf.overwrite;
 
 import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -10,9 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import java.util.zip.CRC32;
-import org.questdbsf.metadata.Sql;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
@@ -36,7 +35,7 @@ record StagingTables(String table, String staging) {
   /** Ids of eight digits are those of 0.3.0, or dates. Such tables are named, but never touched. */
   private static final Pattern SUFFIX =
       Pattern.compile(
-          "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_ready|_taken|_kept|_aside|_late_[0-9]+)?");
+          "([0-9a-f]{8}|[0-9a-f]{13})(_old|_copy|_backup|_ready|_taken(_[0-9]+)?|_kept|_aside|_late_[0-9]+)?");
 
   static StagingTables fresh(String table) {
     return new StagingTables(
@@ -94,9 +93,32 @@ record StagingTables(String table, String staging) {
     return staging + "_ready";
   }
 
-  /** That claim while another write finishes this one. */
-  String taken() {
-    return staging + "_taken";
+  /** The name that the claim has now, if it is among these tables and not yet {@link #kept}. */
+  Optional<String> claimIn(Collection<String> tables) {
+    return tables.stream()
+        .filter(name -> name.equals(ready()) || name.startsWith(staging + "_taken"))
+        .findAny();
+  }
+
+  /** The claim's name for the write that takes it over. No name returns, so each is a fence. */
+  String takenFrom(String claim) {
+    String taken = staging + "_taken";
+    if (!claim.startsWith(taken)) {
+      return taken;
+    }
+    return taken
+        + "_"
+        + (claim.equals(taken) ? 2 : Long.parseLong(claim.substring(taken.length() + 1)) + 1);
+  }
+
+  /** The old rows, while an overwrite replaces them in place. */
+  String backup() {
+    return staging + "_backup";
+  }
+
+  /** Creates the staging table without the table's columns, for a heartbeat. */
+  String createBare() {
+    return statement("CREATE TABLE %s (ts TIMESTAMP) TIMESTAMP(ts) PARTITION BY YEAR WAL", staging);
   }
 
   /** That claim afterwards, if the rows are kept. */
@@ -142,10 +164,5 @@ record StagingTables(String table, String staging) {
 
   static String rename(String from, String to) {
     return statement("RENAME TABLE %s TO %s", from, to);
-  }
-
-  /** Fills a statement with quoted names. */
-  static String statement(String template, String... names) {
-    return template.formatted(Stream.of(names).map(Sql::identifier).toArray());
   }
 }

@@ -1,6 +1,6 @@
 package org.questdbsf.overwrite;
 
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
 import java.util.List;
 import java.util.Map;
@@ -17,6 +17,8 @@ import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.overwrite.TableSwap.Party;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.TimeRanges;
 import org.slf4j.Logger;
 
 /**
@@ -32,14 +34,17 @@ public final class TableOverwrite {
   private record Changed(Party table, String how) {}
 
   private final Target target;
+  private final ReadRows read;
   private final StagingTables names;
   private final Consumer<String> notes;
   private Statements db;
   private String staging;
   private boolean unfinished;
 
-  TableOverwrite(Statements db, Target target, StagingTables names, Consumer<String> notes) {
+  TableOverwrite(
+      Statements db, Target target, ReadRows read, StagingTables names, Consumer<String> notes) {
     this.db = db;
+    this.read = read;
     this.target = target;
     this.names = names;
     this.notes = notes;
@@ -123,13 +128,29 @@ public final class TableOverwrite {
     return unfinished;
   }
 
-  /** Puts a table in the target's place. */
-  void commit(TableDescription finished) throws SqlFailure, InterruptedException {
+  /**
+   * Copies the old rows for a write that replaces them in place, without keys and without a TTL.
+   */
+  void backUp() throws SqlFailure, InterruptedException {
+    TableDescription table = target.table();
+    db.slow(
+        statement(
+                "CREATE TABLE %s AS (SELECT * FROM %s) TIMESTAMP(%s)",
+                names.backup(), table.name(), table.designated().orElseThrow())
+            + " PARTITION BY %s BYPASS WAL".formatted(table.partitionBy()));
+  }
+
+  /**
+   * Puts a table in the target's place.
+   *
+   * @param afterRename runs if the target has lost its name, if only for a moment
+   */
+  void commit(TableDescription finished, Runnable afterRename)
+      throws SqlFailure, InterruptedException {
     staging = finished.name();
-    Views views = new Views(db, target.table());
-    List<String> valid = views.valid();
     RecordedTypes.renameTable(db.server(), finished, names.table());
     target.requireSame();
+    read.requireSame(TimeRanges.all());
     db = db.briefly();
     TableSwap swap = new TableSwap(db.sql(), db.host(), names);
     Party fresh = new Party(staging, finished.id());
@@ -146,8 +167,8 @@ public final class TableOverwrite {
       unfinished = false;
     } finally {
       swap.lateTables().forEach(this::settleLateTable);
-      if (swap.hasRenamed()) { // even a rename that was undone invalidates the views
-        views.refresh(valid);
+      if (swap.hasRenamed()) {
+        afterRename.run();
       }
     }
     LOG.info("Table '{}' was overwritten on {}", names.table(), db.host());
@@ -193,7 +214,7 @@ public final class TableOverwrite {
       TableDescription now = db.require(old);
       Optional<String> change =
           db.detached(old).isEmpty()
-              ? target.change(now)
+              ? change(now)
               : Optional.of("a partition was detached meanwhile");
       if (change.isPresent()) {
         return Optional.of(new Changed(new Party(old, now.id()), change.get()));
@@ -204,6 +225,13 @@ public final class TableOverwrite {
       notes.accept("The old rows may still be in table '%s' (%s); drop it.".formatted(old, e));
     }
     return Optional.empty();
+  }
+
+  private Optional<String> change(TableDescription now) throws SqlFailure, InterruptedException {
+    if (target.isAltered(now)) {
+      return Optional.of(Target.ALTERED);
+    }
+    return read.wasWritten(now.name()) ? Optional.of(ReadRows.WRITTEN) : Optional.empty();
   }
 
   /**

@@ -41,13 +41,13 @@ final class TableSwap {
   void exchange(Party outgoing, Party incoming) throws SqlFailure, InterruptedException {
     moveAside(outgoing);
     renamed = true;
-    install(incoming, null);
+    install(incoming, outgoing, false);
   }
 
   /** After a failed exchange, gives the name back. Returns whether {@code outgoing} has it. */
   boolean undo(Party outgoing, Party incoming) throws InterruptedException {
     try {
-      return install(outgoing, incoming);
+      return install(outgoing, incoming, true);
     } catch (SqlFailure e) {
       return false;
     }
@@ -80,10 +80,12 @@ final class TableSwap {
   /**
    * Gives the table's name to {@code incoming}.
    *
-   * @param rival a table that keeps the name if it has it, or null
-   * @return false if the rival has the name
+   * @param other the table that had the name, or was to get it
+   * @param undoing whether the other keeps the name if it has it
+   * @return false if it does
    */
-  private boolean install(Party incoming, Party rival) throws SqlFailure, InterruptedException {
+  private boolean install(Party incoming, Party other, boolean undoing)
+      throws SqlFailure, InterruptedException {
     int attempt = 0;
     while (true) {
       try {
@@ -94,10 +96,12 @@ final class TableSwap {
         if (isAt(ids, names.table(), incoming)) {
           return true;
         }
-        if (rival != null && isAt(ids, names.table(), rival)) {
+        if (undoing && isAt(ids, names.table(), other)) {
           return false;
         }
-        if (!ids.containsKey(incoming.name()) || lateTables == MAX_LATE_TABLES) {
+        // If the old table has moved on, this write has stalled, and the name is another write's.
+        boolean overtaken = !undoing && !ids.containsKey(other.name());
+        if (overtaken || !ids.containsKey(incoming.name()) || lateTables == MAX_LATE_TABLES) {
           throw e;
         }
         // The server reserves the name of a new table before it lists the table.

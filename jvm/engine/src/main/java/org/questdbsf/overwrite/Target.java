@@ -1,82 +1,128 @@
 package org.questdbsf.overwrite;
 
-import static org.questdbsf.overwrite.StagingTables.statement;
+import static org.questdbsf.metadata.Sql.literal;
+import static org.questdbsf.overwrite.server.Statements.statement;
 
-import java.util.Map;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
+import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.overwrite.server.Partitions;
+import org.questdbsf.overwrite.server.Statements;
+import org.questdbsf.overwrite.server.Views;
 
 /** The table of a staged write, as it was when the write began. One thread at a time. */
 final class Target {
   /** The table's name, which a rename changes, and capacities, which the server raises itself. */
   private static final Pattern INCIDENTAL = Pattern.compile("^[^(]*| CAPACITY [0-9]+");
 
-  private static final String ALTERED = "it was altered, dropped or recreated meanwhile";
-  private static final String WRITTEN =
-      "this write reads the table, and another has changed it since that read, which this one would"
-          + " undo";
+  static final String ALTERED = "it was altered, dropped or recreated meanwhile";
 
   private final Statements db;
   private final String name;
-  private final TableDescription table;
+  private final TableDescription table; // null if the write creates it
   private final String ddl;
-  private Long readAt; // the transactions that the write's own reads have seen; null without reads
 
-  Target(Statements db, String given) throws SqlFailure, InterruptedException {
+  private Target(Statements db, String name, TableDescription table)
+      throws SqlFailure, InterruptedException {
     this.db = db;
-    this.name = db.require(given).name();
-    requireApplied(); // LIKE does not see an ALTER that is still in the log
-    this.table = db.require(name);
-    this.ddl = ddl(name);
+    this.name = name;
+    this.table = table;
+    this.ddl = table == null ? "" : ddl(name);
   }
 
+  static Target existing(Statements db, String given) throws SqlFailure, InterruptedException {
+    String name = db.require(given).name();
+    absent(db, name).requireApplied(); // LIKE does not see an ALTER that is still in the log
+    return new Target(db, name, db.require(name));
+  }
+
+  static Target absent(Statements db, String name) throws SqlFailure, InterruptedException {
+    return new Target(db, name, null);
+  }
+
+  String name() {
+    return name;
+  }
+
+  /** Null if the write creates the table. */
   TableDescription table() {
     return table;
   }
 
-  /** See {@link StagedWrite#readsTable}. */
-  void isRead(Map<String, Long> earlier) throws SqlFailure, InterruptedException {
-    readAt = db.logged(name);
-    requireApplied();
-    if (!Map.of(table.identity(), readAt).entrySet().containsAll(earlier.entrySet())) {
-      throw unchanged(
-          WRITTEN
-              + ". Spark keeps the rows of that read, so unpersist the DataFrame and load it"
-              + " again");
-    }
+  Partitions partitions() {
+    return new Partitions(db, table);
   }
 
-  /** Throws if the table has another definition by now, or other rows than the write has read. */
+  boolean hasHours() {
+    return partitions().areHours();
+  }
+
+  /** Whether its keys keep the first row, and not the last. */
+  boolean skipsKeys() {
+    return ServerTables.skipsKeys(ddl);
+  }
+
+  /** Whether a row is known to replace the one with its keys. */
+  boolean upserts() {
+    return !table.dedupKeys().isEmpty() && !ddl.isEmpty() && !skipsKeys();
+  }
+
+  /** What belongs to the table, and does not pass to another that takes its name. */
+  List<String> belongings(Views views) throws SqlFailure, InterruptedException {
+    List<String> found = new ArrayList<>();
+    if (db.release().mayHavePolicies()) {
+      found.add("its grants");
+    }
+    String clauses = ddl.substring(ddl.indexOf("\n)") + 1); // after the columns and their names
+    if (clauses.contains("IN VOLUME ")) {
+      found.add("its place on a volume");
+    }
+    if (clauses.contains("STORAGE POLICY")) {
+      found.add("its storage policy");
+    }
+    views
+        .live(name)
+        .ifPresentOrElse(
+            live -> live.forEach(view -> found.add("its live view '" + view + "'")),
+            () -> found.add("any live views"));
+    return found;
+  }
+
+  /** Whether another table is known to have the same definition. */
+  boolean isLike(String other) throws SqlFailure, InterruptedException {
+    return !ddl.isEmpty() && ddl(other).equals(ddl);
+  }
+
+  /** Throws if the table has another definition by now, or applies nothing. */
   void requireSame() throws SqlFailure, InterruptedException {
     requireApplied();
-    Optional<String> change = change(db.find(name).orElse(null));
-    if (change.isPresent()) {
-      throw unchanged(change.get());
+    TableDescription now = db.find(name).orElse(null);
+    if (isAltered(now)) {
+      throw unchanged(ALTERED);
     }
   }
 
-  /** What has changed, if anything has. The table may have another name by now. */
-  Optional<String> change(TableDescription now) throws SqlFailure, InterruptedException {
-    if (now == null
+  /** The table may have another name by now. */
+  boolean isAltered(TableDescription now) throws SqlFailure, InterruptedException {
+    return now == null
         || now.id() != table.id()
         || !now.columns().equals(table.columns())
         || !now.dedupKeys().equals(table.dedupKeys())
         || !now.ttl().equals(table.ttl())
-        || !ddl(now.name()).equals(ddl)) {
-      return Optional.of(ALTERED);
+        || !ddl(now.name()).equals(ddl);
+  }
+
+  /** A suspended table would take a change, and apply it whenever it is resumed. */
+  void requireRunning() throws SqlFailure, InterruptedException {
+    if (!db.rows("SELECT 1 FROM wal_tables() WHERE suspended AND name = " + literal(name))
+        .isEmpty()) {
+      throw unchanged(ErrorCode.TABLE_SUSPENDED, "it is suspended, so first run " + resume(), null);
     }
-    // A rename is a transaction too, but belongs to no writer's log.
-    String later =
-        Statements.call("wal_transactions", now.name())
-            + " WHERE walId > 0 AND sequencerTxn > "
-            + readAt;
-    return readAt != null && db.logged(now.name()) != readAt && db.count(later) > 0
-        ? Optional.of(WRITTEN)
-        : Optional.empty();
   }
 
   /** The table's log may hold an ALTER that was acknowledged, and that no query shows yet. */
@@ -85,22 +131,16 @@ final class Target {
       throw unchanged(
           "the server does not apply its write-ahead log, which may hold an ALTER TABLE. If it is"
               + " suspended, run "
-              + statement("ALTER TABLE %s RESUME WAL", name));
+              + resume());
     }
   }
 
-  /** A table's definition with indexes and parameters; empty if this user may not see it. */
+  private String resume() {
+    return statement("ALTER TABLE %s RESUME WAL", name);
+  }
+
   private String ddl(String of) throws SqlFailure, InterruptedException {
-    try {
-      return INCIDENTAL
-          .matcher(db.rows(statement("SHOW CREATE TABLE %s", of)).get(0).get(0).toString())
-          .replaceAll("");
-    } catch (SqlFailure e) {
-      if (e.isPermanent()) {
-        return "";
-      }
-      throw e;
-    }
+    return INCIDENTAL.matcher(ServerTables.definition(db.sql(), db.host(), of)).replaceAll("");
   }
 
   /** The error of a write that has failed before it touched the table. */
@@ -109,10 +149,8 @@ final class Target {
   }
 
   SfException unchanged(ErrorCode code, String why, Throwable cause) {
+    String outcome = table == null ? "was not created" : "was not changed and keeps its rows";
     return new SfException(
-        code,
-        "table '%s' was not changed and keeps its rows: %s. Run the write again."
-            .formatted(name, why),
-        cause);
+        code, "table '%s' %s: %s. Run the write again.".formatted(name, outcome, why), cause);
   }
 }

@@ -9,7 +9,7 @@ import org.questdbsf.net.sql.SqlResult;
 /**
  * How a table is stored, as far as that changes the way in which a server evaluates a filter.
  *
- * @param parquet whether a partition is stored as Parquet
+ * @param parquet whether a partition is stored as Parquet, as one in cold storage is
  * @param unknown whether the server reports something about the table with which no filter was
  *     tested, such as a new kind of index
  */
@@ -31,7 +31,8 @@ public record TableFeatures(boolean parquet, boolean unknown) {
 
   private static final Set<String> OF_PARTITIONS =
       Set.of(
-          "readOnly active attached detached attachable hasParquetGenerated isParquet".split(" "));
+          "readOnly active attached detached attachable hasParquetGenerated isParquet isRemotelyServed"
+              .split(" "));
 
   /** Reads the result of {@code table_columns()}. */
   static TableFeatures ofColumns(SqlResult columns) {
@@ -53,7 +54,9 @@ public record TableFeatures(boolean parquet, boolean unknown) {
 
   /** The features of a partition that has these flags set. */
   static TableFeatures ofFlags(List<String> flags) {
-    return new TableFeatures(flags.contains("isParquet"), !OF_PARTITIONS.containsAll(flags));
+    return new TableFeatures(
+        flags.contains("isParquet") || flags.contains("isRemotelyServed"),
+        !OF_PARTITIONS.containsAll(flags));
   }
 
   TableFeatures or(TableFeatures other) {

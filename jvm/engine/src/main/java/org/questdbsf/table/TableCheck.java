@@ -394,6 +394,7 @@ public final class TableCheck implements AdmissionCheck {
         isFresh ? TableState.of(table, null).with(table.besideRecord() ? null : Map.of()) : seen;
     known.put(endpoint, spec, state);
     TableCompatibility.verify(endpoint, spec, table);
+    TableCompatibility.verifyUpserts(sql, endpoint, spec, table);
     own.unrecorded |= repairs || byServer;
     record(endpoint, own, spec, table);
     own.unprovenOn.remove(endpoint);

@@ -7,9 +7,14 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import org.questdbsf.error.ErrorCode;
+import org.questdbsf.metadata.ServerTables;
+import org.questdbsf.metadata.Sql;
+import org.questdbsf.metadata.TableCache;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.metadata.TableState;
 import org.questdbsf.net.Endpoint;
+import org.questdbsf.net.sql.SqlFailure;
+import org.questdbsf.net.sql.SqlOverHttp;
 import org.questdbsf.qwp.Names;
 
 /** Compares a table with its requirements. Every mismatch is terminal, because it will persist. */
@@ -62,6 +67,29 @@ public final class TableCompatibility {
         keys(spec, facts, problems);
       }
       refuse(endpoint, facts.name(), problems);
+    }
+  }
+
+  /** Refuses DEDUP SKIP KEYS where a later row must replace an earlier one. */
+  static void verifyUpserts(
+      SqlOverHttp sql, Endpoint endpoint, TableSpec spec, TableDescription facts)
+      throws AdmissionDenied, InterruptedException {
+    try {
+      if ((spec.requireUpsert() || !spec.updateKeys().isEmpty())
+          && TableCache.of(sql, endpoint).release().maySkipKeys()
+          && ServerTables.skipsKeys(ServerTables.definition(sql, endpoint, facts.name()))) {
+        String problem =
+            "it has DEDUP SKIP KEYS, which keep the first row of a key, but update mode and"
+                + " version_column need the last; run ALTER TABLE %s DEDUP ENABLE %s";
+        refuse(
+            endpoint,
+            facts.name(),
+            List.of(
+                problem.formatted(
+                    Sql.identifier(facts.name()), TableDdl.upsertKeys(facts.dedupKeys()))));
+      }
+    } catch (SqlFailure e) {
+      throw TableCheck.retry(endpoint, spec, e);
     }
   }
 

@@ -24,6 +24,7 @@ import org.questdbsf.qwp.QwpType;
  * @param dedupKeys keys that {@code createDdl} gives the table; an existing table with different
  *     keys causes a warning
  * @param requireDedup whether a table without dedup keys is refused
+ * @param requireUpsert whether a table that keeps the first row of a key is refused
  * @param updateKeys the exact keys that the table must have; empty to accept any
  * @param onMissing how to handle a missing table
  * @param rules how the values meet the columns
@@ -41,6 +42,7 @@ public record TableSpec(
     String createDdl,
     List<String> dedupKeys,
     boolean requireDedup,
+    boolean requireUpsert,
     List<String> updateKeys,
     OnMissingTable onMissing,
     ConversionRules rules,
@@ -167,6 +169,7 @@ public record TableSpec(
         createDdl,
         dedupKeys,
         requireDedup,
+        requireUpsert,
         updateKeys,
         onMissing,
         rules,
@@ -206,6 +209,7 @@ public record TableSpec(
     String ttl;
     private List<String> dedupKeys = List.of();
     private boolean requireDedup;
+    private boolean requireUpsert;
     private boolean mustExist;
     private List<String> updateKeys = List.of();
     private OnMissingTable onMissing = OnMissingTable.FAIL;
@@ -253,6 +257,11 @@ public record TableSpec(
 
     public Builder dedupKeys(List<String> keys) {
       this.dedupKeys = keys;
+      return this;
+    }
+
+    public Builder requireUpsert(boolean on) {
+      this.requireUpsert = on;
       return this;
     }
 
@@ -307,6 +316,7 @@ public record TableSpec(
           ddl,
           keys,
           requireDedup,
+          requireUpsert,
           updateKeys,
           onMissing,
           rules,

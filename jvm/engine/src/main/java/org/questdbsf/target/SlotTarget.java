@@ -261,6 +261,7 @@ public record SlotTarget(
         map.get(prefix + "ddl"),
         names(required(map, prefix + "dedup_keys")),
         Boolean.parseBoolean(required(map, prefix + "require_dedup")),
+        false, // only version_column asks for it, and that cannot use a slot
         names(required(map, prefix + "update_keys")),
         onMissing,
         readRules(prefix + RULES, map, plain),

@@ -6,6 +6,7 @@ import static org.questdbsf.spark.internals.TableNames.PUBLIC;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchNamespaceException;
@@ -18,6 +19,7 @@ import org.apache.spark.sql.connector.catalog.StagingTableCatalog;
 import org.apache.spark.sql.connector.catalog.SupportsNamespaces;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableChange;
+import org.apache.spark.sql.connector.catalog.TableWritePrivilege;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.sql.util.CaseInsensitiveStringMap;
@@ -26,6 +28,7 @@ import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
+import org.questdbsf.overwrite.TableCreation;
 import org.questdbsf.overwrite.TableOverwrite;
 import org.questdbsf.spark.catalog.CachedTables;
 import org.questdbsf.spark.catalog.CatalogOptions;
@@ -87,6 +90,28 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
             .orElseThrow(() -> new NoSuchTableException(table));
     cached.loaded(read.described().name(), table);
     return new CatalogTable(cached, table, options, read);
+  }
+
+  /**
+   * Spark 3.5.3 and later call this for the target of a write. A second {@code saveAsTable} must
+   * see the table of the first, which has its name only when that has ended.
+   */
+  @Override
+  public Table loadTable(Identifier table, Set<TableWritePrivilege> privileges)
+      throws NoSuchTableException {
+    try {
+      return loadTable(table);
+    } catch (NoSuchTableException e) {
+      if (namespaceExists(table.namespace())
+          && raised(
+              () ->
+                  options
+                      .server()
+                      .run((sql, host) -> TableCreation.await(sql, host, table.name())))) {
+        return loadTable(table);
+      }
+      throw e;
+    }
   }
 
   /** Spark calls this for REFRESH TABLE, and itself refreshes only the name in the statement. */
@@ -163,7 +188,7 @@ public final class QuestDbCatalog implements StagingTableCatalog, SupportsNamesp
       Map<String, String> properties,
       TableDescription replaced) {
     Map<String, String> definition =
-        raised(() -> TableProperties.options(partitioning, properties));
+        raised(() -> TableProperties.options(schema, partitioning, properties));
     return new PendingTable(
         cached,
         options,

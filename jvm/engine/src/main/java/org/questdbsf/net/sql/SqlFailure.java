@@ -185,6 +185,11 @@ public final class SqlFailure extends Exception {
     return PREFIX.matcher(rawText()).replaceFirst("");
   }
 
+  /** Whether the server is too old for a function of the statement. */
+  public boolean isUnknownFunction() {
+    return source == Source.QUESTDB && reason().startsWith("unknown function name");
+  }
+
   /** Whether the error reports that the table does not exist. */
   public boolean isTableMissing() {
     return source == Source.QUESTDB && rawText().startsWith("table does not exist");

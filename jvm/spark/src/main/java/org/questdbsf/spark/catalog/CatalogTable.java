@@ -1,5 +1,6 @@
 package org.questdbsf.spark.catalog;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -27,6 +28,7 @@ import org.questdbsf.spark.internals.Answer;
 import org.questdbsf.spark.internals.TableNames;
 import org.questdbsf.spark.internals.WritePlan;
 import org.questdbsf.spark.internals.WriteTarget;
+import org.questdbsf.spark.internals.WriteTarget.PlannedTable;
 import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 import org.questdbsf.spark.options.SfOptions;
@@ -146,6 +148,11 @@ public final class CatalogTable
   }
 
   @Override
+  public List<String> keys() {
+    return table.dedupKeys();
+  }
+
+  @Override
   public ReadTable readTable() {
     return read;
   }
@@ -177,9 +184,12 @@ public final class CatalogTable
     if (asked instanceof Replaced.All) {
       return OverwriteMode.of(ofWrite, byMode && table.partitionBy().equals("WEEK"));
     }
-    return asked instanceof Replaced.Touched && byMode && plan.byName() == Answer.NO
+    if (!(asked instanceof Replaced.Touched)) {
+      return asked;
+    }
+    return byMode && plan.byName() == Answer.NO
         ? OverwriteMode.of(ofWrite, true)
-        : asked;
+        : OverwriteMode.dynamic(ofWrite);
   }
 
   @Override
@@ -228,13 +238,33 @@ public final class CatalogTable
     return new SfTable(session, rows, insertion().options(rows, ofWrite, streaming));
   }
 
-  /** Runs DELETE and TRUNCATE TABLE. */
+  /** As {@link #sink}, for a staging table. A slot's rows would outlive its name. */
+  SfTable sinkWithoutSlots(StructType rows, Map<String, String> ofWrite) {
+    return new SfTable(session, rows, insertion().options(rows, ofWrite, false).withoutSlots());
+  }
+
   @Override
   public void deleteWhere(Predicate[] conditions) {
+    delete(conditions, true);
+  }
+
+  /** Whoever empties a table means to empty its views. */
+  @Override
+  public boolean truncateTable() {
+    delete(new Predicate[0], false);
+    return true;
+  }
+
+  private void delete(Predicate[] conditions, boolean savesHistory) {
     Replacement.run(
         table.name(),
         () ->
-            Replacement.prepared(options, changeable(table), Map.of(), where(conditions)).delete());
+            Replacement.prepared(options, changeable(table), Map.of(), where(conditions))
+                .delete(
+                    savesHistory
+                        && options
+                            .forWrite(table.name(), Map.of(), false)
+                            .on(SfOption.SAVE_VIEW_HISTORY)));
     committed(false);
   }
 

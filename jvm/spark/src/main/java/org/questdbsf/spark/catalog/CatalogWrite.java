@@ -76,7 +76,7 @@ final class CatalogWrite
 
   @Override
   public WriteBuilder overwriteDynamicPartitions() {
-    return replacing(new Replaced.Touched(Sessions.zone()));
+    return replacing(new Replaced.Touched(Sessions.zone(), Replaced.Column.OF_TABLE));
   }
 
   private WriteBuilder replacing(Replaced rows) {

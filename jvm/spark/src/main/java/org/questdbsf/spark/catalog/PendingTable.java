@@ -38,10 +38,10 @@ import org.questdbsf.spark.write.VersionOrder;
 import org.slf4j.Logger;
 
 /**
- * The target of CREATE TABLE AS SELECT or of REPLACE. A new table is created when its write begins,
- * because only then are the options of {@code saveAsTable} known; it is dropped if the write fails.
- * Spark's own REPLACE would drop the old table first. Here it is the sink's overwrite or a {@link
- * Replacement}, and is refused if the statement contradicts the table.
+ * The target of CREATE TABLE AS SELECT or of REPLACE. A new table is defined when its write begins,
+ * because only then are the options of {@code saveAsTable} known. It gets its name when the write
+ * has succeeded. Spark's own REPLACE would drop the old table first. Here it is the sink's
+ * overwrite or a {@link Replacement}, and is refused if the statement contradicts the table.
  */
 public final class PendingTable implements StagedTable, WriteTarget, CatalogWrite.Target {
   private static final Logger LOG = EscapingLogger.of(PendingTable.class);
@@ -52,6 +52,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   private static final String TRIED = "__time_was_tried";
 
   private final SparkSession session = SparkSession.active();
+  private final boolean ifAbsent = PlanLookup.ignoresExisting();
   private final CachedTables cached;
   private final CatalogOptions options;
   private final Identifier spelling;
@@ -62,12 +63,11 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   private boolean orCreates;
   private Answer replacesAll = Answer.YES; // unless the write's option says otherwise
   private TableDescription created;
-  private StagedWrite replacement; // null unless the table gets a new definition
+  private StagedWrite replacement; // null unless the table is new, or gets a new definition
   private SfWrite write;
   private Dataset<?> rows; // null if there are none, or Spark does not show them
   private Map<String, String> given;
   private TableDefinition definition;
-  private boolean overwrite;
   private TimeTrial trial;
 
   public PendingTable(
@@ -144,28 +144,34 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
   public SfWrite open(LogicalWriteInfo info, WritePlan plan, Replaced asked, boolean streaming) {
     given = stated(info.options());
     SfOptions ofWrite = options.forWrite(name, given, false);
-    // A first run is staged like later ones, so that it stores each row once and keeps others'
-    // days.
-    boolean staged = replaced != null || (orCreates && !ofWrite.isSet(SfOption.SF_DIR));
+    boolean bySession = !ofWrite.isSet(SfOption.PARTITION_OVERWRITE_MODE);
+    boolean replaces = replaced != null || (orCreates && !ofWrite.isSet(SfOption.SF_DIR));
     Replaced removed =
-        staged
-            ? OverwriteMode.of(
-                ofWrite, !ofWrite.isSet(SfOption.PARTITION_OVERWRITE_MODE) && isDynamicSave())
-            : null;
+        replaces ? OverwriteMode.of(ofWrite, bySession && isDynamicSave()) : new Replaced.All();
+    if (removed instanceof Replaced.Touched touched
+        && bySession
+        && touched.column() == Replaced.Column.OF_TABLE) {
+      removed = new Replaced.Touched(touched.days(), Replaced.Column.UNNAMED);
+    }
     TableDescription target = replaced;
     if (replaced == null || removed instanceof Replaced.All) {
       rows = plan.rows().get().orElse(null);
       define(info.schema());
-      target = replaced != null && changesOnlyRows() ? replaced : create(plan);
+      // The dynamic mode creates its table empty, because other jobs may bring their days at once.
+      target =
+          replaced != null && changesOnlyRows()
+              ? replaced
+              : create(plan, removed instanceof Replaced.All);
     }
-    if (replaced == null && staged) {
+    CatalogTable table = new CatalogTable(cached, spelling, options, target);
+    if (replaced == null) {
       given.put(SfOption.ALLOW_TRUNCATE.key(), "on");
     }
-    overwrite = removed != null;
     SfTable sink =
-        new CatalogTable(cached, spelling, options, target).sink(info.schema(), given, false);
-    write =
-        new SfWrite(sink, info.queryId(), info.schema(), plan, removed).into(replacement).counted();
+        replaced == null
+            ? table.sinkWithoutSlots(info.schema(), given)
+            : table.sink(info.schema(), given, false);
+    write = new SfWrite(sink, info.queryId(), info.schema(), plan, removed).into(replacement);
     return write;
   }
 
@@ -189,7 +195,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     if (definition == null) {
       return batch;
     }
-    trial = definition.trial().map(bounds -> new TimeTrial(batch, bounds, overwrite)).orElse(null);
+    trial = definition.trial().map(bounds -> new TimeTrial(batch, bounds)).orElse(null);
     if (trial == null) {
       definition.logChoice();
     }
@@ -223,8 +229,8 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
             .equals(options.server().run((sql, host) -> RecordedTypes.of(sql, host, replaced)));
   }
 
-  /** Creates the new table, or the staging table of a REPLACE. */
-  private TableDescription create(WritePlan plan) {
+  /** Creates the new table, under its own name or that of a staging table. */
+  private TableDescription create(WritePlan plan, boolean staged) {
     ServerTables server = options.server();
     if (replaced != null) {
       Replacement.run(
@@ -238,9 +244,18 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
           });
       return CatalogTable.require(server, replacement.staging());
     }
-    server.execute(definition.statement(name));
-    created = CatalogTable.require(server, name);
-    RecordedTypes.record(server, name, definition.typesToRecord());
+    if (staged) {
+      Replacement.run(
+          name,
+          () -> {
+            replacement = Replacement.creating(options, name, ifAbsent);
+            replacement.create(definition.statement(replacement.staging()));
+          });
+    } else {
+      server.execute(definition.statement(name));
+    }
+    created = CatalogTable.require(server, staged ? replacement.staging() : name);
+    definition.record(server, created, null);
     return created;
   }
 
@@ -264,7 +279,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         given = stated(Map.of());
         define(schema);
         definition.checkNulls();
-        create(null);
+        create(null, false);
       }
       if (write == null || trial != null) {
         definition.logChoice();
@@ -287,7 +302,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
         .options(given)
         .option(TRIED, "true")
         .option(SfOption.PARTITION_OVERWRITE_MODE.key(), "static")
-        .mode(replaced == null ? "error" : "overwrite")
+        .mode(replaced != null ? "overwrite" : ifAbsent ? "ignore" : "error")
         .saveAsTable(TableProperties.quoted(cached.catalog()) + "." + TableProperties.quoted(name));
   }
 
@@ -296,11 +311,7 @@ public final class PendingTable implements StagedTable, WriteTarget, CatalogWrit
     if (replacement != null) {
       replacement.close();
     } else if (created != null) {
-      long own = write == null ? 0 : write.appended();
-      // Fewer rows may hide another job's. A statement that starts again needs the name all the
-      // same.
-      boolean restarts = trial != null && trial.failed();
-      new Rollback(options.server(), created).run(found -> restarts ? found <= own : found == own);
+      new Rollback(options.server(), created).run();
     }
   }
 }

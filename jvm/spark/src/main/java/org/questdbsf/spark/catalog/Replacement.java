@@ -15,7 +15,8 @@ import org.questdbsf.spark.options.OptionRules;
 import org.questdbsf.spark.options.SfOption;
 
 /**
- * The staged writes that the catalog begins itself: a DELETE, and a REPLACE with a new definition.
+ * The staged writes that the catalog begins itself: a DELETE, a CREATE TABLE AS SELECT, and a
+ * REPLACE with a new definition.
  */
 final class Replacement {
   private Replacement() {}
@@ -54,6 +55,15 @@ final class Replacement {
     return write;
   }
 
+  /** Prepares the write of a CREATE TABLE AS SELECT. */
+  static StagedWrite creating(CatalogOptions catalog, String table, boolean ifAbsent)
+      throws InterruptedException {
+    StagedWrite write =
+        StagedWrite.creating(catalog.connection(), table, ifAbsent, ServerTables.TIMEOUT_MILLIS);
+    write.prepare();
+    return write;
+  }
+
   /**
    * Creates the staging table with a new definition, and with the indexes that it still can have.
    */
@@ -72,6 +82,6 @@ final class Replacement {
       }
     }
     RecordedTypes.forget(server, created, created.columns().keySet());
-    RecordedTypes.record(server, staging, definition.typesToRecord());
+    definition.record(server, created, replaced);
   }
 }

@@ -18,6 +18,7 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.HiddenTime;
 import org.questdbsf.metadata.RecordedType;
+import org.questdbsf.metadata.RecordedTypes;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableColumns;
 import org.questdbsf.metadata.TableDescription;
@@ -138,6 +139,16 @@ public final class TableDefinition {
   public void logChoice() {
     if (choice != null) {
       choice.log(options);
+    }
+  }
+
+  /** Records the new table's Spark types, and whether its time was guessed. */
+  void record(ServerTables server, TableDescription created, TableDescription replaced) {
+    RecordedTypes.record(server, created.name(), typesToRecord());
+    boolean keepsTime = replaced != null && replaced.designated().equals(created.designated());
+    if (options.on(SfOption.RECORD_TYPES) && !(keepsTime && choice != null)) {
+      RecordedTypes.recordGuess(
+          server, created, choice != null && !HiddenTime.hides(created.designated()));
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.apache.spark.sql.connector.expressions.Expressions;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.types.DataType;
+import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
 import org.questdbsf.error.ErrorCode;
@@ -51,7 +52,8 @@ public final class TableProperties {
   private TableProperties() {}
 
   /** Returns the sink's options for the clauses of a CREATE TABLE. */
-  public static Map<String, String> options(Transform[] partitioning, Map<String, String> given) {
+  public static Map<String, String> options(
+      StructType schema, Transform[] partitioning, Map<String, String> given) {
     Map<String, String> options = CatalogOptions.lowerCase(given);
     // Spark passes each entry of OPTIONS twice, once with this prefix.
     options.keySet().removeIf(key -> IGNORED.contains(key) || key.startsWith("option."));
@@ -64,18 +66,31 @@ public final class TableProperties {
       }
     }
     for (Transform transform : partitioning) {
-      String unit = UNITS.get(transform.name());
+      String unit = isDate(schema, transform) ? "DAY" : UNITS.get(transform.name());
       if (unit == null || partitioning.length > 1) {
         throw OptionRules.unsupported(
-            ("Cannot partition by %s: QuestDB partitions by its designated timestamp alone. Use"
-                    + " one of hours(ts), days(ts), months(ts) and years(ts), or set timestamp and"
-                    + " partition_by.")
+            ("Cannot partition by %s: QuestDB partitions by its designated timestamp alone. Use one"
+                 + " column of dates, or one of hours(ts), days(ts), months(ts) and years(ts), or"
+                 + " set timestamp and partition_by.")
                 .formatted(transform.describe()));
       }
       agree(options, "timestamp", String.join(".", transform.references()[0].fieldNames()));
       agree(options, "partition_by", unit);
     }
     return options;
+  }
+
+  /** A column of dates is its own days. */
+  private static boolean isDate(StructType schema, Transform transform) {
+    return transform.name().equals("identity")
+        && Stream.of(schema.fields())
+            .anyMatch(
+                field ->
+                    field.dataType().equals(DataTypes.DateType)
+                        && field
+                            .name()
+                            .equalsIgnoreCase(
+                                String.join(".", transform.references()[0].fieldNames())));
   }
 
   private static void agree(Map<String, String> options, String key, String value) {

@@ -19,7 +19,7 @@ import org.apache.spark.sql.types.DataTypes;
 import org.questdbsf.error.Escaping;
 import org.questdbsf.error.SfException;
 import org.questdbsf.metadata.TableDescription;
-import org.questdbsf.overwrite.TimeRanges;
+import org.questdbsf.overwrite.server.TimeRanges;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.options.OptionRules;

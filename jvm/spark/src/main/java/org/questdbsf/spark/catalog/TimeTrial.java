@@ -33,19 +33,15 @@ final class TimeTrial implements BatchWrite {
 
   private final BatchWrite write;
   private final Bounds bounds;
-  private final boolean overwrites;
   private final LongAccumulator unfit = SparkSession.active().sparkContext().longAccumulator();
   private boolean failed;
 
-  TimeTrial(BatchWrite write, Bounds bounds, boolean overwrites) {
+  TimeTrial(BatchWrite write, Bounds bounds) {
     this.write = write;
     this.bounds = bounds;
-    this.overwrites = overwrites;
   }
 
-  /**
-   * Whether the write has ended without some of its rows. An overwrite has then changed nothing.
-   */
+  /** Whether the write has ended without some of its rows. It has then changed nothing. */
   boolean failed() {
     return failed;
   }
@@ -63,7 +59,7 @@ final class TimeTrial implements BatchWrite {
   @Override
   public void commit(WriterCommitMessage[] messages) {
     failed = !unfit.isZero();
-    if (failed && overwrites) {
+    if (failed) {
       abort(messages);
     } else {
       write.commit(messages);

@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.JobFailed;
 import org.apache.spark.scheduler.SparkListener;
@@ -42,13 +41,6 @@ public final class BatchJob {
   /** The job property that holds the id of the write. */
   private static final String WRITE_ID = "questdb-sf.write";
 
-  /**
-   * The job property that holds the id of a write whose failed tasks must count their stored rows.
-   */
-  public static final String COUNTED = "questdb-sf.counted";
-
-  private static final String UNCHANGED = "The table is unchanged.";
-
   /** How long to wait for the job's end event, which may be lost or never come. */
   private static final long CAUSE_TIMEOUT_SECONDS = 30;
 
@@ -65,7 +57,6 @@ public final class BatchJob {
   private final JobListener listener = new JobListener();
   private final StagedWrite staged; // null for a plain append
   private String commitFailure;
-  private boolean counted;
 
   private BatchJob(SparkContext context, QueryRegistry registry, WriteRun run, StagedWrite staged) {
     this.staged = staged;
@@ -111,7 +102,7 @@ public final class BatchJob {
     if (staged != null) {
       listener.awaitTasks();
       staged.close();
-      LOG.warn("{} failed. {}", this, commitFailure == null ? UNCHANGED : commitFailure);
+      LOG.warn("{} failed. {}", this, commitFailure == null ? untouched() : commitFailure);
     } else {
       LOG.warn(
           "{} failed. {} rows of finished tasks are {}, and possibly rows of unfinished tasks. A"
@@ -125,19 +116,6 @@ public final class BatchJob {
     // Run off the listener bus: its thread cannot remove a listener while Spark stops.
     listener.cause.thenAcceptAsync(
         cause -> failed(commitFailure == null ? cause : commitFailure, summary));
-  }
-
-  /**
-   * Makes the job's end wait for its killed tasks, for a bounded time, and count their rows too.
-   */
-  public void countStored() {
-    counted = true;
-    context.setLocalProperty(COUNTED, queryId);
-  }
-
-  /** The rows that all attempts of its tasks are known to have stored. */
-  public long stored() {
-    return listener.stored.get();
   }
 
   /** In {@code foreachBatch}, waits out an outage before the job takes any core. Blocking. */
@@ -157,6 +135,7 @@ public final class BatchJob {
   /** Creates the staging table before the job begins. Blocking. */
   public void stage() {
     try {
+      staged.warnThrough(warning -> registry.warn(run, warning));
       staged.open();
     } catch (InterruptedException | RuntimeException e) {
       staged.close();
@@ -198,23 +177,21 @@ public final class BatchJob {
     String outcome =
         staged == null
             ? " Written before the failure: " + summary.describe()
-            : commitFailure == null ? " " + UNCHANGED : "";
+            : commitFailure == null ? " " + untouched() : "";
     registry.end(run, SfEvent.Kind.FAILED, text + outcome + notes(" "), summary);
   }
 
-  /**
-   * The tables that a staged write has left or found, after a separator; empty if there are none.
-   */
+  private String untouched() {
+    return staged.creates() ? "The table was not created." : "The table is unchanged.";
+  }
+
+  /** The warnings of a staged write, after a separator; empty if there are none. */
   private String notes(String separator) {
     List<String> notes = staged == null ? List.of() : staged.notes();
     return notes.isEmpty() ? "" : separator + String.join(" ", notes);
   }
 
   private void ended() {
-    if (counted) {
-      listener.awaitTasks();
-      context.setLocalProperty(COUNTED, null);
-    }
     run.closeGate();
     context.setLocalProperty(WRITE_ID, null);
   }
@@ -244,7 +221,6 @@ public final class BatchJob {
     private final CountDownLatch tasksEnded = new CountDownLatch(1);
     private final Set<Integer> stages = new HashSet<>();
     private final Set<Long> running = new HashSet<>();
-    private final AtomicLong stored = new AtomicLong();
     private int job = -1; // none yet; the bus calls from one thread
 
     /** Waits, for a bounded time, until the job has ended and none of its tasks runs. */
@@ -274,9 +250,7 @@ public final class BatchJob {
 
     @Override
     public void onTaskEnd(SparkListenerTaskEnd end) {
-      if (running.remove(end.taskInfo().taskId()) && end.taskMetrics() != null) {
-        stored.addAndGet(end.taskMetrics().outputMetrics().recordsWritten());
-      }
+      running.remove(end.taskInfo().taskId());
       checkTasks();
     }
 

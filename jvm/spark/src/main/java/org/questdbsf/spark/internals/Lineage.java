@@ -64,6 +64,15 @@ final class Lineage {
                     : Hook.LINEAGE.attempt(() -> withScans(session, rows, reads)));
   }
 
+  /** The reads of a plan whose scans are built; null if there may be others. */
+  static List<Reading> ofOptimized(LogicalPlan plan) {
+    List<Reading> all = of(plan).map(ArrayList::new).orElse(null);
+    if (all != null) {
+      Trees.nodes(plan).forEach(node -> addScans(node, all));
+    }
+    return all;
+  }
+
   private static List<Reading> withScans(
       SparkSession session, Hook.Use<Dataset<?>> rows, List<Reading> reads)
       throws ReflectiveOperationException {

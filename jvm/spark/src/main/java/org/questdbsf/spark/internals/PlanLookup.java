@@ -1,7 +1,9 @@
 package org.questdbsf.spark.internals;
 
+import java.util.List;
 import java.util.Optional;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.write.LogicalWriteInfo;
@@ -60,6 +62,27 @@ public final class PlanLookup {
                           .isDefined());
             })
         .orElse(Answer.UNKNOWN);
+  }
+
+  /** Whether this thread's CREATE TABLE AS SELECT is known to say IF NOT EXISTS. */
+  public static boolean ignoresExisting() {
+    return Hook.STATEMENT
+        .attempt(
+            () -> {
+              QueryExecution running = running(SparkSession.active());
+              return running != null
+                  && running.analyzed() instanceof CreateTableAsSelect create
+                  && create.ignoreIfExists();
+            })
+        .orElse(false);
+  }
+
+  /** The reads of this thread's statement, with the filters that Spark has pushed into them. */
+  public static Optional<List<Reading>> scans() {
+    return Hook.STATEMENT
+        .attempt(() -> running(SparkSession.active()))
+        .flatMap(
+            running -> Hook.LINEAGE.attempt(() -> Lineage.ofOptimized(running.optimizedPlan())));
   }
 
   private static QueryExecution running(SparkSession session) {

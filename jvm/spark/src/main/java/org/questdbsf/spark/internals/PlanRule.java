@@ -1,8 +1,11 @@
 package org.questdbsf.spark.internals;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.expressions.Expression;
+import org.apache.spark.sql.catalyst.plans.logical.DeleteFromTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.connector.catalog.Table;
@@ -21,6 +24,10 @@ final class PlanRule {
     if (node instanceof V2WriteCommand command) {
       return planned(node, () -> WritePlan.of(session, command));
     }
+    if (node instanceof DeleteFromTable delete
+        && Trees.nodes(delete.table()).stream().anyMatch(part -> tableOf(part).isPresent())) {
+      return Trees.mapExpressions(node, PlanRule::inlined);
+    }
     if (node instanceof WriteToMicroBatchDataSource batch) {
       return planned(
           node,
@@ -33,6 +40,26 @@ final class PlanRule {
                       Streams.isRealTime(session, batch.queryId()))));
     }
     return MultiInsert.is(node) ? Trees.mapChildren(node, child -> apply(session, child)) : node;
+  }
+
+  /**
+   * Spark 4 computes the value of a BETWEEN once, in a projection that it cannot plan below a
+   * DELETE. This puts that value back where it is used.
+   */
+  private static Expression inlined(Expression part) {
+    List<Expression> children = Trees.children(part);
+    if (isA(part, "Between")) {
+      return children.get(0);
+    }
+    if (!isA(part, "With") || children.size() != 2) {
+      return part;
+    }
+    Expression value = Trees.children(children.get(1)).get(0);
+    return Trees.mapUp(children.get(0), use -> isA(use, "CommonExpressionRef") ? value : use);
+  }
+
+  private static boolean isA(Expression part, String name) {
+    return part.nodeName().equals(name); // Spark 3.5 lacks the classes
   }
 
   /** A write has its table before its query: in a relation, or in older micro-batches by itself. */

@@ -55,9 +55,15 @@ final class SessionRules {
       PlanRule.tableOf(node)
           .ifPresent(
               table -> {
+                String advice =
+                    table.keys().isEmpty()
+                        ? "Give the table dedup_keys and use INSERT INTO: a row then replaces the"
+                            + " one with its time and keys"
+                        : "Use INSERT INTO, or dbt's strategy append: a row replaces the one with"
+                            + " its dedup_keys "
+                            + table.keys();
                 throw table.unsupported(
-                    "Cannot run %s on %s. Give the table dedup_keys and use INSERT INTO: a row then replaces the one with its time and keys."
-                        .formatted(statement, table.name()));
+                    "Cannot run %s on %s. %s.".formatted(statement, table.name(), advice));
               });
     }
   }

@@ -28,7 +28,7 @@ final class Trees {
     return node.mapExpressions(e -> mapUp(e, change));
   }
 
-  private static Expression mapUp(Expression expression, UnaryOperator<Expression> change) {
+  static Expression mapUp(Expression expression, UnaryOperator<Expression> change) {
     return change.apply(mapChildren(expression, child -> mapUp(child, change)));
   }
 

@@ -1,5 +1,6 @@
 package org.questdbsf.spark.internals;
 
+import java.util.List;
 import java.util.Set;
 import org.apache.spark.sql.connector.catalog.SupportsWrite;
 import org.apache.spark.sql.connector.catalog.TableCapability;
@@ -21,6 +22,11 @@ public interface WriteTarget extends SupportsWrite {
 
   /** Whether the rows of a write may come from this table. */
   boolean isReadBy(WritePlan plan);
+
+  /** Its dedup keys, as far as they are known. */
+  default List<String> keys() {
+    return List.of();
+  }
 
   /** The error that refuses a statement on this table. */
   RuntimeException unsupported(String message);

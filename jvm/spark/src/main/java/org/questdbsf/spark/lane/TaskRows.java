@@ -4,8 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -62,10 +60,8 @@ public final class TaskRows {
   private long publishedBytes;
   private long lastFsn = -1;
   private long ackWaitNanos;
-  private long publishedRows;
 
   /** The rows up to each recent frame, from the last that is known to be acknowledged. */
-  private final NavigableMap<Long, Long> rowsByFsn = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
   /** A table's block and its size tracking. */
   private static final class TableBuffer {
@@ -303,9 +299,6 @@ public final class TaskRows {
       lane.frameRows().end(sender.publishedFsn());
     }
     publishedBytes += bytes;
-    publishedRows += rows;
-    rowsByFsn.put(lastFsn, publishedRows);
-    rowsByFsn.headMap(rowsByFsn.floorKey(sender.ackedFsn())).clear();
     unpublished = Math.max(0, unpublished - rows);
     bufferedBytes -= buffer.bufferedBytes;
     buffer.bufferedBytes = 0;
@@ -367,25 +360,6 @@ public final class TaskRows {
       sender.awaitAcked(lastFsn);
       ackWaitNanos += clock.nanoTime() - began;
     }
-  }
-
-  /**
-   * Waits this long for the published rows, also in a killed task, and counts the acknowledged
-   * ones.
-   */
-  public long settle(long millis) {
-    boolean interrupted = Thread.interrupted();
-    try {
-      if (lastFsn >= 0) {
-        sender.awaitAcked(lastFsn, millis);
-      }
-    } catch (InterruptedException | SfException e) {
-      interrupted |= e instanceof InterruptedException;
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    return rowsByFsn.floorEntry(sender.ackedFsn()).getValue();
   }
 
   /** How long {@link #commit} waited for acknowledgements. */

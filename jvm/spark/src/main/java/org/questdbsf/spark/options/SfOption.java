@@ -181,6 +181,12 @@ public enum SfOption {
       Where.BATCH,
       "Allow a write or a statement to remove rows of the table. The old rows are removed only"
           + " after the server has applied all new ones."),
+  SAVE_VIEW_HISTORY(
+      bool(),
+      "on",
+      Where.BATCH,
+      "Before a DELETE without a lower bound, copy the rows that each materialized view will lose"
+          + " to a table. Set it for the catalog."),
   PARTITION_OVERWRITE_MODE(
       oneOf("static", "dynamic"),
       null,

@@ -50,6 +50,20 @@ public final class SfOptions implements Serializable {
   private static final Set<String> CATALOG_KEYS =
       Set.of("owner", "provider", "location", "is_managed_location", "external", "comment");
 
+  private static final String USE_KEYS =
+      "To make a repeated batch harmless, give the table dedup_keys, and then remove the option.";
+
+  /** Delta's options that it would be harmful just to remove, each with what does their work. */
+  private static final Map<String, String> OF_DELTA =
+      Map.of(
+          "replacewhere",
+          "Without it, an overwrite replaces all rows. Use writeTo(table).overwrite(condition) or"
+              + " INSERT INTO ... REPLACE WHERE instead; see `questdb-sf manual rerunning`.",
+          "txnappid",
+          USE_KEYS,
+          "txnversion",
+          USE_KEYS);
+
   /** Keys of the plain sender that the sink ignores, because it has its own mechanisms. */
   private static final Set<ConnectKey> PLAIN_SENDER_ONLY =
       Set.of(
@@ -233,6 +247,12 @@ public final class SfOptions implements Serializable {
             ErrorCode.CONFIG_UNKNOWN_KEY,
             "option '%s' applies only to reads; remove it.".formatted(lower));
       }
+      if (OF_DELTA.containsKey(lower)) {
+        throw new SfException(
+            ErrorCode.CONFIG_UNKNOWN_KEY,
+            "option '%s' is Delta's, and is not a known key here. %s"
+                .formatted(lower, OF_DELTA.get(lower)));
+      }
       Set<String> known = new HashSet<>(extraKeys());
       known.addAll(otherKeys);
       throw ConnectString.unknown(lower, known);
@@ -312,6 +332,19 @@ public final class SfOptions implements Serializable {
   public SfOptions without(SfOption option) {
     SfOptions copy = copy();
     copy.values.remove(option);
+    return copy;
+  }
+
+  /** Returns a copy for a write that keeps its rows in memory until the server has them. */
+  public SfOptions withoutSlots() {
+    SfOptions copy = commitOn().onDisk() ? without(SfOption.COMMIT_ON) : copy();
+    copy.values
+        .keySet()
+        .removeIf(
+            option ->
+                option == SfOption.SF_DIR
+                    || option.where() == SfOption.Where.STORE
+                    || option.where() == SfOption.Where.SF_DIR);
     return copy;
   }
 

@@ -152,6 +152,7 @@ public final class SenderSettings {
             .mustExist(options.is(SfOption.ON_MISSING_TABLE, "fail"))
             .requireDedup(
                 options.on(SfOption.REQUIRE_DEDUP) || options.isSet(SfOption.VERSION_COLUMN))
+            .requireUpsert(options.isSet(SfOption.VERSION_COLUMN))
             .updateKeys(options.list(SfOption.UPDATE_KEYS))
             .onMissing(onMissing)
             .sparkTypes(TypesToRecord.of(plan, options))

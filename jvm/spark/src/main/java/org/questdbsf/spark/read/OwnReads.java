@@ -16,9 +16,11 @@ import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.metadata.TableDescription;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.overwrite.StagedWrite;
+import org.questdbsf.overwrite.server.TimeRanges;
 import org.questdbsf.qwp.Names;
 import org.questdbsf.read.ReadSource;
 import org.questdbsf.read.TableVersion;
+import org.questdbsf.spark.internals.PlanLookup;
 import org.questdbsf.spark.internals.Reading;
 import org.questdbsf.spark.internals.Sessions;
 import org.questdbsf.spark.internals.WritePlan;
@@ -109,18 +111,35 @@ public final class OwnReads {
         PROPERTY, (earlier.startsWith(execution) ? earlier : execution) + keys);
   }
 
-  /** Makes a write that replaces rows fail if its table has changed since these reads. */
+  /** Makes a write that replaces rows fail if those that it reads have changed since. */
   public void guard(StagedWrite write) throws InterruptedException {
     if (mayExist()) {
       write.readsTable(
+          times(write.table()),
           own.orElse(List.of()).stream()
-              .filter(
-                  read ->
-                      read.source().from().equalsIgnoreCase(ReadSource.named(write.table()).from()))
+              .filter(read -> isDirect(read.source(), write.table()))
               .map(Read::seen)
               .filter(Objects::nonNull)
               .collect(Collectors.toMap(TableVersion::identity, TableVersion::applied, Math::min)));
     }
+  }
+
+  private static boolean isDirect(ReadSource source, String table) {
+    return source.from().equalsIgnoreCase(ReadSource.named(table).from());
+  }
+
+  /**
+   * The times that the running statement may read of its table: all, unless each scan shows fewer.
+   */
+  private TimeRanges times(String table) {
+    if (own.isEmpty() || !own.get().stream().allMatch(read -> isDirect(read.source(), table))) {
+      return TimeRanges.all();
+    }
+    return PlanLookup.scans().orElse(List.of()).stream()
+        .filter(reading -> isDirect(Read.of(reading).source(), table))
+        .map(reading -> reading instanceof ReadScan scan ? scan.times() : TimeRanges.all())
+        .reduce(TimeRanges::or)
+        .orElse(TimeRanges.all());
   }
 
   private static String keyOf(ReadSource source) {

@@ -30,6 +30,7 @@ import org.questdbsf.net.ConnectionBudget;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.sql.SqlFailure;
 import org.questdbsf.net.sql.SqlOverHttp;
+import org.questdbsf.overwrite.server.TimeRanges;
 import org.questdbsf.read.BatchSize;
 import org.questdbsf.read.CursorSettings;
 import org.questdbsf.read.ReadPlan;
@@ -301,6 +302,17 @@ public final class ReadScan
 
   ReadTable table() {
     return table;
+  }
+
+  /** The designated times outside which it reads no row. */
+  TimeRanges times() {
+    TableDescription shape = table.described();
+    if (shape.designated().isEmpty()) {
+      return TimeRanges.all();
+    }
+    return TimeRanges.of(
+        filter.lower() == null ? null : TimeRanges.time(filter.lower(), shape),
+        filter.upper() == null ? null : TimeRanges.time(filter.upper(), shape));
   }
 
   /** The table's version when the scan was planned; null if it was not asked for. */

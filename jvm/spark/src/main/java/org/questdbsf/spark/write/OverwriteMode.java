@@ -26,23 +26,30 @@ public final class OverwriteMode {
   public static Replaced of(SfOptions options, boolean dynamicByDefault) {
     SfOption mode = SfOption.PARTITION_OVERWRITE_MODE;
     return (options.isSet(mode) ? options.is(mode, "dynamic") : dynamicByDefault)
-        ? new Replaced.Touched(Sessions.zone())
+        ? dynamic(options)
         : new Replaced.All();
+  }
+
+  /** The dynamic mode, for a write with these options. */
+  public static Replaced.Touched dynamic(SfOptions options) {
+    return new Replaced.Touched(
+        Sessions.zone(),
+        options.isSet(SfOption.TIMESTAMP) ? Replaced.Column.NAMED : Replaced.Column.OF_TABLE);
   }
 
   /** Days and wall-clock times are stored in a zone of their own, whatever the session's is. */
   static Replaced fitted(Replaced replaced, LaneSettings settings) {
     RowPlan.ColumnPlan time = settings.plan().designated();
-    if (!(replaced instanceof Replaced.Touched) || time == null) {
+    if (!(replaced instanceof Replaced.Touched touched) || time == null) {
       return replaced;
     }
     if (time.cast() != null && time.cast().isLocal()) {
-      return new Replaced.Touched(ZoneId.of(time.cast().type().zone()));
+      return touched.in(ZoneId.of(time.cast().type().zone()));
     }
     return switch (SparkType.of(time.source())) {
-      case DATE -> new Replaced.Touched(ZoneOffset.UTC);
+      case DATE -> touched.in(ZoneOffset.UTC);
       case TIMESTAMP_NTZ, TIMESTAMP_NTZ_NANOS ->
-          new Replaced.Touched(ZoneId.of(settings.options().get(SfOption.NTZ_ZONE)));
+          touched.in(ZoneId.of(settings.options().get(SfOption.NTZ_ZONE)));
       default -> replaced;
     };
   }

@@ -26,7 +26,6 @@ final class SfBatchWrite implements BatchWrite {
   private final WriteRun run;
   private final StructType schema;
   private final StagedWrite staged; // null for a plain append
-  private final boolean counted;
   private final TaskResults results;
   private BatchJob job;
 
@@ -35,9 +34,7 @@ final class SfBatchWrite implements BatchWrite {
       QueryRegistry registry,
       WriteRun run,
       StructType schema,
-      StagedWrite staged,
-      boolean counted) {
-    this.counted = counted;
+      StagedWrite staged) {
     this.staged = staged;
     this.session = session;
     this.registry = registry;
@@ -54,8 +51,6 @@ final class SfBatchWrite implements BatchWrite {
     job.awaitServer(session);
     if (staged != null) {
       job.stage();
-    } else if (counted) {
-      job.countStored();
     }
     ConnectionBudget budget = run.budget(info.numPartitions());
     return new SfWriterFactory(run.settings(), schema, budget, results, run.digests(budget));
@@ -91,10 +86,6 @@ final class SfBatchWrite implements BatchWrite {
     } catch (RuntimeException e) { // rethrowing would hide why the job failed
       LOG.warn("{}: cannot merge the task reports: {}", this, e.getMessage(), e);
     }
-  }
-
-  long appended() {
-    return job == null || staged != null ? 0 : job.stored();
   }
 
   private LogContext logContext() {

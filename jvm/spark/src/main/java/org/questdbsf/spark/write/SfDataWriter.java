@@ -20,7 +20,6 @@ import org.questdbsf.error.ErrorCode;
 import org.questdbsf.error.EscapingLogger;
 import org.questdbsf.error.SfException;
 import org.questdbsf.runtime.Clock;
-import org.questdbsf.spark.driver.BatchJob;
 import org.questdbsf.spark.driver.SinkException;
 import org.questdbsf.spark.driver.SparkRules;
 import org.questdbsf.spark.encode.StagedRows;
@@ -53,7 +52,6 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private static final Logger LOG = EscapingLogger.of(SfDataWriter.class);
   private static final String BATCH_ID = "streaming.sql.batchId";
   private static final long METRICS_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long SETTLE_MILLIS = 5_000;
   private static final CustomTaskMetric[] UNCHANGED = {};
 
   private final LaneSettings settings;
@@ -71,7 +69,6 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private TableDigests digests;
   private TaskRows rows;
   private long bytesBefore;
-  private long rowsBefore;
   private long seen;
   private long written;
   private long tombstones;
@@ -254,7 +251,6 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   private void changeLane() throws InterruptedException {
     commitRows();
     bytesBefore += rows.bytes();
-    rowsBefore = written;
     lanes.release(true);
     rows = null;
   }
@@ -365,19 +361,10 @@ final class SfDataWriter implements DataWriter<InternalRow> {
   /** Never throws, so the cause of the abort is not hidden. */
   @Override
   public void abort() {
-    if (context != null && settings.queryId().equals(context.getLocalProperty(BatchJob.COUNTED))) {
-      quietly(this::reportStored);
-    }
     if (deadLetters != null) {
       quietly(deadLetters::abort);
     }
     quietly(this::close);
-  }
-
-  /** Spark's own output metrics reach the driver even from a failed task. */
-  private void reportStored() {
-    long stored = rowsBefore + (rows == null ? 0 : rows.settle(SETTLE_MILLIS));
-    context.taskMetrics().outputMetrics().setRecordsWritten(stored);
   }
 
   Optional<TaskReport> reportOfFailure() {

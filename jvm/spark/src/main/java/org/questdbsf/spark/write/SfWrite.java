@@ -38,7 +38,6 @@ public final class SfWrite implements Write {
   private SfBatchWrite batch;
   private StagedWrite staged;
   private Long loadedAt;
-  private boolean counted;
 
   public SfWrite(
       SfTable table, String queryId, StructType schema, WritePlan plan, Replaced replaced) {
@@ -55,7 +54,10 @@ public final class SfWrite implements Write {
     return this;
   }
 
-  /** Makes this the write of a REPLACE, whose staging table exists and is this one's table. */
+  /**
+   * Makes this the write of a CREATE or a REPLACE, whose staging table exists and is this one's
+   * table.
+   */
   public SfWrite into(StagedWrite begun) {
     staged = begun;
     return this;
@@ -70,7 +72,7 @@ public final class SfWrite implements Write {
   public BatchWrite toBatch() {
     if (batch == null) {
       WriteRun run = SinkException.raised(this::startBatch);
-      batch = new SfBatchWrite(table.session(), registry, run, schema, staged, counted);
+      batch = new SfBatchWrite(table.session(), registry, run, schema, staged);
     }
     return batch;
   }
@@ -82,20 +84,6 @@ public final class SfWrite implements Write {
         SinkException.raisedInQuery(this::stream),
         schema,
         new TaskResults(table.session().sparkContext()));
-  }
-
-  /**
-   * Prepares for {@link #appended}. A failed write then also waits until its killed tasks have
-   * ended.
-   */
-  public SfWrite counted() {
-    counted = true;
-    return this;
-  }
-
-  /** The rows that a failed batch write is known to have left in its table. */
-  public long appended() {
-    return batch == null ? 0 : batch.appended();
   }
 
   private WriteRun startBatch() {
@@ -149,8 +137,13 @@ public final class SfWrite implements Write {
       return registry.newRun(isStaged() ? stage(checked) : checked, stream, pools::report);
     } catch (InterruptedException e) {
       throw new UncheckedIOException(SinkException.interrupted(e, "interrupted during startup"));
-    } catch (SfException e) {
-      registry.refused(queryId, stream != null, table.options(), e);
+    } catch (SfException refusal) {
+      SfException e = staged == null ? refusal : staged.forUser(refusal);
+      registry.refused(
+          queryId,
+          stream != null,
+          staged == null ? table.options() : table.options().with(SfOption.TABLE, staged.table()),
+          e);
       QuestDbTab.show(context, registry);
       throw e;
     }

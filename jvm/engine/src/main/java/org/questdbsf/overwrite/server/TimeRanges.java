@@ -1,4 +1,4 @@
-package org.questdbsf.overwrite;
+package org.questdbsf.overwrite.server;
 
 import static org.questdbsf.metadata.Sql.identifier;
 
@@ -8,8 +8,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.questdbsf.metadata.Sql;
 import org.questdbsf.metadata.TableDescription;
@@ -39,6 +41,23 @@ public record TimeRanges(List<Instant> edges) {
     return new TimeRanges(List.of());
   }
 
+  /** The times that are in any of these. */
+  public static TimeRanges union(List<TimeRanges> all) {
+    int half = all.size() / 2;
+    return all.size() <= 1
+        ? all.stream().findAny().orElse(none())
+        : union(all.subList(0, half)).or(union(all.subList(half, all.size())));
+  }
+
+  /** The parts of these times between ascending cuts, without empty ones. */
+  public List<TimeRanges> cutAt(List<Instant> cuts) {
+    return IntStream.rangeClosed(0, cuts.size())
+        .mapToObj(
+            i -> and(of(i == 0 ? null : cuts.get(i - 1), i == cuts.size() ? null : cuts.get(i))))
+        .filter(part -> !part.isEmpty())
+        .toList();
+  }
+
   public TimeRanges or(TimeRanges other) {
     return combined(other, (own, its) -> own || its);
   }
@@ -61,17 +80,41 @@ public record TimeRanges(List<Instant> edges) {
     return new TimeRanges(List.copyOf(result));
   }
 
-  boolean contains(Instant time) {
-    int at = Collections.binarySearch(edges, time);
-    return (at >= 0 ? at + 1 : -at - 1) % 2 == 1;
+  public boolean contains(Instant time) {
+    return edgesUpTo(time) % 2 == 1;
   }
 
-  boolean isEmpty() {
+  private int edgesUpTo(Instant time) {
+    int at = Collections.binarySearch(edges, time);
+    return at >= 0 ? at + 1 : -at - 1;
+  }
+
+  /** Whether a time is in both. Quick if the other has few ranges, however many this has. */
+  public boolean overlaps(TimeRanges other) {
+    return other.anyRange((start, end) -> contains(start) || hasEdgeBetween(start, end));
+  }
+
+  private boolean anyRange(BiPredicate<Instant, Instant> test) {
+    return IntStream.range(0, edges.size() / 2)
+        .anyMatch(i -> test.test(edges.get(2 * i), edges.get(2 * i + 1)));
+  }
+
+  private boolean hasEdgeBetween(Instant start, Instant end) {
+    int next = edgesUpTo(start);
+    return next < edges.size() && edges.get(next).isBefore(end);
+  }
+
+  /** The first time. There must be one. */
+  public Instant start() {
+    return edges.get(0);
+  }
+
+  public boolean isEmpty() {
     return edges.isEmpty();
   }
 
-  boolean covers(TimeRanges other) {
-    return and(other).equals(other);
+  public boolean covers(TimeRanges other) {
+    return !other.anyRange((start, end) -> !contains(start) || hasEdgeBetween(start, end));
   }
 
   /** The edges that a time can be on either side of. */
@@ -80,7 +123,7 @@ public record TimeRanges(List<Instant> edges) {
   }
 
   /** The condition on a table's designated timestamp. */
-  String sql(TableDescription table) {
+  public String sql(TableDescription table) {
     if (bounds().isEmpty()) {
       return String.valueOf(!isEmpty());
     }

@@ -1,4 +1,4 @@
-package org.questdbsf.overwrite;
+package org.questdbsf.overwrite.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
