@@ -215,7 +215,7 @@ PARTS = {
         after=("junit-integration",),
     ),
     # The nightly tier.
-    "venv-delta": Part([command("tools/setup.sh", "gradle", "delta")], ("venv",)),
+    "venv-delta": Part([command("tools/setup.sh", "gradle", "delta", "dbt")], ("venv",)),
     "junit-nightly": Part([junit("nightlyTest")], ("maven",)),
     "pytest-nightly": Part(
         [pytest("pytest-nightly", "-m", "nightly", *TWO_WORKERS, *INTEGRATION, "tests")],

@@ -1,5 +1,5 @@
 #!/bin/bash
-# setup.sh [system] [maven] [gradle] [network] [browser] [python] [venv] [delta] [spark VERSION | wheel VERSION]...
+# setup.sh [system] [maven] [gradle] [network] [browser] [python] [venv] [delta] [dbt] [spark VERSION | wheel VERSION]...
 # Installs missing dependencies. Prints nothing if everything is up to date.
 #   system         JDK 17 and Python's venv (apt), and the wrapper's Gradle or else Maven
 #   maven, gradle  the system's Maven or Gradle, for the tests that install the package with each (apt)
@@ -8,6 +8,7 @@
 #   python         .venv, without its packages
 #   venv           .venv: Spark 4.3, test tools, linters, the package itself (editable)
 #   delta          build/venvs/4.2 with delta-spark, which accepts no later Spark
+#   dbt            build/venvs/4.2 with dbt-spark
 #   spark VERSION  build/venvs/VERSION: that pyspark version (3.5.0 3.5 4.0 4.1 4.2 4.3) and the test dependencies
 #   wheel VERSION  installs the built wheel into build/venvs/VERSION
 set -euo pipefail
@@ -141,6 +142,7 @@ while [ $# -gt 0 ]; do
     python) empty_venv .venv ;;
     venv) main_venv ;;
     delta) spark_venv 4.2; tools/install.sh build/venvs/4.2/bin/python pyspark==4.2.0 delta-spark==4.4.1 ;;
+    dbt) spark_venv 4.2; tools/install.sh build/venvs/4.2/bin/python pyspark==4.2.0 dbt-spark==1.11.0 dbt-core==1.11.17 ;;
     spark) shift; spark_venv "${1:?spark needs a version}" ;;
     wheel) shift; install_wheel "${1:?wheel needs a version}" ;;
     *) die "unknown part $1: see the top of $0" ;;

@@ -66,6 +66,9 @@ SAMPLES = {
         "--only mappings read year --days 10 --tables 100 --hours 500 --refusal 2",
         "heap_end_vs_warm",
     ),
-    "reruns": Sample("--sequences 4 --server-kills 1 --driver-kills 1 --seed 1", "interrupted"),
+    "reruns": Sample(
+        "--sequences 4 --server-kills 1 --driver-kills 1 --scenarios 2 --stalls 2 --polled-rows 10000 --seed 1",
+        "interrupted",
+    ),
     "clusters": Sample("--scenario kafka-real-time", "scenarios"),
 }

@@ -8,6 +8,8 @@ import subprocess
 import sys
 import tempfile
 import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import cache
 from multiprocessing.connection import Client, Connection, Listener
 from pathlib import Path
@@ -71,6 +73,18 @@ class Application:
         self._process.communicate()
         wait_for_end(self._process.pid)
 
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Stops Python and the JVM with SIGSTOP."""
+        os.killpg(self._process.pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.killpg(self._process.pid, signal.SIGCONT)
+
+    def log(self) -> str:
+        return (self._home / "spark.log").read_text(encoding="utf-8")
+
     def run(self, zone: str, addr: str, table: str, statement: Statement) -> str:
         """Returns the job's error, which is empty if it succeeded."""
         return self._ask(zone, addr, table, statement)
@@ -89,7 +103,7 @@ class Application:
         eventually("a driver", lambda: (self._home / "ready").exists() or self._process.poll())
         with Client(("127.0.0.1", self._port), authkey=self._key) as connection:
             connection.send(request)
-            assert connection.poll(PATIENCE_SECONDS), "the job hangs"
+            assert connection.poll(3 * PATIENCE_SECONDS), "the job hangs"
             try:
                 return str(connection.recv())
             except (EOFError, ConnectionError):

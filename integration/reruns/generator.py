@@ -63,10 +63,18 @@ class Generator:
         return time, key, draw.randrange(10**9), x, note
 
     def history(self) -> list[Row]:
-        """Returns a row for the first and the last microsecond of each day."""
-        return [
-            self._row(time, self._draw.choice("ah")) for day in DAYS for time in self._ends(day)
-        ]
+        """Returns rows for the first and the last microsecond of each day. No job brings the key h."""
+        times = [time for day in DAYS for time in self._ends(day)]
+        return [self._row(time, key) for time in times for key in self._draw.choice(["h", "ah"])]
+
+    def obstacles(self, statement: Statement) -> list[Row]:
+        """Returns the rows of another writer that make a statement a mistake."""
+        if statement.mistake == "overtaken":
+            return [self._row(max(statement.ranges[0][0], self.midnight(DAYS[0])), "late")]
+        return [self._row(self._cutting() + offset, "edge") for offset in (-1, 0)]
+
+    def _cutting(self) -> int:
+        return self.midnight(DAYS[-1] + 1) + HOUR // 2
 
     def elsewhere(self, number: int) -> Row:
         """Returns a row just before or just after the days."""
@@ -117,17 +125,15 @@ class Generator:
         if self.streamed or (last and self.detached):
             del weights["full"], weights["truncate"]
         if not self._days_fit:
-            weights["dynamic"] = 0 if last or not old else 2
+            weights["dynamic"] = 0
         [kind] = draw.choices(list(weights), list(weights.values()))
         made = self.plain(kind, draw.choice(self._faults), last)
-        if kind == "dynamic" and not self._days_fit:
-            made.refusal = "SPARK_UNSUPPORTED.*time zone"
         if last or made.refusal:
             return made
         chance = draw.random()
         if chance < 0.25:
             self._spoil(made, old)
-        elif chance < 0.45 and kind in ("range", "full") and not self.streamed:
+        elif chance < 0.45 and kind in ("range", "full"):
             self._correct(made, old)
         elif chance > 0.95:
             made.rows, made.ranges = [], [] if kind == "dynamic" else made.ranges
@@ -141,7 +147,9 @@ class Generator:
         made = self.plain(
             "dynamic" if dynamic else step.kind, self._draw.choice(["", "", "retried"])
         )
-        may_read = made.kind in ("range", "full") and step.name != "tasks" and not self.streamed
+        may_read = made.kind in ("range", "full") and step.name != "tasks"
+        if self.keyed:  # A correction is then an upsert, which has fewer steps.
+            may_read &= made.kind == "range" and step.name != "remove"
         if may_read and self._draw.random() < 0.3:
             self._correct(made, old)
         return made
@@ -153,8 +161,7 @@ class Generator:
     def _spoil(self, made: Statement, old: list[Row]) -> None:
         made.mistake, made.fault = self._draw.choice(_MISTAKES[made.kind]), ""
         if made.mistake == "no edge":
-            within = f"ts < timestamp_micros({self.midnight(DAYS[-1] + 1) + HOUR // 2})"
-            made.condition = within if self._days_fit else "to_date(ts) = '2026-03-08'"
+            made.condition = f"ts < timestamp_micros({self._cutting()})"
         elif made.mistake == "no time":
             made.condition = f"({made.condition}) AND n > 5"
         elif made.mistake == "outside":

@@ -22,7 +22,8 @@ class Job:
     def __init__(self, spark: Any, addr: str, table: str, statement: Statement) -> None:
         self.spark, self.table, self.statement = spark, table, statement
         allow = "off" if statement.mistake == "forbidden" else "on"
-        self.options = {"addr": addr, "allow_truncate": allow, "frame_rows": "2"}
+        self.options = {"addr": addr, "allow_truncate": allow}
+        self.options |= {} if statement.source else {"frame_rows": "2"}
         self.name = f"{table}_{allow}.{table}"
         catalog = f"spark.sql.catalog.{table}_{allow}"
         spark.conf.set(catalog, "org.questdbsf.spark.QuestDbCatalog")
@@ -32,6 +33,8 @@ class Job:
     def query(self) -> str:
         """Returns SQL for the rows. Each attempt of a task gives them in another order."""
         given = self.statement
+        if given.source:
+            return given.source
         if given.correction is not None:
             return f"SELECT ts, k, {given.correction}L n, x, note FROM {self.name} WHERE {given.condition}"
         share = max(1, len(given.rows) // TASKS)

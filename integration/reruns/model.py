@@ -25,6 +25,8 @@ class Statement:
     condition: str = "true"
     correction: int | None = None
     """If set, the job gets its rows by reading the table and setting ``n`` to this."""
+    source: str = ""
+    """If set, the query that gives its rows, in frames of the default size."""
     fault: str = ""
     mistake: str = ""
     refusal: str = ""

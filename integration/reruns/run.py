@@ -1,4 +1,5 @@
 """``make reruns``: applies generated statements to tables and to a model, through failed tasks and kills.
+It then replaces rows beside views, feeds and readers, and thaws frozen jobs after their retries.
 
 Prints what differs, and one JSON line. A failed run leaves its files in build/reruns.
 """
@@ -21,14 +22,20 @@ from functools import partial
 from integration.cluster.standalone import Standalone
 from integration.reruns.application import Application
 from integration.reruns.generator import Generator
+from integration.reruns.live import Live
 from integration.reruns.sequence import Sequence
-from integration.reruns.steps import STEPS, Step
+from integration.reruns.stalls import VOLUME, stalls
+from integration.reruns.steps import STALLS, STEPS, Step
 from tests.harness import class_archives, servers
 from tests.harness.server import REPOSITORY
 from tests.harness.waiting import eventually
 
 WORK = REPOSITORY / "build/reruns"
-WRONG = ("lost", "twice", "touched_outside", "tables_left", "failed")
+WRONG = (
+    *("lost", "twice", "touched_outside", "tables_left", "failed"),
+    *("view_rows_lost", "views_wrong_unwarned", "views_left_needlessly"),
+    *("refused_without_conflict", "gaps_with_keys"),
+)
 FAULTS = ["", "", "", "", "retried", "retried", "retried", "cut", "cut", "speculated"]
 SHORT_LIVED_SERVER = {
     "JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
@@ -64,8 +71,11 @@ class Proof:
         self._seed = seed
         self._begin = partial(Sequence.begin, statements=statements)
         self._pool = stack.enter_context(ThreadPoolExecutor(256))
+        self._stack = stack
+        (WORK / VOLUME).mkdir(parents=True)
+        environment = SHORT_LIVED_SERVER | {"QDB_CAIRO_VOLUMES": f"{VOLUME} -> {WORK / VOLUME}"}
         self._server = stack.enter_context(
-            servers.new_server(WORK / "root", environment=SHORT_LIVED_SERVER)
+            servers.new_server(WORK / "root", environment=environment)
         )
         cluster = stack.enter_context(Standalone(WORK / "cluster", cores=8))
         self._spark = Application(WORK, cluster.master, self._server.addr)
@@ -93,6 +103,23 @@ class Proof:
         counts["sequences"] = len(self._all)
         return sum((one.counts for one in self._all), counts)
 
+    def beside_others(self, scenarios: int) -> Counter[str]:
+        """Runs so many of the scenarios with views, parallel jobs and feeds."""
+        every = Live(self._server, self._spark, self._seed).scenarios()
+        chosen = random.Random(self._seed).sample(every, min(scenarios, len(every)))
+        with ThreadPoolExecutor(3) as pool:
+            return sum(pool.map(lambda scenario: scenario(), chosen), Counter[str]())
+
+    def frozen(self, count: int, pattern: str) -> Counter[str]:
+        """Freezes a second driver at so many steps."""
+        steps = [step for step in STALLS if re.search(pattern, str(step))]
+        steps = random.Random(self._seed).sample(steps, min(count, len(steps)))
+        if not steps:
+            return Counter()
+        driver = Application(WORK, "local[16]", self._server.addr)
+        self._stack.callback(driver.kill)
+        return stalls(self._server, driver, self._spark, steps)
+
     def _new(self, step: Step) -> Sequence:
         number = len(self._all)
         draw = Generator(self._seed, number, step, FAULTS)
@@ -119,6 +146,16 @@ def _finish(sequence: Sequence, job: Future[None]) -> None:
         sequence.attempt(Sequence.finish)
 
 
+def polled(rows: int) -> dict[str, float]:
+    """Times both paths, on a server with its usual settings and a driver that has done nothing else."""
+    with servers.new_server(WORK / "timed") as server:
+        spark = Application(WORK, "local[2]", server.addr)
+        try:
+            return Live(server, spark, 0).polled(rows)
+        finally:
+            spark.kill()
+
+
 def arguments(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="make reruns", description=__doc__)
     parser.add_argument("--sequences", type=int, default=100)
@@ -128,9 +165,14 @@ def arguments(words: list[str]) -> argparse.Namespace:
     parser.add_argument(
         "--steps", default="", help="a pattern, such as 'range after remove|rename'"
     )
+    parser.add_argument(
+        "--scenarios", type=int, default=99, help="with views, feeds and parallel jobs"
+    )
+    parser.add_argument("--stalls", type=int, default=99, help="the most steps to freeze a job at")
+    parser.add_argument("--polled-rows", type=int, default=10_000_000, help="of the timed day")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     options = parser.parse_args(words)
-    if not plan(options):
+    if options.sequences and not plan(options):
         parser.error(f"give a sequence, a kill, and one of the steps {', '.join(map(str, STEPS))}")
     return options
 
@@ -142,10 +184,16 @@ def main(words: list[str]) -> int:
     class_archives.use_in_children()
     shutil.rmtree(WORK, ignore_errors=True)
     with ExitStack() as stack:
-        counts = Proof(stack, options.seed, options.statements).run(plan(options))
-    result = {key: counts[key] for key in ("sequences", "kills", *WRONG, *sorted(counts))}
+        proof = Proof(stack, options.seed, options.statements)
+        counts = proof.run(plan(options))
+        counts += proof.beside_others(options.scenarios)
+        counts += proof.frozen(options.stalls, options.steps)
+    result: dict[str, object] = {
+        key: counts[key] for key in ("sequences", "kills", "stalls", *WRONG, *sorted(counts))
+    }
+    result |= polled(options.polled_rows) if options.polled_rows else {}
     print(json.dumps(result | {"seed": options.seed, "server": servers.kind()}))
-    if counts["failed"]:
+    if any(result[key] for key in WRONG):
         return 1
     shutil.rmtree(WORK, ignore_errors=True)
     return 0

@@ -77,6 +77,8 @@ class Sequence:
 
     def apply(self, statement: Statement) -> None:
         """Runs a statement, which must do just what the model does."""
+        if statement.mistake == "no edge":
+            self._insert(self.draw.obstacles(statement))
         self._check(self._run(statement))
         self._check_tidy()
 
@@ -118,7 +120,7 @@ class Sequence:
             self.counts["cut"] += 1
             raise ConnectionResetError
         if statement.mistake == "overtaken" and said.startswith("SELECT _staged_row"):
-            self._insert([self.draw.elsewhere(next(self._others))])
+            self._insert(self.draw.obstacles(statement))
         elif statement.fault in ("retried", "speculated") and said.startswith("SELECT _staged_row"):
             # The answer has a row for each attempt whose rows have reached the server.
             self.counts[statement.fault] += len(self._server.sql(said)) > TASKS

@@ -16,6 +16,8 @@ PATTERNS = {
     "create": r"CREATE TABLE .*_staging_[0-9a-f]+\W",
     "tasks": ACK,
     "claim": r"CREATE TABLE .*_ready",
+    "back up": r"CREATE TABLE .*_backup",
+    "announce": r"INSERT INTO .*_ready",
     "remove": r"ALTER TABLE .* DROP PARTITION|TRUNCATE",
     "insert": r"INSERT ATOMIC",
     "drop claim": r"DROP TABLE .*_ready",
@@ -31,14 +33,20 @@ _OF_KIND = {
     "full": (
         "create",
         "tasks",
+        "claim",
         "drop column",
         "insert",
         "first rename",
         "second rename",
         "drop old",
     ),
-    "delete": ("remove",),
+    "delete": ("claim", "remove"),
     "truncate": ("remove",),
+}
+_ONLY_FROZEN = {
+    "range": (*_OF_KIND["range"], "announce"),
+    "upsert": ("claim", "insert"),
+    "in place": ("back up", "remove", "insert"),
 }
 
 
@@ -56,19 +64,35 @@ class Step(NamedTuple):
         return self.name == "drop staging" or (self.when, self.name) == ("after", "drop claim")
 
 
-STEPS = [
-    Step(kind, when, name)
-    for kind, names in _OF_KIND.items()
-    for name in names
-    for when in (("among",) if name == "tasks" else ("before", "after"))
+def _steps(of_kind: dict[str, tuple[str, ...]]) -> list[Step]:
+    return [
+        Step(kind, when, name)
+        for kind, names in of_kind.items()
+        for name in names
+        for when in (("among",) if name == "tasks" else ("before", "after"))
+    ]
+
+
+STEPS = _steps(_OF_KIND)
+"""Where a job is killed."""
+STALLS = [
+    step
+    for step in _steps(_OF_KIND | _ONLY_FROZEN)
+    # Before its staging table, nothing tells a job from one that began after its retry.
+    if (step.when, step.name) != ("before", "create")
+    and (step.kind, step.name) != ("full", "insert")
 ]
+"""Where a job is frozen."""
 
 
 class Gate(Relay):
     """Shows ``watch`` each statement and each :data:`ACK`. From ``step`` on, nothing passes until :meth:`release`."""
 
-    def __init__(self, server: QuestDb, watch: Callable[[str], None]) -> None:
+    def __init__(
+        self, server: QuestDb, watch: Callable[[str], None], freezes: bool = False
+    ) -> None:
         super().__init__(server)
+        self._freezes = freezes
         self.step: Step | None = None
         self.reached = threading.Event()
         self._released = threading.Event()
@@ -77,9 +101,10 @@ class Gate(Relay):
         self.open()
 
     def release(self) -> None:
-        """Loses what was held, as the kill would have."""
+        """Loses what was held, as the kill would have. After a freeze, it arrives late."""
         self.step = None
-        self.cut()
+        if not self._freezes:
+            self.cut()
         self._released.set()
 
     def _pass(self, data: bytes) -> bytes:
@@ -91,10 +116,14 @@ class Gate(Relay):
         if said and not (step and self.reached.is_set()):
             self._watch(said)
             if step and re.match(PATTERNS[step.name], said):
+                if step.when == "after" and self._freezes:
+                    self.reached.set()
+                    return data
                 if step.when == "after":
                     self._server.sql(said)
                 self.reached.set()
         if step and self.reached.is_set():
             self._released.wait()
-            raise ConnectionResetError
+            if not self._freezes:
+                raise ConnectionResetError
         return data

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from integration.reruns.generator import Generator
 from integration.reruns.model import HOUR, Row
 from tests.harness.database import QuestDb
@@ -55,9 +57,7 @@ class Table:
 
     def staged(self) -> list[list[Row]]:
         """Returns the rows of each staging table."""
-        names = [
-            name for name in self.left() if not name.endswith(("_ready", "_taken", "_kept", "_old"))
-        ]
+        names = [name for name in self.left() if not re.search("_(ready|taken|kept|old)", name)]
         return [[row[:5] for row in self._read(name)] for name in names]
 
     def _read(self, name: str) -> list[Row]:

@@ -38,6 +38,7 @@ NIGHTLY = (
     "integration/release/test_examples.py::test_a_declarative_pipeline",
     "integration/release/test_notebook.py::test_the_example",
     "integration/release/test_notebook.py::test_the_live_table",
+    "integration/reruns/test_dbt.py",
     "integration/reruns/test_delta.py",
     "integration/sender/test_process.py::test_beside_pyspark_in_one_process",
     # Each builds, installs or runs the demo. The slow tier builds with Gradle, and runs the wheel on Spark 3.5.

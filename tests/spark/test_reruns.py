@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import re
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
+from questdb_sf.spark import on_event
 from tests.harness.relay import Relay
 from tests.harness.spark import feed, finish, time_zone, write_stream
 from tests.harness.waiting import eventually
@@ -144,22 +147,121 @@ def test_a_first_run_keeps_the_day_of_another(spark, days, value):
     assert days.sums() == ([9] if value < 0 else [1, 9])
 
 
-@pytest.mark.parametrize(
-    ("others", "keys"),
-    [("", ""), ("", "v"), ("/write/v4", ""), ("/write/v4", "v"), ("RENAME+TABLE", "")],
-)
-def test_a_failed_first_append_drops_only_its_own_rows(spark, days, others, keys):
+@pytest.mark.parametrize("others", [False, True])
+def test_a_failed_creation_leaves_no_table_and_no_other_writer_loses_a_row(spark, days, others):
     if others:
-        other = f"INSERT INTO {days.table} VALUES ('2026-01-04', 9)"
-        days.once_before(others.encode(), lambda _: days.server.sql(other))
+        days.once_before(b"/write/v4", lambda _: days.create(hours=9))
     value = "if(id = 7777, raise_error('broken'), 0L) v"
-    rows = spark.range(0, 9000, 1, 3).selectExpr("timestamp_seconds(id div 2) ts", value)
-    writer = rows.write.option("dedup_keys", keys) if keys else rows.write
+    rows = spark.range(0, 9000, 1, 3).selectExpr("timestamp_seconds(id * 60) ts", value)
     with pytest.raises(Exception, match="broken"):
-        writer.saveAsTable(days.name, mode="append", timestamp="ts", frame_rows=500)
-    assert tables(days.server, days.table) == ([days.table] if others else [])
-    assert tables(days.server, "failed_") == []
-    assert not others or days.sums() == [0, 9]
+        rows.write.saveAsTable(
+            days.name, mode="append", timestamp="ts", ttl="2 DAYS", frame_rows=500
+        )
+    assert tables(days.server, days.table) == [days.table] * others
+    assert not others or days.sums() == [9]
+
+
+@pytest.mark.parametrize("words", ["", "IF NOT EXISTS"])
+def test_a_creation_leaves_a_table_that_took_its_name(spark, days, words):
+    days.once_before(b"RENAME+TABLE", lambda _: days.create(hours=9))
+    with nullcontext() if words else pytest.raises(Exception, match="already exists"):
+        spark.sql(f"CREATE TABLE {words} {days.name} AS SELECT now() ts, 1L v")
+    assert (days.sums(), days.left()) == ([9], [])
+
+
+def test_a_second_first_append_waits_for_the_table(spark, days, spark_log, tmp_path):
+    def append(value):
+        slots = {"commit_on": "store", "sf_dir": str(tmp_path), "sender_id": "load"}
+        days.row(value).write.saveAsTable(days.name, mode="append", **slots if value == 1 else {})
+
+    def second(_):
+        jobs.append(pool.submit(append, 2))
+        eventually("it waits", lambda: "Waiting for another statement" in spark_log())
+
+    jobs = []
+    days.once_before(b"/write/v4", second)
+    with ThreadPoolExecutor() as pool:
+        append(1)
+        jobs[0].result()
+    assert (days.sums(), days.left()) == ([3], [])
+
+
+def test_the_dynamic_mode_says_what_it_goes_by(spark, days):
+    def night(day, table, **options):
+        rows = spark.sql(f"SELECT id, DATE '2026-01-0{day}' day FROM range(3)")
+        rows.write.saveAsTable(table, mode="overwrite", **options)
+        return rows
+
+    events, named = [], f"{days.name}_named"
+    with dynamic(spark), on_event(spark, events.append):
+        for day in (1, 2):
+            night(day, days.name)
+            rows = night(day, named, partitionBy="day")
+        for table in (days.name, named):
+            rows.write.insertInto(table, overwrite=True)
+            assert spark.table(table).count() == 6
+        eventually("all ends", lambda: sum(event.kind == "ended" for event in events) == 6)
+    warnings = [event.message for event in events if event.kind == "warning"]
+    assert len(warnings) == 2
+    for words in (
+        f"'{days.table}'",
+        "column 'day'",
+        "kept 3 rows",
+        "partitionOverwriteMode=static",
+    ):
+        assert all(words in warning for warning in warnings)
+
+
+def test_a_day_is_repaired_beside_rows_for_another(spark, days):
+    def beside(time):
+        other = f"INSERT INTO {days.table} VALUES ('2026-01-0{time}', 100)"
+        days.once_before(b"SELECT+_staged_row", lambda _: days.server.sql(other))
+
+    days.create()
+    doubled = spark.table(days.name).where(THIRD).selectExpr("ts", "v * 2 v")
+    beside("5T01:30")
+    doubled.writeTo(days.name).overwritePartitions()
+    beside("4T01:30")  # The job replaces that day without having read it.
+    days.replace(doubled, "ts >= '2026-01-03' AND ts < '2026-01-05'")
+    beside("3T01:30")
+    with pytest.raises(Exception, match="since that read"):
+        doubled.writeTo(days.name).overwritePartitions()
+    assert days.sums() == [24, 24, 196, 124]
+
+
+def test_each_refusal_names_what_works(spark, days):
+    days.create(rest="DEDUP UPSERT KEYS(ts)")
+    for option, advice in (("replaceWhere", r"overwrite\(condition\)"), ("txnAppId", "dedup_keys")):
+        with pytest.raises(Exception, match=f"CONFIG_UNKNOWN_KEY.*{advice}"):
+            days.row(1).write.saveAsTable(days.name, mode="overwrite", **{option: "x"})
+    merge = f"MERGE INTO {days.name} t USING {days.name} s ON t.ts = s.ts WHEN MATCHED THEN DELETE"
+    with pytest.raises(Exception, match=r"Use INSERT INTO.*dedup_keys \[ts\]"):
+        spark.sql(merge)
+    with time_zone(spark, "Asia/Kolkata"):
+        with pytest.raises(Exception, match="edges nearest") as caught:
+            spark.sql(
+                f"DELETE FROM {days.name} WHERE to_date(ts) BETWEEN '2026-01-03' AND '2026-01-04'"
+            )
+        assert "by hours" not in str(caught.value)
+        advice = re.findall(r"use (ts >= '\S+' AND ts < '\S+')", str(caught.value))
+        for condition, left in zip(advice, (4, 2), strict=True):
+            spark.sql(f"DELETE FROM {days.name} WHERE {condition}")
+            assert days.sums() == [24] * left
+
+
+def test_skip_keys_cannot_keep_the_newest_version(days):
+    def as_skip(data):  # Each text keeps its length.
+        newer = re.sub(
+            rb"Information: QuestDB [^,]+",
+            lambda found: b"Information: QuestDB 10.2.0".ljust(len(found[0])),
+            data,
+        )
+        return newer.replace(b"DEDUP UPSERT", b"DEDUP   SKIP")
+
+    days.create(rest="DEDUP UPSERT KEYS(ts)")
+    days.relay.before = as_skip
+    with pytest.raises(Exception, match=r"TABLE_MISMATCH.*SKIP KEYS"):
+        days.save(days.row(1), "append", version_column="v")
 
 
 def test_what_would_touch_other_rows_is_refused(spark, days):

@@ -167,6 +167,10 @@ final class RangeCommit {
     List<String> stale = before == 0 ? List.of() : refreshed.of(views.withoutHistory(times));
     claim = claim.begun(before, stale);
     TableDescription table = staging == null ? target.table() : staging.widenTarget();
+    if (staging != null && before > 0 && db.release().mayHavePolicies()) {
+      // A login that lacks this grant must learn of it before the rows are gone.
+      db.slow(statement("INSERT INTO %1$s SELECT * FROM %1$s WHERE false", table.name()));
+    }
     TimeRanges beyond = partitions.and(times.not());
     TimeRanges watched = read.within(times).or(beyond);
     Removal removal = new Removal(db, table, partitions);

@@ -19,6 +19,7 @@ import org.questdbsf.fixture.SqlGateway;
 import org.questdbsf.fixture.WithTestServer;
 import org.questdbsf.metadata.ServerTables;
 import org.questdbsf.net.ConnectSettings;
+import org.questdbsf.overwrite.server.TimeRanges;
 
 /** Staged writes whose rows SQL puts into the staging table, in place of tasks. */
 @Timeout(120)

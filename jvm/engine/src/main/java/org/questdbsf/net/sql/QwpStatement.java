@@ -140,9 +140,11 @@ final class QwpStatement {
     String raw = decoder.error().substring(number.lookingAt() ? number.end() : 0);
     String clean = connection.clean(raw);
     String message = endpoint + " refused the SQL: " + clean;
-    return decoder.status() == STATUS_NOT_ALLOWED
-        ? new SqlFailure(Source.NO_SQL, 403, message, raw, clean)
-        : new SqlFailure(Source.QUESTDB, 400, message, raw, clean).finalIf(true);
+    if (decoder.status() == STATUS_NOT_ALLOWED) {
+      return new SqlFailure(Source.NO_SQL, 403, message, raw, clean);
+    }
+    SqlFailure failure = new SqlFailure(Source.QUESTDB, 400, message, raw, clean);
+    return failure.finalIf(!failure.isTurnedAway());
   }
 
   private SqlFailure unreadable(String reason) {

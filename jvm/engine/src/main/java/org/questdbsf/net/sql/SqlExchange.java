@@ -26,6 +26,7 @@ import org.questdbsf.net.Channels;
 import org.questdbsf.net.ConnectSettings;
 import org.questdbsf.net.Endpoint;
 import org.questdbsf.net.HttpExchange;
+import org.questdbsf.net.HttpExchange.Response;
 import org.questdbsf.net.Refusal;
 import org.questdbsf.net.Server;
 import org.questdbsf.net.sql.JsonReader.MalformedJsonException;
@@ -209,7 +210,7 @@ final class SqlExchange extends HttpExchange<HttpExchange.Response, SqlFailure> 
     int status = response.status().code();
     SqlFailure failure = new SqlFailure(source(response, own), status, message, raw, clean);
     failure.afterSuccess = hasServed();
-    return failure.finalIf(own && (request.costly() || status == 500));
+    return failure.finalIf(own && !failure.isTurnedAway() && (request.costly() || status == 500));
   }
 
   private String hint(Response response, boolean own) {

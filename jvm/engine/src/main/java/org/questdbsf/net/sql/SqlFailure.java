@@ -48,6 +48,9 @@ public final class SqlFailure extends Exception {
           "table busy",
           "timeout, query aborted");
 
+  private static final List<String> BUSY =
+      List.of("Resource Group admission", "could not lock", "resource is busy", "table busy");
+
   /**
    * The prefixes of the errors that a {@linkplain SqlOverHttp#lookUp lookup} would meet again. Its
    * text is known to be valid, so any other refusal is taken to pass.
@@ -133,6 +136,11 @@ public final class SqlFailure extends Exception {
         && (ofLookup
             ? LASTING.stream().anyMatch(reason()::startsWith)
             : TRANSIENT.stream().noneMatch(reason()::startsWith));
+  }
+
+  /** Whether a busy server has refused to begin the statement, so that a retry costs it little. */
+  boolean isTurnedAway() {
+    return source == Source.QUESTDB && BUSY.stream().anyMatch(reason()::startsWith);
   }
 
   /** Whether a login that used to work is refused, as when its token has expired. */

@@ -132,10 +132,16 @@ public record Partitions(Statements db, TableDescription table) {
                         .formatted(
                             bound, around(bound).edges().get(0), around(bound).edges().get(1)))
             .collect(Collectors.joining());
+    TimeRanges fewer = times.and(taken.not());
+    String wider =
+        "To take the whole partitions, use %s.".formatted(times.or(taken).condition(table));
     return refusal(
         "Cannot remove the rows %s without %s others".formatted(times, rows),
         edges
-            + "Use such bounds, as in ts >= '%s' AND ts < '%s'.".formatted(taken.edges().toArray()),
+            + (fewer.isEmpty()
+                ? ""
+                : "To leave those partitions out, use %s. ".formatted(fewer.condition(table)))
+            + wider,
         times);
   }
 
@@ -146,8 +152,8 @@ public record Partitions(Statements db, TableDescription table) {
         "Cannot overwrite partitions dynamically%s, which would remove %s rows of %s that get no new ones"
             .formatted(
                 local ? " in the time zone " + zone : "", rows, areHours() ? "hours" : "days"),
-        "Write all rows of the times %s, and name these with overwrite(condition)."
-            .formatted(times.or(taken)),
+        "If you mean that, use overwrite(condition) with %s."
+            .formatted(times.or(taken).condition(table)),
         times);
   }
 

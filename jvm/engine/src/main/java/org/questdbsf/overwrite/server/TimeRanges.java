@@ -136,6 +136,23 @@ public record TimeRanges(List<Instant> edges) {
         "((%s))");
   }
 
+  /** The condition in Spark's SQL, for a message. */
+  String condition(TableDescription table) {
+    if (bounds().isEmpty()) {
+      return String.valueOf(!isEmpty());
+    }
+    String column = table.designated().orElseThrow();
+    Function<Instant, String> time =
+        edge -> unit(table) == ChronoUnit.NANOS ? stored(edge, table) : "'" + edge + "'";
+    return Sql.abbreviate(
+        text(
+            edge -> column + " >= " + time.apply(edge),
+            " AND ",
+            edge -> column + " < " + time.apply(edge),
+            " OR ",
+            "%s"));
+  }
+
   private static String stored(Instant time, TableDescription table) {
     try {
       return Sql.time(Duration.between(Instant.EPOCH, time).dividedBy(unit(table).getDuration()));
