@@ -55,8 +55,7 @@ class Days:
         return [tuple(row) for row in self.server.sql(query)]
 
     def shown(self, view: str) -> dict[int, int]:
-        rows = self.server.sql(f"SELECT ts::long, n FROM {view}")
-        return {bucket: total for bucket, total in rows}
+        return {row[0]: row[1] for row in self.server.sql(f"SELECT ts::long, n FROM {view}")}
 
     def sums(self, view: str) -> dict[int, int]:
         sums = Counter[int]()

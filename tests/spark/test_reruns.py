@@ -251,11 +251,8 @@ def test_each_refusal_names_what_works(spark, days):
 
 def test_skip_keys_cannot_keep_the_newest_version(days):
     def as_skip(data):  # Each text keeps its length.
-        newer = re.sub(
-            rb"Information: QuestDB [^,]+",
-            lambda found: b"Information: QuestDB 10.2.0".ljust(len(found[0])),
-            data,
-        )
+        build = b"Information: QuestDB "
+        newer = re.sub(build + b"[^,]+", lambda old: (build + b"10.2.0").ljust(len(old[0])), data)
         return newer.replace(b"DEDUP UPSERT", b"DEDUP   SKIP")
 
     days.create(rest="DEDUP UPSERT KEYS(ts)")
